@@ -48,8 +48,11 @@
 
 mod body;
 mod catch_panic;
+mod disk;
+mod disk_file;
 mod error;
 mod excerpt;
+mod host;
 mod lines;
 mod message;
 mod message_id;
@@ -65,8 +68,10 @@ mod stdio;
 #[cfg(feature = "transcript")]
 mod transcript;
 
+pub use disk::{Disk, Storage};
 pub use error::{Error, ErrorCode, Result};
 pub use excerpt::{excerpt, excerpt_of, is_invisible};
+pub use host::Host;
 pub use lines::{LONGEST_LINE, Lines};
 pub use message::{Header, Message};
 pub use message_id::MessageId;

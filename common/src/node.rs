@@ -18,7 +18,7 @@ use tokio::task::JoinSet;
 use crate::catch_panic::catch_panic_async;
 use crate::message::{Body, Outgoing};
 use crate::outbox::Outbox;
-use crate::{Error, ErrorCode, Message, MessageId, Mutex, Result, excerpt};
+use crate::{Disk, Error, ErrorCode, Host, Message, MessageId, Mutex, Result, excerpt};
 
 #[cfg(test)]
 mod tests;
@@ -69,6 +69,8 @@ struct Inner {
     id: String,
     peers: Vec<String>,
     outbox: Outbox,
+    host: Host,
+    disk: Disk,
     pending: Mutex<Pending>,
     /// The background tasks; `None` once the node has ended.
     tasks: Mutex<Option<JoinSet<()>>>,
@@ -80,7 +82,6 @@ struct Inner {
 }
 
 /// The RPCs that wait for a reply.
-#[derive(Default)]
 struct Pending {
     last_msg_id: i64,
     replies: BTreeMap<i64, oneshot::Sender<Reply>>,
@@ -96,11 +97,16 @@ pub(crate) struct Reply {
 impl Node {
     pub(crate) fn new(id: String, node_ids: Vec<String>, outbox: Outbox, seed: u64) -> Node {
         let peers = node_ids.into_iter().filter(|other| *other != id).collect();
+        let host = Host::current();
+        let disk = host.disk(&id);
+        let pending = Pending { last_msg_id: host.msg_id_base(), replies: BTreeMap::new() };
         Node(Arc::new(Inner {
             id,
             peers,
             outbox,
-            pending: Mutex::default(),
+            host,
+            disk,
+            pending: Mutex::new(pending),
             tasks: Mutex::new(Some(JoinSet::new())),
             spawned: AtomicUsize::new(0),
             started: AtomicUsize::new(0),
@@ -116,6 +122,11 @@ impl Node {
     /// The names of all other nodes of the cluster, in the order in which `init` lists them.
     pub fn peers(&self) -> &[String] {
         &self.0.peers
+    }
+
+    /// The node's disk. When a node is killed, it loses everything else.
+    pub fn disk(&self) -> &Disk {
+        &self.0.disk
     }
 
     /// Sends a message without a `msg_id`, so that there is no reply. If the network drops it, the node
@@ -176,6 +187,7 @@ impl Node {
 
     fn spawn_boxed(&self, task: Pin<Box<dyn Future<Output = ()> + Send>>) {
         let node = self.clone();
+        let task = self.host().pausable(task);
         let task = async move {
             node.0.started.fetch_add(1, Ordering::Relaxed);
             if let Err(panic) = catch_panic_async(task).await {
@@ -200,6 +212,11 @@ impl Node {
     #[track_caller]
     pub fn random_range<T: SampleUniform>(&self, range: impl SampleRange<T>) -> T {
         self.0.generator.lock().random_range(range)
+    }
+
+    /// What the node runs on.
+    pub(crate) fn host(&self) -> Host {
+        self.0.host.clone()
     }
 
     /// Passes a reply to the RPC that waits for it. Drops the reply if there is none.

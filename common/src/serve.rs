@@ -211,7 +211,7 @@ impl Running {
     async fn handle(&mut self, mut handling: Handling) {
         let first = poll_fn(|context| Poll::Ready(handling.as_mut().poll(context))).await;
         if first.is_pending() {
-            self.handling.spawn(handling);
+            self.handling.spawn(self.node.host().pausable(handling));
         }
     }
 

@@ -13,7 +13,7 @@ use tokio::task::coop;
 use crate::outbox::{Outbox, OutputBuffer};
 use crate::serve::{Init, NodeState};
 use crate::server;
-use crate::{Handler, LONGEST_LINE, Lines, excerpt_of};
+use crate::{Handler, Host, LONGEST_LINE, Lines, excerpt_of};
 
 /// How many buffered bytes are written at once: 64 KiB, the capacity of a pipe on Linux.
 const BATCH: usize = 64 * 1024;
@@ -46,8 +46,8 @@ fn run_until_end(init: Init) -> io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let buffer = Arc::new(OutputBuffer::default());
     let state = NodeState::new(init, Outbox::lines(buffer.clone(), log), rand::random());
-    let ended =
-        runtime.block_on(async { serve_lines(state, buffer, stdin(), io::stdout().lock()).await });
+    let node = Box::pin(async { serve_lines(state, buffer, stdin(), io::stdout().lock()).await });
+    let ended = runtime.block_on(Host::of_process().run(node));
     // A thread that still reads stdin must not delay the exit.
     runtime.shutdown_background();
     ended

@@ -29,6 +29,8 @@ pub struct Status {
     pub messages: u64,
     /// The partition in force, as in `n1 n4 | n0 n2 n3`.
     pub partition: Option<String>,
+    /// The nodes that are out, as in `n1 down`.
+    pub outages: Vec<String>,
 }
 
 /// A part of a run.
@@ -59,11 +61,12 @@ impl fmt::Display for Phase {
 /// `12.3 s  main phase  ok 61  fail 0  info 0  messages 1402  n1 n4 | n0 n2 n3`
 impl fmt::Display for Status {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Status { phase, elapsed, ok, fail, info, messages, partition } = self;
+        let Status { phase, elapsed, ok, fail, info, messages, partition, outages } = self;
         let seconds = elapsed.as_secs_f64();
         let network = partition.as_deref().unwrap_or("no partition");
         write!(f, "{seconds:5.1} s  {phase}  ok {ok}  fail {fail}  info {info}  ")?;
-        write!(f, "messages {messages}  {network}")
+        write!(f, "messages {messages}  {network}")?;
+        outages.iter().try_for_each(|outage| write!(f, ", {outage}"))
     }
 }
 

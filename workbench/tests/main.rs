@@ -10,6 +10,7 @@ mod earlier_stages;
 mod explain;
 mod known_bad;
 mod makefile;
+mod outages;
 mod page;
 mod pictures;
 mod properties;

@@ -69,7 +69,7 @@ impl From<Availability> for String {
 pub struct AvailabilityResults {
     /// Invalid if it is less than what was demanded.
     pub verdict: Verdict,
-    /// Operations that ended ok, of all that were invoked; 1 if none was.
+    /// Operations that ended ok, of all that were invoked and are not excused; 1 if none was.
     pub ok_fraction: f64,
     /// What was demanded, if anything.
     pub demanded: Option<Availability>,
@@ -77,7 +77,16 @@ pub struct AvailabilityResults {
 
 /// Compares the fraction of operations that ended ok with what is `demanded`.
 pub fn check(history: &History, demanded: Option<Availability>) -> AvailabilityResults {
-    let invoked = history.operations().len();
+    check_excusing(history, demanded, 0)
+}
+
+/// The same without so many `excused` operations, which failed.
+pub fn check_excusing(
+    history: &History,
+    demanded: Option<Availability>,
+    excused: usize,
+) -> AvailabilityResults {
+    let invoked = history.operations().len() - excused;
     let ok = history
         .pairs()
         .filter(|(_, _, completion)| completion.is_some_and(|event| event.kind == Kind::Ok))

@@ -8,6 +8,7 @@ mod quantiles;
 mod released;
 pub mod stats;
 pub mod targets;
+mod unreachable;
 mod verdict;
 
 pub use availability::{Availability, AvailabilityResults};
@@ -21,4 +22,5 @@ pub use released::{
 };
 pub use stats::{Counts, Failures, StatsResults};
 pub use targets::{Target, Targets, rounded};
+pub use unreachable::Unreachable;
 pub use verdict::Verdict;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::Verdict;
+use super::{Unreachable, Verdict};
 use crate::record::history::{Failure, History, Kind};
 
 /// How many operations ended how. One that the end of the run cut off is in none of them.
@@ -50,6 +50,29 @@ pub struct StatsResults {
     pub by_f: BTreeMap<&'static str, Counts>,
     /// Why operations were not ok, in a word or two.
     pub failures: BTreeMap<String, Failures>,
+    /// Those that failed while their node was out.
+    pub unreachable: Unreachable,
+}
+
+impl StatsResults {
+    /// The same for a run in which those operations were `unreachable`. If an operation never succeeded, but was
+    /// always excused, the run says nothing about it.
+    pub fn with_unreachable(mut self, unreachable: Unreachable) -> StatsResults {
+        let had_no_chance = |f: &&str| unreachable.by_f.get(f) == Some(&self.by_f[f].count());
+        if unreachable.is_excused
+            && !self.never_ok.is_empty()
+            && self.never_ok.iter().all(had_no_chance)
+        {
+            self.verdict = Verdict::Unknown;
+        }
+        StatsResults { unreachable, ..self }
+    }
+
+    /// How many operations failed, and are not excused.
+    pub fn unexcused_failures(&self) -> usize {
+        let failures: usize = self.failures.values().map(|failures| failures.count).sum();
+        failures - self.unreachable.excused()
+    }
 }
 
 /// Operations that failed for the same reason.
@@ -79,5 +102,5 @@ pub fn check(history: &History, must_succeed: impl Fn(&str) -> bool) -> StatsRes
     let never_ok = by_f.iter().filter(|(f, counts)| counts.ok == 0 && must_succeed(f));
     let never_ok: Vec<_> = never_ok.map(|(f, _)| *f).collect();
     let verdict = Verdict::from_bool(never_ok.is_empty());
-    StatsResults { verdict, never_ok, total, by_f, failures }
+    StatsResults { verdict, never_ok, total, by_f, failures, unreachable: Unreachable::default() }
 }

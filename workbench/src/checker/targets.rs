@@ -19,6 +19,12 @@ pub struct Targets {
     #[arg(long, value_name = "N", value_parser = whole(0..=u64::MAX))]
     pub max_failures: Option<u64>,
 
+    /// Don't hold it against a node that operations fail while it is down or paused, or in the second after that
+    /// (not in Maelstrom)
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
+        default_missing_value = "true")]
+    pub excuse_outages: bool,
+
     /// The highest median stable latency that is allowed, in milliseconds (not in Maelstrom)
     #[arg(long, value_name = "MS", value_parser = whole(0..=u64::MAX))]
     pub max_median_latency: Option<u64>,
@@ -90,7 +96,7 @@ pub fn check(
     let latency = |quantile: usize| latencies.map(|latencies| latencies[quantile] as f64);
     let [median, max] = [1, 4].map(latency);
     let whole = |limit: Option<u64>| limit.map(|limit| limit as f64);
-    let failures: usize = stats.failures.values().map(|failures| failures.count).sum();
+    let failures = stats.unexcused_failures();
     let all = [
         (MESSAGES, "", targets.max_msgs_per_op, messages),
         (FAILURES, "", whole(targets.max_failures), Some(failures as f64)),

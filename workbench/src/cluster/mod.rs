@@ -2,10 +2,14 @@
 
 pub mod channel;
 mod inspected;
+mod life;
+mod node_log;
+mod process;
 pub(crate) mod processes;
 pub mod program;
 pub mod reaper;
 pub mod recent_lines;
+mod simulated_disk;
 pub mod stdout;
 pub mod tasks;
 pub(crate) mod watchdog;
@@ -15,8 +19,12 @@ use common::Message;
 use self::processes::Processes;
 use self::recent_lines::Pending;
 use self::tasks::Tasks;
+use crate::error::Error;
 use crate::names::NodeNames;
 use crate::network::Envelope;
+
+/// The line in a node's log between two of its lives.
+const RESTARTED: &str = "--- the workbench has killed this node, and starts it again ---";
 
 /// The most messages that sound nodes send at one moment of a young run: each may send every other a value twenty
 /// times.
@@ -81,6 +89,36 @@ impl Cluster {
         match self {
             Cluster::Processes(processes) => processes.deliver(node, envelope),
             Cluster::Tasks(tasks) => tasks.deliver(node, envelope),
+        }
+    }
+
+    /// Kills a node. It cannot react, and its end is not an event. Gives what that did to its disk, if anything.
+    pub fn kill(&mut self, node: usize) -> Option<&'static str> {
+        match self {
+            Cluster::Processes(processes) => {
+                processes.kill(node);
+                None
+            }
+            Cluster::Tasks(tasks) => tasks.kill(node),
+        }
+    }
+
+    /// Starts a node that was killed. It has its disk, and nothing else.
+    ///
+    /// Fails if its program cannot be run.
+    pub fn restart(&mut self, node: usize) -> Result<(), Error> {
+        match self {
+            Cluster::Processes(processes) => processes.restart(node)?,
+            Cluster::Tasks(tasks) => tasks.restart(node),
+        }
+        Ok(())
+    }
+
+    /// Pauses or resumes a node. Its clock goes on.
+    pub fn set_paused(&self, node: usize, is_paused: bool) {
+        match self {
+            Cluster::Processes(processes) => processes.set_paused(node, is_paused),
+            Cluster::Tasks(tasks) => tasks.set_paused(node, is_paused),
         }
     }
 

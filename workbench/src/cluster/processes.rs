@@ -2,28 +2,27 @@
 
 use std::fmt::Write as _;
 use std::fs::File;
-use std::io::{self, Write as _};
-use std::path::Path;
-use std::process::{ExitStatus, Stdio};
+use std::io::Write as _;
+use std::path::PathBuf;
+use std::process::Stdio;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::Duration;
+use std::sync::atomic::Ordering;
+use std::{env, fs};
 
-use common::{Lines, excerpt_of};
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-use tokio::io::AsyncWriteExt;
-use tokio::process::{Child, ChildStderr, ChildStdin, Command};
-use tokio::sync::mpsc;
-use tokio::task::JoinHandle;
+use common::Host;
+use rustix::process::{
+    Resource, Rlimit, Signal, WaitId, WaitIdOptions, getrlimit, kill_process_group, setrlimit,
+    waitid,
+};
+use tokio::process::Command;
 use tokio::time::timeout;
 
 use super::channel::{Receiver, Sender, channel};
-use super::inspected::Inspected;
+use super::process::{LAST_OUTPUT_LIMIT, NodeProcess, StderrLog};
 use super::program::NodeCommand;
 use super::reaper::{self, Reaper};
-use super::recent_lines::{Pending, RecentLines};
-use super::stdout::read_stdout;
-use super::{Backlogged, NodeEvent};
+use super::recent_lines::Pending;
+use super::{Backlogged, NodeEvent, RESTARTED};
 use crate::console::Console;
 use crate::error::Error;
 use crate::names::NodeNames;
@@ -32,85 +31,151 @@ use crate::network::Envelope;
 /// How many bytes may wait to be read by one node.
 const MAX_BACKLOG_BYTES: usize = 64 * 1024 * 1024;
 
-/// How long to wait for the last output of a node that has ended or been killed.
-const LAST_OUTPUT_LIMIT: Duration = Duration::from_millis(500);
-
 /// Nodes as child processes. They end with the workbench, however it ends.
 #[derive(Debug)]
 pub struct Processes {
+    program: NodeCommand,
     names: NodeNames,
+    folders: Folders,
+    console: Option<Arc<Console>>,
     nodes: Vec<NodeProcess>,
+    /// How often each node has been restarted.
+    restarts: Vec<u32>,
+    sender: Sender,
     events: Receiver,
     reaper: Option<Reaper>,
 }
 
+/// Where the files of nodes are.
 #[derive(Debug)]
-struct NodeProcess {
-    group: i32,
-    stdin: mpsc::UnboundedSender<String>,
-    /// How many bytes it has yet to read.
-    backlogged: Arc<AtomicUsize>,
-    stdout: RecentLines,
-    stderr: RecentLines,
-    supervisor: JoinHandle<()>,
+pub struct Folders {
+    /// What a node writes to stderr goes to `<name>.log` in this one.
+    pub logs: PathBuf,
+    /// Each node gets a folder of its own in this one. Those that stay empty are removed.
+    pub disks: PathBuf,
+    /// Whether nodes run in their own folders. If not, they run in the system's temporary one, as under Maelstrom.
+    pub run_in_own: bool,
 }
 
 impl Processes {
-    /// Starts a node for each name, in the system's temporary folder, as Maelstrom does. What they write
-    /// to stderr goes to `<name>.log` in `logs` and, if one is given, to the console.
+    /// Starts a node for each name. What they write to stderr also goes to the console, if one is given.
     ///
     /// If one cannot be started, this fails and kills the others.
     pub fn start(
         program: &NodeCommand,
         names: &NodeNames,
-        logs: &Path,
+        folders: Folders,
         console: Option<Arc<Console>>,
     ) -> Result<Processes, Error> {
-        let program = program.find()?;
+        let disks =
+            std::path::absolute(&folders.disks).map_err(Error::path("find", &folders.disks))?;
         let reaper = Reaper::start().map_err(|source| Error::System {
             doing: "start the process that kills nodes if the workbench is killed".into(),
             source,
         })?;
-        let mark = reaper.mark().to_owned();
         raise_open_file_limit(names.count());
         let (sender, events) = channel();
-        let mut processes =
-            Processes { names: names.clone(), nodes: vec![], events, reaper: Some(reaper) };
-        for (index, name) in names.iter().enumerate() {
-            let path = logs.join(format!("{name}.log"));
-            let log = File::create(&path).map_err(Error::path("create", &path))?;
-            let failed = |source| Error::System {
-                doing: format!("start {name}: run {}", program.in_words(&source)),
-                source,
-            };
-            let start = |command: &mut Command| {
-                command
-                    .current_dir(std::env::temp_dir())
-                    .env(reaper::VARIABLE, &mark)
-                    .stdin(Stdio::piped())
-                    .stdout(Stdio::piped())
-                    .stderr(Stdio::piped())
-                    .process_group(0)
-                    .kill_on_drop(true)
-                    .spawn()
-            };
-            let child = program.start(start).map_err(failed)?;
-            let log = StderrLog { node: name.to_owned(), file: log, console: console.clone() };
-            let node = NodeProcess::watch(index, child, program.note(), log, sender.clone());
-            let node = node.map_err(failed)?;
-            if let Some(reaper) = &mut processes.reaper {
-                reaper.watch(node.group).map_err(failed)?;
-            }
-            processes.nodes.push(node);
+        let mut processes = Processes {
+            program: program.clone(),
+            names: names.clone(),
+            folders: Folders { disks, ..folders },
+            console,
+            nodes: vec![],
+            restarts: vec![0; names.count()],
+            sender,
+            events,
+            reaper: Some(reaper),
+        };
+        for node in 0..names.count() {
+            let process = processes.spawn(node)?;
+            processes.nodes.push(process);
         }
         Ok(processes)
+    }
+
+    fn spawn(&mut self, node: usize) -> Result<NodeProcess, Error> {
+        let (program, name, disk) = (self.program.find()?, &self.names[node], self.disk(node));
+        fs::create_dir_all(&disk).map_err(Error::path("create", &disk))?;
+        let log = self.open_log(node)?;
+        let failed = |source| Error::System {
+            doing: format!("start {name}: run {}", program.in_words(&source)),
+            source,
+        };
+        let start = |command: &mut Command| {
+            command
+                .current_dir(if self.folders.run_in_own { disk.clone() } else { env::temp_dir() })
+                .envs(self.reaper.iter().map(|reaper| (reaper::VARIABLE, reaper.mark())))
+                .env(Host::DISK_VARIABLE, &disk)
+                .env(Host::RESTARTS_VARIABLE, self.restarts[node].to_string())
+                .stdin(Stdio::piped())
+                .stdout(Stdio::piped())
+                .stderr(Stdio::piped())
+                .process_group(0)
+                .kill_on_drop(true)
+                .spawn()
+        };
+        let child = program.start(start).map_err(failed)?;
+        let process = NodeProcess::watch(node, child, program.note(), log, self.sender.clone());
+        let process = process.map_err(failed)?;
+        if let Some(reaper) = &mut self.reaper {
+            reaper.watch(process.group.as_raw_pid()).map_err(failed)?;
+        }
+        Ok(process)
+    }
+
+    fn open_log(&self, node: usize) -> Result<StderrLog, Error> {
+        let name = &self.names[node];
+        let path = self.folders.logs.join(format!("{name}.log"));
+        let file = File::options().create(true).append(true).open(&path);
+        let mut file = file.map_err(Error::path("create", &path))?;
+        if self.restarts[node] > 0 {
+            // A full disk must not stop the node.
+            let _ = writeln!(file, "{RESTARTED}");
+        }
+        Ok(StderrLog { node: name.to_owned(), file, console: self.console.clone() })
+    }
+
+    fn disk(&self, node: usize) -> PathBuf {
+        self.folders.disks.join(&self.names[node])
+    }
+
+    /// The same as [`Cluster::kill`](super::Cluster::kill).
+    pub fn kill(&mut self, node: usize) {
+        let process = &self.nodes[node];
+        process.expect_kill();
+        self.signal(node, Signal::KILL);
+        // Its next life must find its locks free. This leaves the exit status to the supervisor, and fails if that
+        // has it already.
+        let _ = waitid(WaitId::Pid(process.group), WaitIdOptions::EXITED | WaitIdOptions::NOWAIT);
+        if let Some(reaper) = &mut self.reaper {
+            reaper.forget(process.group.as_raw_pid());
+        }
+    }
+
+    /// The same as [`Cluster::restart`](super::Cluster::restart).
+    pub fn restart(&mut self, node: usize) -> Result<(), Error> {
+        self.restarts[node] += 1;
+        self.nodes[node] = self.spawn(node)?;
+        Ok(())
+    }
+
+    /// The same as [`Cluster::set_paused`](super::Cluster::set_paused).
+    pub fn set_paused(&self, node: usize, is_paused: bool) {
+        self.signal(node, if is_paused { Signal::STOP } else { Signal::CONT });
+    }
+
+    /// Sends a signal to a node and to every process that it has started, also outside its process group.
+    fn signal(&self, node: usize, signal: Signal) {
+        // It may just have ended by itself, which is an event of its own.
+        let _ = kill_process_group(self.nodes[node].group, signal);
+        reaper::signal_marked(Host::DISK_VARIABLE, self.disk(node).as_os_str(), signal);
     }
 
     /// Waits for the next thing that a node does.
     pub async fn next(&mut self) -> NodeEvent {
         match self.events.recv().await {
             Some(event) => event,
-            // Every node has ended.
+            // The run is over.
             None => std::future::pending().await,
         }
     }
@@ -147,7 +212,7 @@ impl Processes {
 
     /// Kills every node and every process that they have started, and waits until they have ended.
     pub async fn stop(mut self) {
-        self.kill();
+        self.kill_all();
         // Output that still waits to be sent is dropped.
         self.events.close();
         for node in &mut self.nodes {
@@ -155,17 +220,20 @@ impl Processes {
         }
     }
 
-    fn kill(&mut self) {
+    fn kill_all(&mut self) {
         // Only once: the system may give the process id to another program.
         if let Some(reaper) = self.reaper.take() {
             reaper.reap();
+            // This fails for a folder that has files.
+            (0..self.names.count()).for_each(|node| drop(fs::remove_dir(self.disk(node))));
+            let _ = fs::remove_dir(&self.folders.disks);
         }
     }
 }
 
 impl Drop for Processes {
     fn drop(&mut self) {
-        self.kill();
+        self.kill_all();
     }
 }
 
@@ -178,107 +246,5 @@ fn raise_open_file_limit(nodes: usize) {
         let current = Some(maximum.map_or(needed, |maximum| needed.min(maximum)));
         // If this fails, the start of some node fails and says why.
         let _ = setrlimit(Resource::Nofile, Rlimit { current, maximum });
-    }
-}
-
-impl NodeProcess {
-    /// Starts the tasks that carry the streams of a child and wait for its end. How it ended is said with
-    /// the `note`.
-    fn watch(
-        index: usize,
-        mut child: Child,
-        note: String,
-        log: StderrLog,
-        events: Sender,
-    ) -> io::Result<NodeProcess> {
-        let gone = || io::Error::from(io::ErrorKind::BrokenPipe);
-        let group = child.id().and_then(|id| i32::try_from(id).ok()).ok_or_else(gone)?;
-        let (stdout, stderr) = (RecentLines::default(), RecentLines::default());
-        let (stdin, lines) = mpsc::unbounded_channel();
-        let backlogged = Arc::new(AtomicUsize::new(0));
-        tokio::spawn(write(child.stdin.take().ok_or_else(gone)?, lines, backlogged.clone()));
-        let output = child.stdout.take().ok_or_else(gone)?;
-        let mut read = tokio::spawn(read_stdout(index, output, stdout.clone(), events.clone()));
-        let errors = child.stderr.take().ok_or_else(gone)?;
-        let mut logged = tokio::spawn(log.keep(errors, stderr.clone()));
-        let supervisor = tokio::spawn(async move {
-            let status = tokio::select! {
-                biased;
-                status = child.wait() => status,
-                _ = &mut read => match timeout(LAST_OUTPUT_LIMIT, child.wait()).await {
-                    Ok(status) => status,
-                    Err(_) => {
-                        // It is still running, but can no longer answer.
-                        let reason = "it closed its stdout, so it can no longer answer".into();
-                        let invalid = NodeEvent::InvalidLine { node: index, reason, line: String::new() };
-                        events.send_now(invalid);
-                        child.wait().await
-                    }
-                },
-            };
-            // Its last output comes before its end. A child of its own may keep the streams open.
-            for stream in [&mut read, &mut logged] {
-                if !stream.is_finished() && timeout(LAST_OUTPUT_LIMIT, &mut *stream).await.is_err()
-                {
-                    stream.abort();
-                }
-            }
-            let how = status.map_or_else(|failure| format!("was lost: {failure}"), describe);
-            events.send_now(NodeEvent::Ended { node: index, how: how + &note });
-        });
-        Ok(NodeProcess { group, stdin, backlogged, stdout, stderr, supervisor })
-    }
-}
-
-/// `exited with status 1`, `was killed by signal 9`
-fn describe(status: ExitStatus) -> String {
-    use std::os::unix::process::ExitStatusExt;
-    match (status.code(), status.signal()) {
-        (Some(code), _) => format!("exited with status {code}"),
-        (None, Some(signal)) => format!("was killed by signal {signal}"),
-        (None, None) => format!("ended: {status}"),
-    }
-}
-
-/// Writes the queued lines to a node's stdin, in batches.
-async fn write(
-    mut stdin: ChildStdin,
-    mut lines: mpsc::UnboundedReceiver<String>,
-    backlogged: Arc<AtomicUsize>,
-) {
-    const BATCH: usize = 64 * 1024;
-    while let Some(mut batch) = lines.recv().await {
-        while batch.len() < BATCH
-            && let Ok(line) = lines.try_recv()
-        {
-            batch.push_str(&line);
-        }
-        if stdin.write_all(batch.as_bytes()).await.is_err() {
-            return;
-        }
-        backlogged.fetch_sub(batch.len(), Ordering::Relaxed);
-    }
-}
-
-/// Where a node's stderr goes.
-struct StderrLog {
-    node: String,
-    file: File,
-    console: Option<Arc<Console>>,
-}
-
-impl StderrLog {
-    /// Writes every byte to the file, and every line to the console.
-    async fn keep(self, stderr: ChildStderr, recent_lines: RecentLines) {
-        let StderrLog { node, mut file, console } = self;
-        // A full disk must not stop the node.
-        let copy = move |bytes: &[u8]| drop(file.write_all(bytes));
-        let mut lines = Lines::new(Inspected::new(stderr, copy));
-        while let Ok(Some((line, length))) = lines.next().await {
-            recent_lines.push(excerpt_of(line, length));
-            if let Some(console) = &console {
-                console.line(&format!("{node}: {}", String::from_utf8_lossy(line)));
-            }
-        }
     }
 }

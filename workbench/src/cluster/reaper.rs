@@ -1,6 +1,8 @@
 //! The reaper: a process that kills the nodes and their children when the run is over, or when the
 //! workbench itself was killed.
 
+use std::collections::BTreeSet;
+use std::ffi::OsStr;
 use std::io::{self, BufRead, Write};
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
@@ -49,6 +51,12 @@ impl Reaper {
         writeln!(self.groups, "{group}")
     }
 
+    /// Takes out a group that has been killed: the system may give its id to another program.
+    pub(super) fn forget(&mut self, group: i32) {
+        // A reaper that is gone kills nothing.
+        let _ = writeln!(self.groups, "-{group}");
+    }
+
     /// Kills all nodes, and waits until that is done.
     pub fn reap(mut self) {
         drop(self.groups);
@@ -64,11 +72,17 @@ fn this_program() -> io::Result<PathBuf> {
     if running.exists() { Ok(running) } else { std::env::current_exe() }
 }
 
-/// The reaper process: reads process groups, one per line. When its input ends, because the workbench is
-/// done or dead, it kills them all, and every process with the mark.
+/// The reaper process: reads process groups, one per line, with a minus sign to take one out. When its input
+/// ends, because the workbench is done or dead, it kills them all, and every process with the mark.
 pub fn main(mark: &str) {
     let lines = io::stdin().lock().lines().map_while(Result::ok);
-    let groups: Vec<i32> = lines.filter_map(|line| line.parse().ok()).collect();
+    let mut groups = BTreeSet::new();
+    for group in lines.filter_map(|line| line.parse::<i32>().ok()) {
+        match group {
+            1.. => groups.insert(group),
+            _ => groups.remove(&group.saturating_neg()),
+        };
+    }
     for group in groups.into_iter().filter_map(Pid::from_raw) {
         // The group may have ended by itself.
         let _ = kill_process_group(group, Signal::KILL);
@@ -77,20 +91,26 @@ pub fn main(mark: &str) {
 }
 
 /// Kills marked processes that have left their group. It looks again and again for those that fork
-/// meanwhile, up to a limit. Without `/proc`, as on macOS, it finds none.
+/// meanwhile, up to a limit.
 fn kill_marked(mark: &str) {
     const MAX_ROUNDS: usize = 100;
-    let entry = format!("{VARIABLE}={mark}");
     for _ in 0..MAX_ROUNDS {
-        let found: Vec<Pid> = processes().filter(|&process| has_entry(process, &entry)).collect();
-        if found.is_empty() {
+        if !signal_marked(VARIABLE, mark.as_ref(), Signal::KILL) {
             return;
-        }
-        for process in found {
-            let _ = kill_process(process, Signal::KILL);
         }
         thread::sleep(Duration::from_millis(2));
     }
+}
+
+/// Sends a signal to every process whose environment has that variable with that value. Gives whether there was one.
+/// Without `/proc`, as on macOS, it finds none.
+pub(super) fn signal_marked(variable: &str, value: &OsStr, signal: Signal) -> bool {
+    let entry = [variable.as_bytes(), b"=", value.as_encoded_bytes()].concat();
+    let found: Vec<Pid> = processes().filter(|&process| has_entry(process, &entry)).collect();
+    for process in &found {
+        let _ = kill_process(*process, signal);
+    }
+    !found.is_empty()
 }
 
 fn processes() -> impl Iterator<Item = Pid> {
@@ -99,7 +119,7 @@ fn processes() -> impl Iterator<Item = Pid> {
 }
 
 /// Whether a process has that entry in its environment. A dead one has none.
-fn has_entry(process: Pid, entry: &str) -> bool {
+fn has_entry(process: Pid, entry: &[u8]) -> bool {
     let environment = fs::read(format!("/proc/{process}/environ")).unwrap_or_default();
-    environment.split(|&byte| byte == 0).any(|found| found == entry.as_bytes())
+    environment.split(|&byte| byte == 0).any(|found| found == entry)
 }

@@ -1,21 +1,20 @@
 //! Nodes as tasks in this process: the same servers, without pipes, in virtual time.
 
-use std::fs::File;
-use std::future::{Future, poll_fn};
-use std::io::{BufWriter, Write};
+use std::fmt;
 use std::path::Path;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use common::{Handler, Message, Mutex, Output, excerpt, serve};
+use common::{Handler, Message, Output, serve};
 use rand::RngExt;
+use rand::rngs::StdRng;
 use tokio::sync::mpsc;
-use tokio::sync::mpsc::error::TrySendError;
-use tokio::task::JoinHandle;
+use tokio::time::Instant;
 
-use super::recent_lines::RecentLines;
-use super::{Backlogged, NodeEvent, max_messages_at_once};
+use super::life::{Life, Unread, Wiring};
+use super::node_log::NodeLog;
+use super::{Backlogged, NodeEvent, RESTARTED, max_messages_at_once};
 use crate::cluster::watchdog::Watchdog;
 use crate::console::Console;
 use crate::error::Error;
@@ -23,33 +22,23 @@ use crate::names::NodeNames;
 use crate::network::Envelope;
 use crate::random;
 
-/// How many messages may wait to be read by one node.
-const MAX_INBOX_MESSAGES: usize = 100_000;
-
 /// Nodes as tasks of the current tokio runtime, which must have a single thread for runs to be
 /// reproducible.
-#[derive(Debug)]
 pub struct Tasks {
+    program: Program,
     names: NodeNames,
     nodes: Vec<NodeTask>,
     events: mpsc::UnboundedReceiver<NodeEvent>,
     unread: Arc<Unread>,
 }
 
-/// The messages that nodes have sent and the run has not read. A handler that sends in a loop, and never waits, must
-/// not fill the memory.
-#[derive(Debug)]
-struct Unread {
-    messages: AtomicUsize,
-    /// Further ones are dropped.
-    most: AtomicUsize,
-}
-
-#[derive(Debug)]
+/// A node, and what it keeps over a restart.
 struct NodeTask {
-    inbox: mpsc::Sender<Message>,
-    stderr: RecentLines,
-    task: JoinHandle<()>,
+    life: Life,
+    restarts: u32,
+    /// Gives each life a seed, and decides what a crash leaves on the disk.
+    rng: StdRng,
+    wiring: Wiring,
 }
 
 /// What runs as each node: a future made from an inbox, an outbox and a seed, which ends when the node
@@ -91,6 +80,10 @@ impl Program {
             node(inbox, Box::new(outbox), seed)
         }))
     }
+
+    fn begin_life(&self, wiring: &Wiring, restarts: u32, seed: u64) -> Life {
+        Life::begin(wiring, restarts, |inbox, outbox| (self.0)(inbox, outbox, seed))
+    }
 }
 
 impl Tasks {
@@ -111,33 +104,40 @@ impl Tasks {
         let unread = Arc::new(Unread { messages: AtomicUsize::new(0), most });
         let mut nodes = vec![];
         for (index, name) in names.iter().enumerate() {
-            let stderr = RecentLines::default();
-            let log = NodeLog::create(name, logs, stderr.clone(), console.clone())?;
-            let (inbox, messages) = mpsc::channel(MAX_INBOX_MESSAGES);
+            let wiring = Wiring {
+                node: index,
+                events: sender.clone(),
+                unread: unread.clone(),
+                log: Arc::new(NodeLog::create(name, logs, console.clone())?),
+                disk: Arc::default(),
+                watchdog: watchdog.clone(),
+            };
             // By its index, so that a seed gives the same run under other names.
-            let seed = random::generator(seed, &format!("node n{index}")).random();
-            let ending = Ending { node: index, events: sender.clone() };
-            let (sender, unread) = (sender.clone(), unread.clone());
-            let outbox = Box::new(move |output| match output {
-                Output::Message(message) => {
-                    if unread.messages.load(Ordering::Relaxed) < unread.most.load(Ordering::Relaxed)
-                    {
-                        unread.messages.fetch_add(1, Ordering::Relaxed);
-                        // The receiver is gone when the run is over.
-                        drop(sender.send(NodeEvent::Message { node: index, message }));
-                    }
-                }
-                Output::Log(line) => log.keep(&line),
-            });
-            let mut future = (program.0)(messages, outbox, seed);
-            let watchdog = watchdog.clone();
-            let task = tokio::spawn(async move {
-                let _ending = ending;
-                poll_fn(|context| watchdog.working(index, || future.as_mut().poll(context))).await;
-            });
-            nodes.push(NodeTask { inbox, stderr, task });
+            let mut rng = random::generator(seed, &format!("node n{index}"));
+            let life = program.begin_life(&wiring, 0, rng.random());
+            nodes.push(NodeTask { life, restarts: 0, rng, wiring });
         }
-        Ok(Tasks { names: names.clone(), nodes, events, unread })
+        Ok(Tasks { program: program.clone(), names: names.clone(), nodes, events, unread })
+    }
+
+    /// The same as [`Cluster::kill`](super::Cluster::kill). Its disk loses power, too.
+    pub fn kill(&mut self, node: usize) -> Option<&'static str> {
+        let NodeTask { life, rng, wiring, .. } = &mut self.nodes[node];
+        life.kill();
+        wiring.disk.lock().crash(Instant::now(), rng)
+    }
+
+    /// The same as [`Cluster::restart`](super::Cluster::restart).
+    pub fn restart(&mut self, node: usize) {
+        let NodeTask { life, restarts, rng, wiring } = &mut self.nodes[node];
+        wiring.log.keep(RESTARTED);
+        *restarts += 1;
+        *life = self.program.begin_life(wiring, *restarts, rng.random());
+    }
+
+    /// The same as [`Cluster::set_paused`](super::Cluster::set_paused).
+    pub fn set_paused(&self, node: usize, is_paused: bool) {
+        self.nodes[node].life.set_paused(is_paused);
     }
 
     /// Waits for the next thing that a node does.
@@ -159,73 +159,24 @@ impl Tasks {
     pub fn deliver(&mut self, node: usize, envelope: Envelope) -> Result<(), Backlogged> {
         let Envelope { src, dest, body, .. } = envelope;
         let [src, dest] = [src, dest].map(|end| self.names.of_endpoint(end).into_owned());
-        let message = Message { src, dest, body };
-        match self.nodes[node].inbox.try_send(message) {
-            Err(TrySendError::Full(_)) => {
-                Err(Backlogged(format!("{MAX_INBOX_MESSAGES} messages wait for it in its inbox")))
-            }
-            // The end of a node is an event of its own.
-            Ok(()) | Err(TrySendError::Closed(_)) => Ok(()),
-        }
+        self.nodes[node].life.deliver(Message { src, dest, body })
     }
 
     /// The last lines that a node logged, if it logged any.
     pub fn recent_output(&self, node: usize) -> Vec<(&'static str, Vec<String>)> {
-        let lines = self.nodes[node].stderr.lines();
+        let lines = self.nodes[node].wiring.log.recent_lines();
         if lines.is_empty() { vec![] } else { vec![("its log", lines)] }
     }
 
     /// Ends every node.
     pub fn stop(self) {
-        self.nodes.iter().for_each(|node| node.task.abort());
+        self.nodes.iter().for_each(|node| node.life.stop());
     }
 }
 
-/// Reports the end of a node when dropped, even by a panic.
-struct Ending {
-    node: usize,
-    events: mpsc::UnboundedSender<NodeEvent>,
-}
-
-impl Drop for Ending {
-    fn drop(&mut self) {
-        let how = "ended by itself".into();
-        let _ = self.events.send(NodeEvent::Ended { node: self.node, how });
-    }
-}
-
-/// Where a node's log goes.
-struct NodeLog {
-    node: String,
-    file: Option<Mutex<BufWriter<File>>>,
-    recent_lines: RecentLines,
-    console: Option<Arc<Console>>,
-}
-
-impl NodeLog {
-    fn create(
-        node: &str,
-        folder: Option<&Path>,
-        recent_lines: RecentLines,
-        console: Option<Arc<Console>>,
-    ) -> Result<NodeLog, Error> {
-        let create = |folder: &Path| {
-            let path = folder.join(format!("{node}.log"));
-            File::create(&path).map_err(Error::path("create", &path))
-        };
-        let file = folder.map(create).transpose()?.map(|file| Mutex::new(BufWriter::new(file)));
-        Ok(NodeLog { node: node.to_owned(), file, recent_lines, console })
-    }
-
-    fn keep(&self, line: &str) {
-        if let Some(file) = &self.file {
-            // A full disk must not stop the node.
-            let _ = writeln!(file.lock(), "{line}");
-        }
-        self.recent_lines.push(excerpt(line));
-        if let Some(console) = &self.console {
-            console.line(&format!("{}: {line}", self.node));
-        }
+impl fmt::Debug for Tasks {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Tasks").field("names", &self.names).finish_non_exhaustive()
     }
 }
 

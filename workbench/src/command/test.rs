@@ -10,7 +10,7 @@ use super::prune::print_hint;
 use super::runtime::block_on;
 use super::series::RunSeries;
 use crate::cluster::Cluster;
-use crate::cluster::processes::Processes;
+use crate::cluster::processes::{Folders, Processes};
 use crate::cluster::program::NodeCommand;
 use crate::cluster::watchdog::Watchdog;
 use crate::console::Console;
@@ -26,7 +26,8 @@ use crate::store::Store;
 #[command(args_override_self = true, allow_negative_numbers = true)]
 pub struct TestArguments {
     /// The program to run as each node. It runs in the system's temporary folder, as under
-    /// Maelstrom, so give files in its arguments by their absolute paths
+    /// Maelstrom, or with kills and pauses in a folder of its own, so give files in its arguments
+    /// by their absolute paths
     #[arg(long, value_name = "PROGRAM")]
     bin: PathBuf,
 
@@ -59,8 +60,10 @@ impl TestArguments {
             let console = Arc::new(Console::stderr());
             let logs = options.log_stderr.then(|| console.clone());
             let start = |_seed, store: &Store| {
-                Processes::start(&node, &options.nodes, &store.node_logs(), logs)
-                    .map(Cluster::Processes)
+                let run_in_own = options.has_node_faults();
+                let folders =
+                    Folders { logs: store.node_logs(), disks: store.node_disks(), run_in_own };
+                Processes::start(&node, &options.nodes, folders, logs).map(Cluster::Processes)
             };
             // No two runs of processes are the same.
             let caveats = Box::new(|_: &Store, _| vec![]);

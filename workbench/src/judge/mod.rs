@@ -103,9 +103,15 @@ pub fn conclude(
         ("findings", Edn::list(findings)),
         ("partitions", Edn::from(&JsonValue::of(&info.partitions))),
     ];
+    let outages =
+        (!info.outages.is_empty()).then(|| ("outages", Edn::from(&JsonValue::of(&info.outages))));
     let explanation_json = || ("explanation", Edn::from(&explanation.to_json()));
     let explained = (!explanation.is_empty()).then(explanation_json);
-    write_pretty(store, "results.json", &edn.with(more.into_iter().chain(explained)))?;
+    write_pretty(
+        store,
+        "results.json",
+        &edn.with(more.into_iter().chain(outages).chain(explained)),
+    )?;
     write_pretty(store, SUMMARY, &RunNumbers::of(results))?;
     let draw = || draw_report(store, info, history, Some(results), &explanation);
     let report = draw_page(store, console, "run", draw);

@@ -77,7 +77,7 @@ impl Options {
             ("--latency", !self.latency.is_zero()),
             ("--loss", self.loss > 0.0),
             ("--duplicate", self.duplicate > 0.0),
-            ("--nemesis", self.has_partitions()),
+            ("--nemesis", self.has_partitions() && self.outage_kinds().is_empty()),
         ];
         for (flag, is_set) in among_nodes {
             if is_set && self.nodes.count() == 1 {
@@ -87,7 +87,7 @@ impl Options {
         if self.latency_dist.is_some() && self.latency.is_zero() {
             notes.push("--latency-dist has no effect without --latency".into());
         }
-        if self.nemesis_interval.is_some() && !self.has_partitions() {
+        if self.nemesis_interval.is_some() && self.nemesis.is_empty() {
             notes.push("--nemesis-interval has no effect without --nemesis".into());
         }
         if self.topology.is_some() && !self.workload.has_topology() {

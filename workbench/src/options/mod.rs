@@ -1,6 +1,7 @@
 //! The flags of a run: Maelstrom's, and a few more.
 
 mod effects;
+mod faults;
 mod maelstrom;
 mod mistyped;
 mod names;
@@ -13,7 +14,7 @@ use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
 
-use clap::{Args, CommandFactory, Parser, ValueEnum};
+use clap::{Args, CommandFactory, Parser};
 use serde::Serialize;
 
 use crate::checker::{Availability, Targets};
@@ -21,11 +22,13 @@ use crate::error::Error;
 use crate::names::NodeNames;
 use crate::network::{Conditions, Distribution};
 use crate::numbers::{fraction, give, interval, millis, rate, seconds, whole};
+use crate::plan::node_faults::NodeNemesis;
 use crate::plan::scenario::{Scenario, ScenarioFile, Setting};
 use crate::plan::{Draw, Plan};
 use crate::text::counted;
 use crate::workload::broadcast::topology::Topology;
 use crate::workload::{Session, SessionOptions, WorkloadKind, WorkloadOptions};
+pub use faults::Fault;
 use maelstrom::MaelstromFlags;
 pub(crate) use mistyped::check_words;
 use names::Name;
@@ -83,7 +86,7 @@ pub struct Options {
     #[serde(skip)]
     pub nemesis: Vec<Fault>,
 
-    /// Mean time between a partition and its heal, and until the next one, in seconds [default: 10]
+    /// Mean time between a fault and its end, and until the next one, in seconds [default: 10]
     #[arg(long, value_name = "SECONDS", value_parser = interval)]
     #[serde(skip)]
     pub nemesis_interval: Option<Duration>,
@@ -128,7 +131,7 @@ pub struct Options {
     #[serde(skip)]
     pub log_net_recv: bool,
 
-    /// A file that says what happens, and when: operations, partitions, the loss of single messages
+    /// A file that says what happens, and when: operations, faults, the loss of single messages
     /// (not in Maelstrom). It also has the flags of the run
     #[arg(long, value_name = "FILE",
         conflicts_with_all = ["rate", "time_limit", "nemesis", "nemesis_interval"])]
@@ -231,7 +234,13 @@ impl Options {
             time_limit: self.time_limit,
             nemesis_interval: self.has_partitions().then(|| self.nemesis_interval()),
         };
-        Ok(Plan::drawn(draw, seed))
+        let nemesis = NodeNemesis::new(
+            &self.outage_kinds(),
+            self.nodes.count(),
+            self.nemesis_interval(),
+            seed,
+        );
+        Ok(Plan::drawn(draw, seed).with_node_faults(nemesis))
     }
 
     /// What the scenario says, if there is one.
@@ -250,7 +259,7 @@ impl Options {
             let steps = counted(scenario.steps.len(), "step");
             return format!("{workload} on {nodes}: a scenario of {steps}");
         }
-        let nemesis = if self.has_partitions() { ", partitions" } else { "" };
+        let nemesis = self.faults_in_words();
         format!(
             "{} on {}: {} s, {} per second{nemesis}",
             self.workload.name(),
@@ -278,13 +287,6 @@ impl FromStr for Options {
     fn from_str(flags: &str) -> Result<Options, clap::Error> {
         Options::parse(flags.split_whitespace())
     }
-}
-
-/// A fault that the nemesis can inject (`--nemesis`).
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum Fault {
-    /// Partition the nodes, heal the network, and so on.
-    Partition,
 }
 
 /// How many workers a run may have.

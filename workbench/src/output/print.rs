@@ -6,7 +6,7 @@ use anstyle::Style;
 
 use super::rows::Rows;
 use super::run_info::RunInfo;
-use super::summary::{panic_entry, summary};
+use super::summary::{outage_entry, panic_entry, summary};
 use crate::error::Error;
 use crate::text::wrap;
 use crate::workload::{Explanation, Results};
@@ -21,7 +21,7 @@ pub fn render_summary(
     report: Option<&str>,
     style: Style,
 ) -> String {
-    let summary = summary(results, &info.partitions);
+    let summary = summary(results, &info.partitions) + &outage_entry(&info.outages);
     let panics = panic_entry(&info.panics);
     let mut places = Rows::default();
     places.add_whole("Seed", info.seed);

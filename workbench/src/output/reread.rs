@@ -21,7 +21,8 @@ use crate::time::Time;
 use crate::workload::WorkloadKind;
 
 /// What the nemesis does.
-const NEMESIS: [&str; 2] = ["start-partition", "stop-partition"];
+const NEMESIS: [&str; 6] =
+    ["start-partition", "stop-partition", "kill", "start", "pause", "resume"];
 
 /// An event, as a line of `history.json` has it.
 #[derive(Deserialize)]

@@ -14,6 +14,7 @@ use crate::options::Options;
 use crate::record::history::History;
 use crate::record::invalid_output::InvalidOutput;
 use crate::record::journal::TrafficByKind;
+use crate::record::outages::{Outage, outages};
 use crate::record::partitions::PartitionRecord;
 use crate::record::recording::Recording;
 use crate::store::Store;
@@ -55,6 +56,9 @@ pub struct RunInfo {
     pub panics: Vec<String>,
     /// The partitions, by number.
     pub partitions: Vec<PartitionRecord>,
+    /// When nodes were down or paused.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub outages: Vec<Outage>,
     /// The time of the last event of the history; zero if there is none.
     pub end: Time,
     /// How many messages there were.
@@ -101,6 +105,7 @@ impl RunInfo {
             caveats: vec![],
             panics: vec![],
             partitions: recording.partition_records(),
+            outages: outages(&recording.history),
             end: recording.history.events().last().map_or(Time::ZERO, |event| event.time),
             traffic: recording.traffic,
             invalid_output: recording.invalid_output.clone(),

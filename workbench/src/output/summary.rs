@@ -7,6 +7,7 @@ use crate::checker::{Availability, Failures, Verdict};
 use crate::record::history::{Failure, with_reason};
 use crate::record::invalid_output::{InvalidOutput, InvalidOutputOf};
 use crate::record::journal::MessageCounts;
+use crate::record::outages::{Outage, grouped};
 use crate::record::partitions::PartitionRecord;
 use crate::text::{MAX_LISTED, counted, cut, listed};
 use crate::workload::Results;
@@ -36,6 +37,21 @@ pub fn summary(results: &Results, partitions: &[PartitionRecord]) -> String {
     summary.targets(results);
     summary.exceptions(results);
     summary.invalid_output(results);
+    summary.0.to_string()
+}
+
+/// The entry about the nodes that were down or paused, if there were any.
+pub fn outage_entry(outages: &[Outage]) -> String {
+    let mut summary = Summary::default();
+    let mut label = "Outages";
+    for (Outage { kind, from, until, .. }, nodes) in grouped(outages).take(MAX_LISTED) {
+        let until = until.map_or("the end".to_owned(), |until| until.to_string());
+        summary.line(label, format!("{from} to {until}, {}: {nodes}", kind.state()));
+        label = "";
+    }
+    if let more @ 1.. = grouped(outages).count().saturating_sub(MAX_LISTED) {
+        summary.line("", format!("and {more} more, in results.json"));
+    }
     summary.0.to_string()
 }
 
@@ -74,8 +90,17 @@ impl Summary {
             });
             self.line("", format!("not ok: {}", listed(reasons)));
         }
+        let unreachable = &results.stats.unreachable;
+        if let count @ 1.. = unreachable.count() {
+            let excuse = match (unreachable.is_excused, results.availability.verdict) {
+                (true, _) => ", which is excused",
+                (false, Verdict::Invalid) => ": see --excuse-outages",
+                (false, _) => "",
+            };
+            self.line("", format!("{count} of them met an outage of their node{excuse}"));
+        }
         let unanswered = results.stats.failures.get(&Failure::Timeout.name());
-        if total.count() > 0
+        if total.count() > unreachable.count()
             && unanswered.is_some_and(|unanswered| unanswered.count == total.count())
         {
             let words = "no node has answered anything: do they flush their output, and end each \
@@ -85,9 +110,11 @@ impl Summary {
             self.line("", words);
         }
         for f in &results.stats.never_ok {
-            let words =
-                format!("not one {f} was ok, and that makes the run invalid: history.txt says why");
-            self.line("", words);
+            let so = match results.stats.verdict {
+                Verdict::Unknown => "so the run says nothing about that",
+                _ => "and that makes the run invalid: history.txt says why",
+            };
+            self.line("", format!("not one {f} was ok, {so}"));
         }
     }
 
@@ -125,7 +152,7 @@ impl Summary {
             Some(Availability::Fraction(least)) => format!("a fraction of {least}"),
         };
         let (ok, operations) = (results.stats.total.ok, results.net.operations);
-        let operations = counted(operations, "operation");
+        let operations = counted(operations - results.stats.unreachable.excused(), "operation");
         let words = format!("{ok} of {operations} ok, {demanded} demanded");
         self.line("Availability", words);
     }

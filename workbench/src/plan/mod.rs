@@ -1,10 +1,12 @@
-//! The plan of a run: which operation when, which partition when. It is drawn from the seed, or written in
+//! The plan of a run: which operation when, which fault when. It is drawn from the seed, or written in
 //! a scenario. It does not depend on how fast nodes reply, so that a real run and a simulated one share it.
 
 pub mod generator;
 pub mod nemesis;
+pub mod node_faults;
 pub mod scenario;
 
+use std::collections::VecDeque;
 use std::time::Duration;
 
 use rand::rngs::StdRng;
@@ -12,6 +14,7 @@ use rand::seq::SliceRandom;
 
 use self::generator::{Generator, ScheduledOperation};
 use self::nemesis::{Nemesis, NemesisAction};
+use self::node_faults::{NodeFault, NodeNemesis};
 use self::scenario::{Action, Scenario, Step};
 use crate::names::NodeNames;
 use crate::network::faults::MessageFaults;
@@ -46,6 +49,9 @@ pub struct Plan {
     end: Time,
     final_time: Option<Time>,
     has_partitions: bool,
+    /// The next kills, starts, pauses and resumptions: all of a scenario, or one that has been drawn.
+    node_faults: VecDeque<(Time, NodeFault)>,
+    node_nemesis: Option<Box<NodeNemesis>>,
 }
 
 #[derive(Debug)]
@@ -78,16 +84,31 @@ impl Plan {
             end: Time::ZERO + time_limit,
             final_time: None,
             has_partitions,
+            node_faults: VecDeque::new(),
+            node_nemesis: None,
         }
+    }
+
+    /// The same with the kills and pauses that `nemesis` draws.
+    pub(crate) fn with_node_faults(self, mut nemesis: NodeNemesis) -> Plan {
+        let node_faults = nemesis.next().into_iter().collect();
+        Plan { node_faults, node_nemesis: Some(Box::new(nemesis)), ..self }
     }
 
     /// The plan that a scenario is. Where it does not say in which order the final operations come, that is
     /// drawn from `seed`.
     pub fn written(scenario: &Scenario, workers: usize, seed: u64) -> Plan {
-        let is_operation = |step: &Step| matches!(step.action, Action::Operation { .. });
-        let steps = scenario.steps.iter().rev().cloned();
-        let (operations, partitions): (Vec<Step>, Vec<Step>) = steps.partition(is_operation);
+        let (mut operations, mut partitions, mut node_faults) = (vec![], vec![], VecDeque::new());
+        for step in scenario.steps.iter().rev().cloned() {
+            match step.action {
+                Action::Operation { .. } => operations.push(step),
+                Action::Partition(_) | Action::Heal => partitions.push(step),
+                Action::Nodes(fault) => node_faults.push_front((step.at, fault)),
+            }
+        }
         Plan {
+            node_faults,
+            node_nemesis: None,
             has_partitions: !partitions.is_empty(),
             source: Source::Written {
                 operations,
@@ -127,11 +148,23 @@ impl Plan {
                 match action {
                     Action::Partition(partition) => (at, NemesisAction::Start(partition)),
                     Action::Heal => (at, NemesisAction::Stop),
-                    Action::Operation { .. } => return None,
+                    Action::Operation { .. } | Action::Nodes(_) => return None,
                 }
             }
         };
         (time < self.end).then_some((time, action))
+    }
+
+    /// When the nemesis next does something to nodes; none if it never does.
+    pub fn next_node_fault_time(&self) -> Option<Time> {
+        self.node_faults.front().map(|(time, _)| *time).filter(|time| *time < self.end)
+    }
+
+    /// Takes the next thing that it does to nodes, if that is due by `time`.
+    pub fn take_node_fault(&mut self, time: Time) -> Option<(Time, NodeFault)> {
+        self.next_node_fault_time().filter(|due| *due <= time)?;
+        self.node_faults.extend(self.node_nemesis.as_mut().and_then(Iterator::next));
+        self.node_faults.pop_front()
     }
 
     /// What becomes of single messages.
@@ -193,10 +226,13 @@ impl Plan {
             };
             steps.push(Step { at, action });
         }
+        while let Some((at, fault)) = self.take_node_fault(Time::MAX) {
+            steps.push(Step { at, action: Action::Nodes(fault) });
+        }
         while let Some(planned) = self.next_operation(session) {
             steps.push(Step { at: planned.time, action: planned.into() });
         }
-        // At the same moment, the partition comes before the operation, as in a run.
+        // At the same moment, faults come before the operation, as in a run.
         steps.sort_by_key(|step| step.at);
         let faults = self.take_faults();
         let final_order = session.final_operations().map(|_| self.final_order());

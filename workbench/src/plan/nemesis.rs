@@ -46,8 +46,7 @@ impl Iterator for Nemesis {
 
     fn next(&mut self) -> Option<(Time, NemesisAction)> {
         let time = self.time;
-        let gap = self.rng.random::<f64>() * 2.0 * self.interval.as_secs_f64() * 1000.0;
-        self.time = time + Duration::from_millis(gap as u64);
+        self.time = time + gap(self.interval, &mut self.rng);
         self.is_partitioned = !self.is_partitioned;
         if !self.is_partitioned {
             return Some((time, NemesisAction::Stop));
@@ -56,6 +55,11 @@ impl Iterator for Nemesis {
         self.partitions += 1;
         Some((time, NemesisAction::Start(partition)))
     }
+}
+
+/// The time from one action to the next.
+pub(super) fn gap(interval: Duration, rng: &mut StdRng) -> Duration {
+    Duration::from_millis((rng.random::<f64>() * 2.0 * interval.as_secs_f64() * 1000.0) as u64)
 }
 
 #[cfg(test)]

@@ -31,7 +31,10 @@ pub fn value(event: &Event) -> Edn {
         Value::None => Edn::Nil,
         Value::Set(elements) => Edn::Vector(elements.iter().map(|json| Edn::from(&json)).collect()),
         Value::Json(json) if event.process == Process::Nemesis => match Edn::from(json) {
-            Edn::Vector(items) => {
+            Edn::Map(nodes) => {
+                Edn::Map(nodes.into_iter().map(|(node, state)| (node, word(state))).collect())
+            }
+            Edn::Vector(items) if event.f == "start-partition" => {
                 Edn::Vector(items.into_iter().map(|item| sets(word(item))).collect())
             }
             other => word(other),

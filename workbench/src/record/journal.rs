@@ -33,6 +33,11 @@ pub enum Fate<T = Time> {
         /// When it was due.
         at: T,
     },
+    /// Its receiver was down.
+    Missed {
+        /// When it was due.
+        at: T,
+    },
     /// The run ended before it arrived.
     UnderWay,
 }
@@ -74,7 +79,7 @@ pub struct Journal {
 }
 
 /// A line of the journal: a JSON object with these fields in this order. A message has `delivered`,
-/// or `dropped` and `partition`, or `lost`, or none of them if the run ended first. The second copy
+/// or `dropped` and `partition`, or `lost`, or `missed`, or none of them if the run ended first. The second copy
 /// of a message (`--duplicate`) has a line of its own. Times are nanoseconds since the main phase
 /// began.
 #[derive(Debug, Serialize, Deserialize)]
@@ -101,6 +106,9 @@ pub struct JournalLine<'a> {
     /// When it would have arrived, had it not been lost (`--loss`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lost: Option<Time>,
+    /// When it found its receiver down.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub missed: Option<Time>,
     /// Whether this is the second copy (`--duplicate`).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub duplicate: bool,
@@ -129,10 +137,13 @@ pub fn count_messages(journal: impl BufRead) -> io::Result<MessageCounts> {
 }
 
 impl<T> Fate<T> {
-    /// When it was delivered, dropped or found lost.
+    /// When it was delivered, dropped, missed or found lost.
     pub fn time(self) -> Option<T> {
         match self {
-            Fate::Delivered { at } | Fate::Dropped { at, .. } | Fate::Lost { at } => Some(at),
+            Fate::Delivered { at }
+            | Fate::Dropped { at, .. }
+            | Fate::Lost { at }
+            | Fate::Missed { at } => Some(at),
             Fate::UnderWay => None,
         }
     }
@@ -147,6 +158,7 @@ impl JournalLine<'_> {
                 Fate::Dropped { at, partition }
             }
             JournalLine { lost: Some(at), .. } => Fate::Lost { at },
+            JournalLine { missed: Some(at), .. } => Fate::Missed { at },
             _ => Fate::UnderWay,
         }
     }
@@ -244,6 +256,7 @@ impl Journal {
             dropped: None,
             partition: None,
             lost: None,
+            missed: None,
             duplicate: envelope.disposition == Disposition::Duplicate,
             body: &envelope.body,
         };
@@ -253,6 +266,7 @@ impl Journal {
                 (line.dropped, line.partition) = (Some(time(at)), Some(partition));
             }
             Fate::Lost { at } => line.lost = Some(time(at)),
+            Fate::Missed { at } => line.missed = Some(time(at)),
             Fate::UnderWay => {}
         }
         let written = serde_json::to_writer(&mut *out, &line).map_err(io::Error::from);

@@ -33,7 +33,7 @@ pub struct Traffic {
     pub sent: Series,
     /// Messages delivered.
     pub delivered: Series,
-    /// Messages that a partition stopped, or that the network lost.
+    /// Messages that a partition stopped, that the network lost, or whose receiver was down.
     pub dropped: Series,
     /// Messages of the set-up, which are not counted above.
     pub set_up: u64,
@@ -105,7 +105,7 @@ impl Traffic {
                 self.dropped.add(place(at));
                 self.dropped_by.get_mut(partition).into_iter().for_each(|count| *count += 1);
             }
-            Fate::Lost { at } => self.dropped.add(place(at)),
+            Fate::Lost { at } | Fate::Missed { at } => self.dropped.add(place(at)),
             Fate::UnderWay => self.under_way += 1,
         }
     }

@@ -8,14 +8,14 @@ mod queue;
 mod released;
 mod workers;
 
-use serde_json::{Value as Json, json};
+use serde_json::Value as Json;
 
 use crate::console::Phase;
 use crate::error::Error;
 use crate::options::Options;
 use crate::plan::nemesis::NemesisAction;
 use crate::record::recording::Recording;
-use crate::run::event_loop::{EventLoop, RunInputs};
+use crate::run::event_loop::{EventLoop, RunInputs, init};
 
 pub use released::check;
 
@@ -51,8 +51,7 @@ impl Run<'_> {
     async fn set_up(&mut self) -> Result<(), Error> {
         self.events.begin_phase(Phase::SetUp);
         let nodes = &self.options.nodes;
-        let init = |node| json!({"type": "init", "node_id": &nodes[node], "node_ids": nodes});
-        self.ask_every_node(init, "init_ok").await?;
+        self.ask_every_node(|node| init(nodes, node), "init_ok").await?;
         if self.events.has_topology() {
             let topology = self.options.topology.unwrap_or_default().message(nodes);
             self.ask_every_node(|_| topology.clone(), "topology_ok").await?;
@@ -75,7 +74,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Operations and partitions, until the time is up and every operation has ended.
+    /// Operations and faults, until the time is up and every operation has ended.
     async fn main_phase(&mut self) -> Result<(), Error> {
         self.events.begin_main_phase();
         self.events.end_phase_at(self.events.plan().end());
@@ -85,15 +84,16 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Heals the network, and gives the nodes time to recover.
+    /// Heals the network, brings back every node, and gives them time to recover.
     async fn recovery(&mut self) -> Result<(), Error> {
         let healed = self.events.phase_end();
         if self.events.plan().has_partitions() {
             self.events.act(healed, NemesisAction::Stop);
         }
+        self.events.end_outages(healed);
         self.events.begin_phase(Phase::Recovery);
         self.events.end_phase_at(self.events.plan().final_time(healed));
-        while !self.events.is_phase_over() {
+        while !self.events.is_phase_over() || self.events.any_restarting() {
             self.events.advance().await?;
         }
         Ok(())

@@ -36,8 +36,8 @@ const FILES: [&str; 21] = [
 const FOLDERS: [&str; 2] = ["example", "node-logs"];
 
 impl Store {
-    /// A file in the folder that no version of the workbench has put there, if there is one. Links and hidden files do
-    /// not count.
+    /// A file in the folder that no version of the workbench has put there, if there is one. Links, hidden files and
+    /// the nodes' own do not count.
     pub fn foreign_file(&self) -> Result<Option<PathBuf>, Error> {
         let found = foreign_file(&self.path).map_err(Error::path("read", &self.path))?;
         Ok(found.map(|path| path.strip_prefix(&self.path).unwrap_or(&path).to_owned()))
@@ -57,7 +57,7 @@ fn foreign_file(folder: &Path) -> io::Result<Option<PathBuf>> {
         let entry = entry?;
         let (path, kind, name) = (entry.path(), entry.file_type()?, entry.file_name());
         let name = name.to_string_lossy();
-        if kind.is_symlink() || name.starts_with('.') {
+        if kind.is_symlink() || name.starts_with('.') || name == "node-disks" {
             continue;
         }
         let is_log = folder.ends_with("node-logs") && name.ends_with(".log");

@@ -170,6 +170,11 @@ impl Store {
         self.path.join("node-logs")
     }
 
+    /// The folder in which each real node has one for its files.
+    pub fn node_disks(&self) -> PathBuf {
+        self.path.join("node-disks")
+    }
+
     /// Whether it is the folder of a sweep, finished or not.
     pub fn is_sweep(&self) -> bool {
         ["runs.jsonl", "runs.jsonl.part"].into_iter().any(|name| self.has(name))

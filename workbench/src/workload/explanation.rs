@@ -8,6 +8,7 @@ use std::ops::Range;
 use super::grid::Grid;
 use crate::json_key::JsonValue;
 use crate::record::history::Failure;
+use crate::record::outages::{Outage, OutageKind};
 use crate::record::partitions::PartitionRecord;
 use crate::text::{counted, joined, wrap};
 use crate::time::Time;
@@ -34,6 +35,17 @@ pub trait Reason: Any + fmt::Debug + Send + Sync {
 
     /// What a picture shows of it.
     fn focus(&self) -> Focus;
+
+    /// The nodes whose last outage may matter, each with the moment of its operation. None if the reason's own
+    /// sentences tell of outages.
+    fn suspects(&self) -> Vec<(String, Time)> {
+        match self.focus().messages {
+            FocusMessages::AskedAt(nodes)
+            | FocusMessages::Answers(nodes)
+            | FocusMessages::Replies(_, nodes) => nodes,
+            FocusMessages::Value(_) | FocusMessages::Requests(..) => vec![],
+        }
+    }
 }
 
 /// What a picture of a broken promise shows.
@@ -67,6 +79,8 @@ pub struct Explanation {
     pub reasons: Vec<Box<dyn Reason>>,
     /// How many more there were, by what is wrong with them.
     pub unexplained: Vec<(&'static str, usize)>,
+    /// The outages of the run.
+    pub outages: Vec<Outage>,
 }
 
 /// An explanation in sentences.
@@ -141,7 +155,7 @@ impl Explanation {
             }
             explained = explained.saturating_sub(count);
         }
-        Explanation { reasons, unexplained }
+        Explanation { reasons, unexplained, outages: vec![] }
     }
 
     /// The reasons of one type.
@@ -180,7 +194,26 @@ impl Explanation {
 
     /// Every explanation, in order.
     pub fn paragraphs(&self, partitions: &[PartitionRecord]) -> impl Iterator<Item = Paragraph> {
-        self.reasons.iter().map(|reason| reason.in_words(partitions))
+        self.reasons.iter().map(|reason| {
+            let mut paragraph = reason.in_words(partitions);
+            let outages = self.outages_before(&**reason).into_iter().take(MAX_SHOWN);
+            paragraph.lines.extend(outages.map(Outage::in_words));
+            paragraph
+        })
+    }
+
+    /// The last kill of each of a reason's suspects, or else its last pause.
+    fn outages_before(&self, reason: &dyn Reason) -> Vec<&Outage> {
+        let suspects = reason.suspects();
+        let last = suspects.iter().filter_map(|(node, time)| {
+            let before =
+                self.outages.iter().filter(|outage| outage.node == *node && outage.from <= *time);
+            before.max_by_key(|outage| outage.kind == OutageKind::Killed)
+        });
+        let mut outages: Vec<&Outage> = last.collect();
+        outages.sort_by_key(|outage| (outage.from, &outage.node));
+        outages.dedup();
+        outages
     }
 
     /// What there is after the first `shown` explanations, and where to find it, in a sentence; none

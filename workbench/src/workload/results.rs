@@ -10,13 +10,14 @@ use super::values::{ValueOperation, ValuesResults};
 use super::{Explanation, Tile, WorkloadKind, WorkloadOptions, costs};
 use crate::checker::{
     Availability, AvailabilityResults, Exception, Finding, NetResults, StatsResults, Target,
-    Targets, Verdict, availability, exceptions, net, stats, targets,
+    Targets, Unreachable, Verdict, availability, exceptions, net, stats, targets,
 };
 use crate::edn::Edn;
 use crate::names::NodeNames;
 use crate::record::history::History;
 use crate::record::invalid_output::InvalidOutput;
 use crate::record::journal::TrafficByKind;
+use crate::record::outages::outages;
 
 /// What a run left behind to be judged.
 #[derive(Debug, Clone, Copy)]
@@ -152,8 +153,11 @@ pub struct Results {
 /// Runs every check on `input`.
 pub fn check(input: &Input) -> Results {
     let (history, nodes) = (input.history, input.nodes);
-    let stats = stats::check(history, |f| input.workload.must_succeed(f));
-    let availability = availability::check(history, input.availability);
+    let unreachable = Unreachable::find(history, nodes, input.targets.excuse_outages);
+    let availability =
+        availability::check_excusing(history, input.availability, unreachable.excused());
+    let stats =
+        stats::check(history, |f| input.workload.must_succeed(f)).with_unreachable(unreachable);
     let workload = SharedResults(input.workload.check(input));
     let net = net::check(history, input.traffic);
     let latencies = workload.values().and_then(|values| values.set_full.stable_latencies);
@@ -184,6 +188,7 @@ impl Results {
         mut journal: impl BufRead + Seek,
     ) -> io::Result<Explanation> {
         let mut explanation = self.workload.explain(nodes, history, &mut journal)?;
+        explanation.outages = outages(history);
         let is_missed = |target: &&Target| {
             target.name == targets::MESSAGES && target.verdict() == Verdict::Invalid
         };
@@ -212,7 +217,7 @@ impl Results {
         let never_ok = self.stats.verdict != Verdict::Valid;
         let missed = self.targets.iter().any(|target| target.verdict() != Verdict::Valid);
         let malformed: usize = self.exceptions.iter().map(|exception| exception.count).sum();
-        let failures: usize = self.stats.failures.values().map(|failures| failures.count).sum();
+        let failures = self.stats.unexcused_failures();
         let others = [
             (Finding::MISSED_TARGETS, missed),
             (Finding::NEVER_OK, never_ok),

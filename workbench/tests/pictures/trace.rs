@@ -131,6 +131,7 @@ fn expected(
             Fate::Delivered { .. } => 'd',
             Fate::Dropped { .. } => 'p',
             Fate::Lost { .. } => 'l',
+            Fate::Missed { .. } => 'm',
             Fate::UnderWay => 'u',
         },
         duplicate: message.duplicate,

@@ -16,6 +16,7 @@ mod good_runs;
 mod lines;
 mod logs;
 mod nodes;
+mod outages;
 mod programs;
 mod replies;
 mod report;
@@ -26,6 +27,8 @@ mod stored;
 mod surroundings;
 mod transactions;
 mod watch;
+#[path = "../outages/wrong/mod.rs"]
+mod wrong;
 
 use std::process::ExitCode;
 
@@ -69,6 +72,7 @@ fn main() -> ExitCode {
         signals::tests(),
         simulated::tests(),
         watch::tests(),
+        outages::tests(),
         ends::tests(),
         replies::tests(),
         report::tests(),

@@ -10,8 +10,8 @@ use common::{ErrorCode, Handler, Mutex, Node, Result};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::bad_nodes;
 use crate::transactions::KeepsWhatItAborts;
+use crate::{bad_nodes, wrong};
 
 /// Becomes the node of that name. Every node first prints its process id.
 pub fn run(name: &str) -> ExitCode {
@@ -24,7 +24,7 @@ pub fn run(name: &str) -> ExitCode {
         "counts-in-lin-kv" => common::run::<Counts>(),
         "keeps-logs" => common::run::<KeepsLogs>(),
         "keeps-what-it-aborts" => common::run::<KeepsWhatItAborts>(),
-        _ => bad_nodes::run(name),
+        _ => wrong::named(name).map_or_else(|| bad_nodes::run(name), |case| (case.process)()),
     }
 }
 

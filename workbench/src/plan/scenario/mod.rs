@@ -28,6 +28,7 @@ use std::time::Duration;
 use serde_json::Value as Json;
 
 use super::generator::{Assignment, ScheduledOperation};
+use super::node_faults::NodeFault;
 use crate::network::faults::MessageFaults;
 use crate::network::partition::Partition;
 use crate::time::Time;
@@ -36,7 +37,7 @@ use crate::workload::Request;
 /// What happens in a run, in the order of the times.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 pub struct Scenario {
-    /// Operations and partitions.
+    /// Operations, partitions, kills and pauses.
     pub steps: Vec<Step>,
     /// What becomes of single messages.
     pub faults: MessageFaults,
@@ -73,6 +74,8 @@ pub enum Action {
     Partition(Partition),
     /// The network heals.
     Heal,
+    /// Nodes are killed, started, paused or resumed.
+    Nodes(NodeFault),
 }
 
 impl Scenario {

@@ -1,5 +1,7 @@
 //! Reads the steps and faults of a scenario.
 
+use std::collections::BTreeSet;
+
 use toml::de::{DeTable, DeValue};
 
 use super::entries::{Entries, array, json, millis, string, time, whole};
@@ -10,6 +12,8 @@ use crate::names::NodeNames;
 use crate::network::faults::{MessageFault, MessageFaults, MessagePlace};
 use crate::network::partition::Partition;
 use crate::plan::generator::Assignment;
+use crate::plan::node_faults::NodeFault;
+use crate::record::outages::Verb;
 use crate::text::listed;
 use crate::workload::{Request, Session, SessionOptions, WorkloadKind};
 
@@ -80,10 +84,16 @@ impl Reader<'_> {
             Action::Heal
         } else if let Some(op) = entries.take("op") {
             self.operation(op, &mut entries)?
+        } else if let Some((verb, nodes)) =
+            Verb::ALL.into_iter().find_map(|verb| Some((verb, entries.take(verb.name())?)))
+        {
+            Action::Nodes(NodeFault { verb, nodes: self.nodes(verb.name(), nodes)? })
         } else {
-            return Err(entries.missing("op", "or `partition` or `heal`: what happens"));
+            let others =
+                "or `partition`, `heal`, `kill`, `start`, `pause` or `resume`: what happens";
+            return Err(entries.missing("op", others));
         };
-        entries.end("at, node, op and value, or at and partition, or at and heal")?;
+        entries.end("at, node, op and value, or at and one of partition, heal, kill, start, pause and resume")?;
         Ok(Step { at, action })
     }
 
@@ -137,6 +147,26 @@ impl Reader<'_> {
 
     fn node(&self, item: &Item) -> Result<usize, Mistake> {
         self.node_named(string("node", item)?, item)
+    }
+
+    /// `"n1"`, `"n0 n2"`, `["n0", "n2"]` or `"all"`
+    fn nodes(&self, key: &str, item: &Item) -> Result<Vec<usize>, Mistake> {
+        let unfit = || {
+            let what = format!("`{key}` takes nodes in quotes, as in \"n1\", \"n0 n2\" or \"all\"");
+            Mistake::new(item.span(), what)
+        };
+        let (all, mut nodes) = (self.setting.nodes, BTreeSet::new());
+        for item in item.get_ref().as_array().map_or(std::slice::from_ref(item), |list| list) {
+            let names = item.get_ref().as_str().ok_or_else(unfit)?;
+            for name in names.split(',').flat_map(str::split_whitespace) {
+                if name == "all" && all.place(name).is_none() {
+                    nodes.extend(0..all.count());
+                } else {
+                    nodes.insert(self.node_named(name, item)?);
+                }
+            }
+        }
+        if nodes.is_empty() { Err(unfit()) } else { Ok(nodes.into_iter().collect()) }
     }
 
     fn node_named(&self, name: &str, item: &Item) -> Result<usize, Mistake> {

@@ -74,6 +74,12 @@ fn step_fields(step: &Step, nodes: &NodeNames) -> String {
         }
         Action::Partition(partition) => format!("partition = {}", cuts(partition, nodes)),
         Action::Heal => "heal = true".into(),
+        Action::Nodes(fault) => {
+            let names: Vec<&str> = fault.nodes.iter().map(|node| &nodes[*node]).collect();
+            let is_all = names.len() == nodes.count().max(2) && nodes.place("all").is_none();
+            let names = if is_all { "all".to_owned() } else { names.join(" ") };
+            format!("{} = {}", fault.verb.name(), quoted(&names))
+        }
     };
     format!("at = {}, {what}", seconds(step.at))
 }

@@ -35,7 +35,7 @@ pub fn busiest_window(
         messages.retain(|message| subject.messages.contains(&message.id));
     }
     let is_kept = |message: &&DiagramMessage| {
-        matches!(message.fate, Fate::Dropped { .. } | Fate::Lost { .. })
+        matches!(message.fate, Fate::Dropped { .. } | Fate::Lost { .. } | Fate::Missed { .. })
     };
     let first = messages
         .first()

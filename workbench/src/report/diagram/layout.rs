@@ -6,6 +6,7 @@ use super::selection::{DiagramMessage, Direction, Selection};
 use super::text::headline;
 use crate::endpoint::Endpoint;
 use crate::record::journal::Fate;
+use crate::record::outages::Outage;
 use crate::record::partitions::PartitionRecord;
 use crate::time::Time;
 
@@ -21,6 +22,8 @@ pub const HEADLINE: f64 = 17.0;
 const FIRST: f64 = 36.0;
 /// From a lifeline to the place before it where a message is dropped if no wall is in its way.
 const GATE_WIDTH: f64 = 15.0;
+/// A restart that takes no time must be seen, too.
+const MIN_OUTAGE_WIDTH: f64 = 4.0;
 
 /// A diagram, before it is written.
 pub struct Layout<'a> {
@@ -61,6 +64,8 @@ pub enum End {
     Dropped,
     /// Lost by the network.
     Lost,
+    /// At a receiver that is down.
+    Missed,
     /// At the edge of the picture.
     Edge,
 }
@@ -158,6 +163,19 @@ impl<'a> Layout<'a> {
         self.left() + self.moments.end(time)
     }
 
+    /// The outages in the window, each with the two ends of its part of a lifeline.
+    pub fn outages(&self) -> impl Iterator<Item = (&Outage, Point, Point)> {
+        let (info, window) = (&self.selection.message_window.info, self.selection.window);
+        let shown = info.outages.iter().filter(move |outage| outage.meets(window.from, window.to));
+        shown.filter_map(move |outage| {
+            let y = self.row(self.lanes.lane(info.nodes.endpoint(&outage.node)?)?);
+            let until = outage.until.filter(|until| *until <= window.to);
+            let left = self.begin(outage.from.max(window.from));
+            let right = until.map_or(self.right(), |until| self.begin(until));
+            Some((outage, Point { x: left, y }, Point { x: right.max(left + MIN_OUTAGE_WIDTH), y }))
+        })
+    }
+
     fn row_of(&self, end: Endpoint) -> f64 {
         self.row(self.lanes.lane(end).unwrap_or_default())
     }
@@ -203,6 +221,7 @@ impl<'a> Layout<'a> {
                 (self.stop(number, source, target), End::Dropped)
             }
             Fate::Lost { .. } => (middle(source, target), End::Lost),
+            Fate::Missed { .. } => (target, End::Missed),
             Fate::UnderWay => (middle(source, target), End::Edge),
         };
         let window = self.selection.window;

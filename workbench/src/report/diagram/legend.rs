@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use super::layout::{End, Layout, Shape};
 use super::selection::{DiagramMessage, Direction};
 use crate::endpoint::Endpoint;
+use crate::record::outages::OutageKind;
 
 /// A sign that may occur in a picture. They are explained in this order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -25,6 +26,8 @@ pub enum Sign {
     Dropped,
     /// A line of dashes and dots that ends in an open circle.
     Lost,
+    /// A dashed line that ends in a cross on a lifeline.
+    Missed,
     /// An arrow with two heads.
     Duplicate,
     /// An arrow's line without a head.
@@ -33,6 +36,8 @@ pub enum Sign {
     Walled,
     /// A shaded band without one.
     Unwalled,
+    /// A bar on a lifeline.
+    Outage(OutageKind),
     /// A shade on a moment.
     Wide,
 }
@@ -48,6 +53,7 @@ pub fn signs(layout: &Layout) -> Vec<Sign> {
         bands.map(|band| if band.walls.is_empty() { Sign::Unwalled } else { Sign::Walled }),
     );
     signs.extend(layout.moments.wide().next().map(|_| Sign::Wide));
+    signs.extend(layout.outages().map(|(outage, ..)| Sign::Outage(outage.kind)));
     signs.sort_unstable();
     signs.dedup();
     signs
@@ -60,6 +66,7 @@ pub fn of(message: &DiagramMessage, shape: &Shape) -> (Sign, Option<Sign>) {
         Shape::Answer(_) => (Sign::Answer, None),
         Shape::Line { end: End::Dropped, .. } => (Sign::Dropped, None),
         Shape::Line { end: End::Lost, .. } => (Sign::Lost, None),
+        Shape::Line { end: End::Missed, .. } => (Sign::Missed, None),
         Shape::Line { end, .. } => {
             let first = match message.part {
                 Direction::Reply { from: Endpoint::Service(_), .. } => Sign::ServiceReply,
@@ -87,6 +94,9 @@ impl Sign {
             Sign::ServiceReply => "a service's reply",
             Sign::Dropped => "dropped by a partition, with its receiver",
             Sign::Lost => "lost by the network",
+            Sign::Missed => "its receiver is down",
+            Sign::Outage(OutageKind::Killed) => "down: killed, and not yet restarted",
+            Sign::Outage(OutageKind::Paused) => "paused: messages wait for it",
             Sign::Duplicate => "the same message, arriving again",
             Sign::Edge => "in flight at the edge of the picture",
             Sign::Walled => "a partition: no message crosses the dashed line",
@@ -101,10 +111,10 @@ impl Sign {
             Sign::Value(_) | Sign::Request => "request",
             Sign::Answer => "answer",
             Sign::Reply | Sign::ServiceReply => "reply",
-            Sign::Dropped => "dropped",
+            Sign::Dropped | Sign::Missed => "dropped",
             Sign::Lost => "lost",
             Sign::Message | Sign::Duplicate | Sign::Edge => "message",
-            Sign::Walled | Sign::Unwalled | Sign::Wide => "ground",
+            Sign::Walled | Sign::Unwalled | Sign::Outage(_) | Sign::Wide => "ground",
         }
     }
 }

@@ -8,6 +8,7 @@ use super::legend::{self, ROW, SAMPLE, Sign};
 use super::selection::{DiagramMessage, Direction};
 use super::text::{headline, label, title};
 use super::{axis, shapes};
+use crate::record::outages::OutageKind;
 use crate::text::Escaped;
 
 /// The looks of the picture.
@@ -69,9 +70,11 @@ fn summary(layout: &Layout) -> String {
     let window = layout.selection.window;
     let has_services = !layout.selection.services.is_empty();
     let between = if has_services { "Messages between them" } else { "Messages between nodes" };
+    let outages: String =
+        layout.outages().map(|(outage, ..)| format!(" {}.", outage.in_words())).collect();
     format!(
         "Space-time diagram of {} from {} to {}. {between}: {} delivered, {} dropped by \
-         a partition, {} lost by the network.",
+         a partition, {} lost by the network.{outages}",
         names.join(", "),
         window.from,
         window.to,
@@ -122,6 +125,11 @@ impl Picture {
             self.text("name", Point { x: 16.0, y: y + 5.0 }, name);
             self.text("name", Point { x: right + 10.0, y: y + 5.0 }, name);
         }
+        for (outage, from, to) in layout.outages() {
+            put!(self, "<g><title>{}</title>", Escaped(&outage.in_words()));
+            self.outage(outage.kind, from, to);
+            put!(self, "</g>");
+        }
         let mut to_scale = left;
         for (from, to, _) in axis::wide(layout) {
             self.path("axis", &format!("M{to_scale:.1} {axis:.1}H{from:.1}"));
@@ -132,6 +140,16 @@ impl Picture {
             self.path("axis", &format!("M{:.1} {axis:.1}v5", tick.x));
             self.text("middle", Point { x: tick.x, y: axis + 17.0 }, &tick.text);
         }
+    }
+
+    /// Draws a bar on a lifeline, in Jepsen's colours. That of a pause is thinner, for those who can't tell them apart.
+    fn outage(&mut self, kind: OutageKind, from: Point, to: Point) {
+        let (colour, width) = match kind {
+            OutageKind::Killed => ("#E9A4A0", 16),
+            OutageKind::Paused => ("#A0B1E9", 8),
+        };
+        let line = shapes::line(from, to);
+        put!(self, r#"<path stroke="{colour}" stroke-width="{width}" opacity="0.7" d="{line}"/>"#);
     }
 
     /// Draws a partition, and says what it is if there is room to the right of `free`.
@@ -222,7 +240,7 @@ impl Picture {
         match end {
             End::Delivered => return self.arrow(from, to, if twice { 2 } else { 1 }),
             End::Edge => self.path("line", &shapes::line(from, to)),
-            End::Dropped => {
+            End::Dropped | End::Missed => {
                 self.path("line", &shapes::line(from, to));
                 self.path("end", &shapes::cross(to));
             }
@@ -299,7 +317,8 @@ impl Picture {
             }
             Sign::Message | Sign::Reply | Sign::ServiceReply => self.arrow(from, to, 1),
             Sign::Duplicate => self.arrow(from, to, 2),
-            Sign::Dropped => self.line(from, to, End::Dropped, false),
+            Sign::Outage(kind) => self.outage(kind, from, to),
+            Sign::Dropped | Sign::Missed => self.line(from, to, End::Dropped, false),
             Sign::Lost => self.line(from, to, End::Lost, false),
             Sign::Edge => self.line(from, to, End::Edge, false),
             Sign::Walled | Sign::Unwalled => {

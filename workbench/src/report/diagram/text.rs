@@ -88,6 +88,7 @@ pub fn title(message: &DiagramMessage, info: &RunInfo) -> String {
             format!("dropped at {time} by the partition {sides}")
         }
         Fate::Lost { at: time } => format!("lost by the network, noticed at {time}"),
+        Fate::Missed { at: time } => format!("its receiver was down at {time}"),
         Fate::UnderWay => "still under way when the run ended".to_owned(),
     };
     let again = if message.duplicate { ", the second copy" } else { "" };

@@ -25,6 +25,7 @@ use super::policy::policy;
 use super::replay::{self, Caption, Replay};
 use super::traffic::Traffic;
 use crate::output::run_info::RunInfo;
+use crate::record::outages::changes;
 use crate::store::Store;
 use crate::text::{escape_control, truncate};
 use crate::workload::explanation::TextBox;
@@ -183,6 +184,10 @@ pub(super) fn player(
             captions.push(Caption { at, text: "The network is healed.".to_owned() });
         }
     }
+    captions.extend(
+        changes(&info.outages).into_iter().map(|(at, text)| Caption { at, text: text + "." }),
+    );
+    captions.sort_by_key(|caption| caption.at);
     // What goes wrong first is what one has come to see.
     let first = explanation.paragraphs(&info.partitions).next();
     let at = first.map(|paragraph| paragraph.at);

@@ -7,6 +7,7 @@ use crate::json_key::JsonValue;
 use crate::output::run_info::RunInfo;
 use crate::record::invalid_output::InvalidOutputOf;
 use crate::record::journal::TrafficByKind;
+use crate::record::outages::grouped;
 use crate::report::operations::ShownOperation;
 use crate::report::traffic::Traffic;
 use crate::text::{counted, truncate};
@@ -75,6 +76,7 @@ pub fn tables(
         tables.extend(results.workload.values().map(|values| stable_latencies(&values.set_full)));
     }
     tables.push(partitions(info, traffic));
+    tables.push(outages(info));
     tables.extend(results.map(violations));
     tables.retain(|table| !table.rows.is_empty());
     tables
@@ -154,6 +156,20 @@ fn stable_latencies(results: &SetFullResults) -> Table {
         rows: rows.collect(),
         note: "From when a value was known until the last read that missed it began.".to_owned(),
         is_numeric: true,
+    }
+}
+
+fn outages(info: &RunInfo) -> Table {
+    let rows = grouped(&info.outages).take(MAX_LISTED).map(|(outage, nodes)| {
+        let until = outage.until.map_or("the end".to_owned(), whole);
+        vec![whole(outage.from), until, outage.kind.state().to_owned(), nodes]
+    });
+    Table {
+        caption: "Outages",
+        head: vec!["from", "until", "state", "nodes"],
+        rows: rows.collect(),
+        note: more(grouped(&info.outages).count()),
+        is_numeric: false,
     }
 }
 

@@ -58,13 +58,20 @@ fn points(results: &Results) -> Vec<String> {
         true => operations - stats.total.ok,
         false => stats.failures.values().map(|failures| failures.count).sum(),
     };
+    let values = results.workload.values();
+    let mut lacked = values.and_then(|values| incomplete(&values.incomplete));
+    // With outages, operations fail whatever the nodes do.
+    points.extend(lacked.take_if(|_| stats.unreachable.count() > 0));
     if failed > 0 {
         let all = counted(operations, "operation");
         let so = if is_short { ", which is more than was allowed" } else { "" };
-        points.push(format!("{failed} of {all} did not succeed{so}"));
+        let out = match stats.unreachable.count() {
+            0 => String::new(),
+            count => format!("; {count} of them met an outage of their node"),
+        };
+        points.push(format!("{failed} of {all} did not succeed{so}{out}"));
     }
-    let values = results.workload.values();
-    points.extend(values.and_then(|values| incomplete(&values.incomplete)));
+    points.extend(lacked);
     let missed = results.targets.iter().filter(|target| target.verdict() != Verdict::Valid);
     points.extend(missed.map(|target| format!("A target was missed: {}", target.in_words())));
     let violations = [

@@ -1,4 +1,4 @@
-//! What every plot has: a title, axes, the partitions behind it all, a legend, and the dark.
+//! What every plot has: a title, axes, the faults behind it all, a legend, and the dark.
 
 use std::fmt::Write as _;
 use std::io;
@@ -12,8 +12,9 @@ use plotters::style::text_anchor::{HPos, Pos, VPos};
 use super::marks::{Mark, colour};
 use super::ticks::{Tick, ticks_between, ticks_within};
 use crate::output::run_info::RunInfo;
-use crate::record::partitions::PartitionRecord;
+use crate::record::outages::{OutageKind, grouped};
 use crate::text::wrap_to;
+use crate::time::Time;
 
 /// How wide a plot is, in pixels of which a screen may make more or fewer: a phone shows all of it.
 const WIDTH: u32 = 400;
@@ -50,7 +51,7 @@ pub struct Frame<'a> {
 
 /// What the horizontal axis is.
 pub enum Across<'a> {
-    /// The time of a run, with its partitions.
+    /// The time of a run, with its faults.
     Time(&'a RunInfo),
     /// Numbers between two ends, and what they are.
     Numbers { words: &'static str, from: f64, to: f64 },
@@ -75,12 +76,47 @@ impl Across<'_> {
         }
     }
 
-    fn partitions(&self) -> &[PartitionRecord] {
-        match self {
-            Across::Time(info) => &info.partitions,
-            Across::Numbers { .. } => &[],
-        }
+    /// The faults that there are.
+    fn shades(&self) -> Vec<Shade> {
+        let Across::Time(info) = self else { return vec![] };
+        let partitions = info.partitions.iter().map(|partition| (partition.from, partition.until));
+        let outages = |kind| {
+            let of_kind = grouped(&info.outages).filter(|(outage, _)| outage.kind == kind);
+            of_kind.map(|(outage, _)| (outage.from, outage.until)).collect()
+        };
+        let mut shades = vec![
+            Shade {
+                words: "network partitioned",
+                colour: colour::AMBER,
+                spans: partitions.collect(),
+            },
+            Shade {
+                words: "nodes down",
+                colour: colour::PURPLE,
+                spans: outages(OutageKind::Killed),
+            },
+            Shade {
+                words: "nodes paused",
+                colour: colour::BLUE,
+                spans: outages(OutageKind::Paused),
+            },
+        ];
+        shades.retain(|shade| !shade.spans.is_empty());
+        shades
     }
+}
+
+/// A kind of fault, and from when until when there was one.
+struct Shade {
+    words: &'static str,
+    colour: RGBColor,
+    spans: Vec<(Time, Option<Time>)>,
+}
+
+/// What an entry of the legend explains.
+enum Sample {
+    Mark(Mark),
+    Shade(RGBColor),
 }
 
 /// Something in a plot: places are seconds, or whatever the horizontal axis is, and what the vertical
@@ -103,11 +139,10 @@ pub fn end(ticks: &[Tick]) -> f64 {
     ticks.last().map_or(1.0, |tick| tick.at)
 }
 
-/// What is above a plot: the note in lines, and the legend with a place for each entry. The mark of
-/// the partitions is not one of the plot's.
+/// What is above a plot: the note in lines, and the legend with a place for each entry.
 struct Head {
     note: String,
-    legend: Vec<((i32, i32), Option<Mark>, String)>,
+    legend: Vec<((i32, i32), Sample, String)>,
     height: i32,
 }
 
@@ -173,7 +208,7 @@ impl Frame<'_> {
             .x_label_area_size(44)
             .y_label_area_size(widest as i32 + 34)
             .build_cartesian_2d(self.across.axis(), up)?;
-        self.partitions(chart.plotting_area())?;
+        self.faults(chart.plotting_area())?;
         let text = ("sans-serif", TEXT).into_font().color(&colour::MUTED);
         chart
             .configure_mesh()
@@ -193,10 +228,11 @@ impl Frame<'_> {
         let note = wrap_to((f64::from(WIDTH) / LETTER) as usize, "", "", &self.note);
         let mut legend = vec![];
         let mut corner = (10, 30 + NOTE * note.lines().count() as i32 + 10);
-        let entries = self.legend.iter().map(|(mark, words)| (Some(*mark), words.as_str()));
-        let partitions =
-            (!self.across.partitions().is_empty()).then_some((None, "network partitioned"));
-        for (mark, words) in entries.chain(partitions) {
+        let entries = self.legend.iter().map(|(mark, words)| (Sample::Mark(*mark), words.as_str()));
+        let shades = self.across.shades().into_iter();
+        for (mark, words) in
+            entries.chain(shades.map(|shade| (Sample::Shade(shade.colour), shade.words)))
+        {
             let width = 30 + (words.chars().count() as f64 * LETTER) as i32;
             if corner.0 > 10 && corner.0 + width > WIDTH as i32 {
                 corner = (10, corner.1 + LEGEND);
@@ -217,11 +253,11 @@ impl Frame<'_> {
         let text = font(12.0).color(&colour::INK).pos(Pos::new(HPos::Left, VPos::Center));
         for ((x, y), mark, words) in &head.legend {
             match mark {
-                Some(mark) => area.draw(&mark.at((*x, *y)))?,
-                None => {
+                Sample::Mark(mark) => area.draw(&mark.at((*x, *y)))?,
+                Sample::Shade(colour) => {
                     let swatch = [(x - 5, y - 6), (x + 5, y + 6)];
-                    area.draw(&Rectangle::new(swatch, colour::AMBER.mix(SHADE).filled()))?;
-                    area.draw(&Rectangle::new(swatch, colour::AMBER))?;
+                    area.draw(&Rectangle::new(swatch, colour.mix(SHADE).filled()))?;
+                    area.draw(&Rectangle::new(swatch, *colour))?;
                 }
             }
             area.draw(&Text::new(words.as_str(), (x + 10, *y), text.clone()))?;
@@ -229,18 +265,21 @@ impl Frame<'_> {
         Ok(())
     }
 
-    /// The partitions, as shaded bands with an edge on either side.
-    fn partitions(&self, plane: &Plane) -> Drawn {
+    /// The faults, as shaded bands with an edge on either side.
+    fn faults(&self, plane: &Plane) -> Drawn {
         let Across::Time(info) = self.across else { return Ok(()) };
         let (end, top) = (duration(info), end(&self.ticks));
-        for partition in &info.partitions {
-            let until = partition.until.unwrap_or(info.end);
-            let [from, until] = [partition.from, until].map(|time| time.seconds().clamp(0.0, end));
-            let band =
-                Rectangle::new([(from, 0.0), (until, top)], colour::AMBER.mix(SHADE).filled());
-            plane.draw(&band)?;
-            for edge in [from, until] {
-                plane.draw(&PathElement::new([(edge, 0.0), (edge, top)], colour::AMBER))?;
+        for Shade { colour, spans, .. } in self.across.shades() {
+            for (from, until) in spans {
+                let [from, until] =
+                    [from, until.unwrap_or(info.end)].map(|time| time.seconds().clamp(0.0, end));
+                plane.draw(&Rectangle::new(
+                    [(from, 0.0), (until, top)],
+                    colour.mix(SHADE).filled(),
+                ))?;
+                for edge in [from, until] {
+                    plane.draw(&PathElement::new([(edge, 0.0), (edge, top)], colour))?;
+                }
             }
         }
         Ok(())
@@ -266,7 +305,7 @@ impl Frame<'_> {
     }
 }
 
-/// How dark the shade of a partition is.
+/// How dark the shade of a fault is.
 const SHADE: f64 = 0.16;
 
 impl Item {

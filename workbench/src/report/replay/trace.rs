@@ -240,6 +240,7 @@ fn letter(fate: Fate) -> char {
         Fate::Delivered { .. } => 'd',
         Fate::Dropped { .. } => 'p',
         Fate::Lost { .. } => 'l',
+        Fate::Missed { .. } => 'm',
         Fate::UnderWay => 'u',
     }
 }

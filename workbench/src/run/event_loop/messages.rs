@@ -8,11 +8,11 @@ use serde_json::Value as Json;
 use serde_json::value::RawValue;
 
 use super::{EventLoop, PendingRequest, Scheduled};
-use crate::cluster::Backlogged;
 use crate::endpoint::Endpoint;
 use crate::fields::{Fields, is_whole_number};
 use crate::network::{Disposition, Envelope};
 use crate::record::journal::Fate;
+use crate::record::outages::OutageKind;
 use crate::run::client::Answer;
 use crate::service::Service;
 use crate::workload::client::is_ready;
@@ -58,6 +58,12 @@ impl EventLoop<'_> {
             self.journal.ended(&envelope, Fate::Lost { at: now });
             return;
         }
+        if let Endpoint::Node(node) = envelope.dest
+            && self.nodes[node].outage == Some(OutageKind::Killed)
+        {
+            self.journal.ended(&envelope, Fate::Missed { at: now });
+            return;
+        }
         self.journal.ended(&envelope, Fate::Delivered { at: now });
         if self.options.log_net_recv {
             self.show("received", &envelope);
@@ -68,9 +74,7 @@ impl EventLoop<'_> {
                 if envelope.is_between_servers() {
                     self.propagation.delivered(&envelope.body, node, self.now());
                 }
-                if let Err(Backlogged(what)) = self.cluster.deliver(node, envelope) {
-                    self.fail(node, format!("does not read: {what}, {}", self.when()));
-                }
+                self.deliver(node, envelope);
             }
             Endpoint::Client(client) => self.answer(client, &envelope),
             Endpoint::Service(service) => self.serve(service, &envelope),

@@ -1,9 +1,10 @@
-//! The event loop of a run: handles messages, operations, partitions and deadlines, one at a time.
+//! The event loop of a run: handles messages, operations, faults and deadlines, one at a time.
 
 mod final_phase;
 mod messages;
 mod nodes;
 mod operations;
+mod outages;
 mod partitions;
 mod phases;
 
@@ -39,6 +40,9 @@ use crate::time::Time;
 use crate::workload::{Request, Session};
 use final_phase::FinalPhase;
 use operations::OpenOperation;
+use outages::NodeState;
+use phases::SET_UP_LIMIT;
+pub(super) use phases::init;
 
 /// What a run needs besides its options.
 pub struct RunInputs<'a> {
@@ -71,6 +75,12 @@ enum Scheduled {
     FinalRound,
     /// The nemesis acts.
     NemesisAction(Time, NemesisAction),
+    /// The nemesis does to nodes what is planned up to that time.
+    NodeFaults(Time),
+    /// That restarted node gets `init`.
+    Init(usize),
+    /// That resumed node gets messages that have waited for it.
+    CatchUp(usize),
     /// That client's request with that message id times out.
     Timeout(u64, u64),
     /// The phase is over.
@@ -92,6 +102,7 @@ enum PendingRequest {
 pub(crate) struct EventLoop<'a> {
     options: &'a Options,
     cluster: Cluster,
+    nodes: Vec<NodeState>,
     /// Something that a node did, not yet handled.
     pending_event: Option<NodeEvent>,
     journal: Journal,
@@ -124,7 +135,7 @@ pub(crate) struct EventLoop<'a> {
     moment: Instant,
     /// When the main phase began; before that, when the run did.
     origin: Instant,
-    /// How many nodes have yet to answer during set-up.
+    /// How many nodes have yet to answer during set-up, or after a restart.
     unready: usize,
     /// When the phase ended: as planned, or later if an operation was still open.
     phase_end: Option<Time>,
@@ -140,6 +151,7 @@ impl<'a> EventLoop<'a> {
         EventLoop {
             options,
             cluster,
+            nodes: vec![NodeState::default(); options.nodes.count()],
             pending_event: None,
             journal,
             console,
@@ -226,6 +238,8 @@ impl<'a> EventLoop<'a> {
                 self.arrive(envelope);
             }
             Scheduled::Operation(planned) => {
+                // At the same moment, kills and pauses come first.
+                self.inject_node_faults(planned.time);
                 self.may_plan = true;
                 match planned.assignment {
                     Assignment::Turn(worker) => self.workers.enqueue(worker, planned.request),
@@ -246,6 +260,15 @@ impl<'a> EventLoop<'a> {
                 self.act(time, act);
                 self.show_status();
                 self.plan_act();
+            }
+            Scheduled::NodeFaults(time) => {
+                self.inject_node_faults(time);
+                self.plan_node_faults();
+            }
+            Scheduled::Init(node) => self.init_again(node),
+            Scheduled::CatchUp(node) => self.catch_up(node),
+            Scheduled::Timeout(client, _) if self.is_init_held_up(client) => {
+                self.queue.add(self.moment + SET_UP_LIMIT, due);
             }
             Scheduled::Timeout(client, msg_id) => match self.clients.give_up(client, msg_id) {
                 None => {}

@@ -51,6 +51,7 @@ impl EventLoop<'_> {
     /// Records output without a newline, which may be the reply that did not come in time.
     pub(super) fn look_for_a_newline(&mut self, node: usize) {
         if let Some(Pending { bytes, text }) = self.cluster.pending(node)
+            && self.nodes[node].outage.is_none()
             && self.unfinished.insert(node)
         {
             let reason = format!("{bytes} bytes without a newline, and no answer in time");
@@ -96,7 +97,13 @@ impl EventLoop<'_> {
     }
 
     /// Ends the run because of a node.
-    pub(super) fn fail(&mut self, node: usize, what: String) {
+    pub(super) fn fail(&mut self, node: usize, mut what: String) {
+        if let Some(time) = self.nodes[node].restarted {
+            what += &format!(
+                "\n\nIt had been killed, and was restarted at {time}. A restarted node gets no\n\
+                 topology, and other messages can come before its init."
+            );
+        }
         let recent_output = self.cluster.recent_output(node);
         let node = self.options.nodes[node].to_owned();
         self.failure.get_or_insert(Error::Node { node, what, recent_output });

@@ -4,7 +4,7 @@ use std::pin::pin;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 use tokio::time::{Instant, sleep};
 
 use super::{EventLoop, PendingRequest, Scheduled};
@@ -12,6 +12,7 @@ use crate::cluster::NodeEvent;
 use crate::console::Phase;
 use crate::endpoint::Endpoint;
 use crate::error::Error;
+use crate::names::NodeNames;
 use crate::network::Envelope;
 use crate::network::faults::MessagePlace;
 use crate::plan::Plan;
@@ -22,17 +23,24 @@ use crate::text::counted;
 use crate::time::Time;
 
 /// How long a node may take to answer `init` or `topology`.
-const SET_UP_LIMIT: Duration = Duration::from_secs(10);
+pub(super) const SET_UP_LIMIT: Duration = Duration::from_secs(10);
 
 /// How long nodes are watched after the last reply: Maelstrom takes about as long to stop them.
 const LAST_WATCH: Duration = Duration::from_millis(250);
 
+/// The body of `init` for node number `node`.
+pub fn init(nodes: &NodeNames, node: usize) -> Json {
+    json!({"type": "init", "node_id": &nodes[node], "node_ids": nodes})
+}
+
 impl EventLoop<'_> {
-    /// Sends a node a request, from a client of its own, whose reply must have the type `expected`.
-    pub fn set_up(&mut self, node: usize, body: Json, expected: &'static str) {
+    /// Sends a node a request, from a client of its own, whose reply must have the type `expected`. Gives the
+    /// client.
+    pub fn set_up(&mut self, node: usize, body: Json, expected: &'static str) -> u64 {
         self.unready += 1;
         let client = self.clients.open(node);
         self.request(client, body, PendingRequest::SetUp(node, expected), SET_UP_LIMIT);
+        client
     }
 
     /// Ends the run, because a node did not answer during set-up.
@@ -81,6 +89,7 @@ impl EventLoop<'_> {
         self.plan_status();
         // At the same moment, the partition comes before the operation.
         self.plan_act();
+        self.plan_node_faults();
         self.may_plan = true;
         self.plan_operation();
     }

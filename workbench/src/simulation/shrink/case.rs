@@ -8,7 +8,9 @@ use crate::network::faults::{MessageFault, MessageFaults, MessagePlace};
 use crate::network::partition::Partition;
 use crate::options::{Concurrency, Options};
 use crate::plan::generator::Assignment;
+use crate::plan::node_faults::NodeFault;
 use crate::plan::scenario::{Action, Scenario, Step};
+use crate::record::outages::Verb;
 use crate::text::{counted, joined};
 use crate::time::Time;
 use crate::workload::Request;
@@ -24,7 +26,7 @@ pub struct Case {
     pub scenario: Scenario,
 }
 
-/// A partition, and its heal if there is one.
+/// A partition, and its heal if there is one; or a single kill, start, pause or resumption.
 pub type Span = Vec<Step>;
 
 impl Case {
@@ -37,7 +39,7 @@ impl Case {
     pub fn request(&self, place: usize) -> Option<Request> {
         match &self.scenario.steps[place].action {
             Action::Operation { f, value, .. } => Some(Request { f, value: value.clone() }),
-            Action::Partition(_) | Action::Heal => None,
+            Action::Partition(_) | Action::Heal | Action::Nodes(_) => None,
         }
     }
 
@@ -50,12 +52,14 @@ impl Case {
         case
     }
 
-    /// Partitions with their heals, in order.
+    /// Partitions with their heals, in order, and then what is done to nodes.
     pub fn spans(&self) -> Vec<Span> {
         let mut spans: Vec<Span> = vec![];
+        let mut of_nodes = vec![];
         for step in &self.scenario.steps {
             match &step.action {
                 Action::Operation { .. } => {}
+                Action::Nodes(_) => of_nodes.push(vec![step.clone()]),
                 Action::Partition(_) => spans.push(vec![step.clone()]),
                 Action::Heal => match spans.last_mut() {
                     Some(span) if span.len() == 1 => span.push(step.clone()),
@@ -64,7 +68,7 @@ impl Case {
                 },
             }
         }
-        spans
+        [spans, of_nodes].concat()
     }
 
     /// The same with those operations and partitions alone.
@@ -81,13 +85,15 @@ impl Case {
     pub fn with_steps(&self, mut steps: Vec<Step>) -> Case {
         let started = steps.iter_mut().filter_map(|step| match &mut step.action {
             Action::Partition(partition) => Some(partition),
-            Action::Operation { .. } | Action::Heal => None,
+            Action::Operation { .. } | Action::Heal | Action::Nodes(_) => None,
         });
         started.enumerate().for_each(|(number, partition)| partition.number = number);
         let handing_over = self.options.workload.values().map(|values| values.f);
         let values = steps.iter_mut().filter_map(|step| match &mut step.action {
             Action::Operation { f, value, .. } if Some(*f) == handing_over => Some(value),
-            Action::Operation { .. } | Action::Partition(_) | Action::Heal => None,
+            Action::Operation { .. } | Action::Partition(_) | Action::Heal | Action::Nodes(_) => {
+                None
+            }
         });
         values.enumerate().for_each(|(number, value)| *value = Some(number.into()));
         let scenario = Scenario { steps, ..self.scenario.clone() };
@@ -143,6 +149,10 @@ impl Case {
                     Action::Partition(Partition::blocking(partition.number, &nodes, pairs))
                 }
                 Action::Heal => Action::Heal,
+                Action::Nodes(NodeFault { verb, nodes }) => {
+                    let nodes = nodes.iter().copied().filter_map(kept).collect();
+                    Action::Nodes(NodeFault { verb: *verb, nodes })
+                }
             };
             steps.push(Step { at: step.at, action });
         }
@@ -163,6 +173,7 @@ impl Case {
         let case = case.with_steps(steps);
         let cuts = |span: &Span| match &span[0].action {
             Action::Partition(partition) => partition.pairs().next().is_some(),
+            Action::Nodes(fault) => !fault.nodes.is_empty(),
             Action::Operation { .. } | Action::Heal => false,
         };
         let spans: Vec<Span> = case.spans().into_iter().filter(cuts).collect();
@@ -216,6 +227,17 @@ impl Case {
         Some(case)
     }
 
+    /// The same where a step spares that node; none if it does nothing to nodes, or to no other.
+    pub fn sparing(&self, place: usize, node: usize) -> Option<Case> {
+        let Action::Nodes(mut fault) = self.scenario.steps[place].action.clone() else {
+            return None;
+        };
+        fault.nodes.retain(|other| *other != node);
+        let mut case = (!fault.nodes.is_empty()).then(|| self.clone())?;
+        case.scenario.steps[place].action = Action::Nodes(fault);
+        Some(case)
+    }
+
     /// The same without the heal at a step; none if that step is something else.
     pub fn without_heal(&self, place: usize) -> Option<Case> {
         let mut steps = self.scenario.steps.clone();
@@ -256,12 +278,20 @@ impl Case {
         let partitions =
             self.scenario.steps.iter().filter(|step| matches!(step.action, Action::Partition(_)));
         let faults = self.scenario.faults.places().count();
+        let of_nodes = |verb: Verb| {
+            let is_it =
+                |step: &&Step| matches!(&step.action, Action::Nodes(fault) if fault.verb == verb);
+            let count = self.scenario.steps.iter().filter(is_it).count();
+            (count > 0).then(|| counted(count, verb.name()))
+        };
         let parts = [
             Some(counted(self.operations().len() as u64, "operation")),
             Some(counted(self.options.nodes.count() as u64, "node")),
             Some(partitions.count())
                 .filter(|count| *count > 0)
                 .map(|count| counted(count as u64, "partition")),
+            of_nodes(Verb::Kill),
+            of_nodes(Verb::Pause),
             (faults > 0).then(|| counted(faults as u64, "message fault")),
         ];
         joined(parts.into_iter().flatten(), "and")

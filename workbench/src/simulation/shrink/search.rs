@@ -96,8 +96,9 @@ impl<'a, G: FnMut(&Case, usize) -> bool> Search<'a, G> {
             let before = self.best.clone();
             self.drop_operations()?;
             self.simplify_operations()?;
-            self.drop_partitions()?;
+            self.drop_spans()?;
             self.drop_nodes()?;
+            self.spare_nodes()?;
             self.drop_faults()?;
             self.move_faults()?;
             self.simplify_conditions()?;
@@ -205,7 +206,8 @@ impl<'a, G: FnMut(&Case, usize) -> bool> Search<'a, G> {
         Ok(())
     }
 
-    fn drop_partitions(&mut self) -> Result<(), Over> {
+    /// Leaves out partitions, kills and pauses.
+    fn drop_spans(&mut self) -> Result<(), Over> {
         let (case, operations) = (self.best.clone(), self.best.operations());
         minimize(self.best.spans(), |left: &[Span]| {
             self.keep_if_fails(case.with(&operations, left))
@@ -217,6 +219,18 @@ impl<'a, G: FnMut(&Case, usize) -> bool> Search<'a, G> {
         for node in (0..self.best.options.nodes.count()).rev() {
             if let Some(case) = self.best.without_node(node) {
                 self.keep_if_fails_with_some_seed(case)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Tries kills and pauses of fewer nodes.
+    fn spare_nodes(&mut self) -> Result<(), Over> {
+        for place in 0..self.best.scenario.steps.len() {
+            for node in (0..self.best.options.nodes.count()).rev() {
+                if let Some(case) = self.best.sparing(place, node) {
+                    self.keep_if_fails(case)?;
+                }
             }
         }
         Ok(())

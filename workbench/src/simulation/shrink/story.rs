@@ -12,6 +12,7 @@ use crate::names::NodeNames;
 use crate::output::run_info::RunInfo;
 use crate::record::history::{Event, Failure, History, Kind};
 use crate::record::journal::Fate;
+use crate::record::outages::changes;
 use crate::record::partitions::PartitionRecord;
 use crate::report::message_window::{Message, MessageWindow};
 use crate::text::{counted, truncate};
@@ -32,12 +33,16 @@ const MAX_REQUEST_CHARS: usize = 22;
 
 /// The events of a run, in the order of their times.
 pub fn story(message_window: &MessageWindow, history: &History) -> String {
-    let RunInfo { nodes, partitions, .. } = &message_window.info;
+    let RunInfo { nodes, partitions, outages, .. } = &message_window.info;
     let mut lines: Vec<(Time, String)> = vec![];
     for PartitionRecord { sides, from, until, .. } in partitions {
         lines.push((*from, format!("a partition begins: {sides}")));
         lines.extend(until.map(|until| (until, "the network heals".to_owned())));
     }
+    lines.extend(changes(outages));
+    lines.extend(outages.iter().filter_map(|outage| {
+        Some((outage.from, format!("{}'s disk {}", outage.node, outage.disk.as_ref()?)))
+    }));
     lines.extend(operations(message_window, history));
     let messages: Vec<&Message> =
         message_window.messages.iter().filter(|message| message.is_between_servers()).collect();
@@ -168,6 +173,7 @@ fn in_words(message: &Message, nodes: &NodeNames) -> String {
         Fate::Delivered { at: time } => format!(", arrives at {time}"),
         Fate::Dropped { .. } => ", dropped by partition".into(),
         Fate::Lost { .. } => ", lost by network".into(),
+        Fate::Missed { .. } => format!(", {dest} is down"),
         Fate::UnderWay => ", under way at the end".into(),
     };
     let copy = if message.duplicate { ", the second copy" } else { "" };

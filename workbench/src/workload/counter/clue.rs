@@ -237,6 +237,7 @@ impl Clue {
                 let fate = match fate {
                     Fate::Dropped { at, .. } => format!("a partition dropped that at {at}"),
                     Fate::Lost { at } => format!("the network lost that at {at}"),
+                    Fate::Missed { at } => format!("{reader} was down when that arrived at {at}"),
                     _ => "that was still under way when the run ended".to_owned(),
                 };
                 format!("{node} told {reader} of an add of {delta} at {sent}, and {fate}")

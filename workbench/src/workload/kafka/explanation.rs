@@ -140,7 +140,7 @@ pub fn explain(nodes: &NodeNames, history: &History, overwrites: &[Overwrite]) -
         }) as Box<dyn Reason>
     };
     let reasons = anomalies.iter().take(MAX_EXPLAINED).map(story).collect();
-    Explanation { reasons, unexplained: unexplained.into_iter().collect() }
+    Explanation { reasons, unexplained: unexplained.into_iter().collect(), outages: vec![] }
 }
 
 /// What was answered about a message: its offset, if the answer tells it, and the operation.

@@ -8,6 +8,7 @@ use super::anomaly::Anomaly;
 use super::evidence::Evidence;
 use super::transaction::{Access, MicroOperation, StepId, Transaction, Transactions};
 use crate::record::history::{History, Kind, Process};
+use crate::record::outages::outages;
 use crate::time::Time;
 
 /// How long the network must have been whole before a node is expected to show others' writes, if the flags do
@@ -96,7 +97,7 @@ pub fn is_altered(ok: &Transaction) -> bool {
 struct Reads {
     /// Those that returned null, though a write of the key had been acknowledged: the transaction that wrote,
     /// and since when the node could have known of it. That is since the acknowledgement or, if another node
-    /// gave it, since the last partition ended.
+    /// gave it, since the last partition or outage ended.
     missing: Vec<(StepId, usize, Time)>,
     /// How many at each node returned a value when the network had been whole for long enough.
     settled: BTreeMap<usize, usize>,
@@ -113,11 +114,17 @@ fn reads(history: &History, transactions: &Transactions, max_staleness: Duration
     // For each key the first acknowledged write at each node.
     let mut written: Vec<BTreeMap<usize, (Time, usize)>> =
         vec![BTreeMap::new(); transactions.known.keys.len()];
-    let (mut is_partitioned, mut healed) = (false, Time::ZERO);
+    let outages = outages(history);
+    let (mut is_partitioned, mut is_whole, mut healed) = (false, true, Time::ZERO);
     let mut reads = Reads { missing: vec![], settled: BTreeMap::new() };
     for (event, transaction) in history.events().iter().zip(at_event) {
         if event.process == Process::Nemesis {
-            (is_partitioned, healed) = (event.f == "start-partition", event.time);
+            is_partitioned =
+                event.f == "start-partition" || (is_partitioned && event.f != "stop-partition");
+            let is_any_out = outages.iter().any(|outage| {
+                outage.meets(event.time, event.time) && outage.until != Some(event.time)
+            });
+            (is_whole, healed) = (!is_partitioned && !is_any_out, event.time);
         }
         let Some(transaction) = transaction else { continue };
         let ok = &transactions.all[transaction];
@@ -132,17 +139,14 @@ fn reads(history: &History, transactions: &Transactions, max_staleness: Duration
                 Access::Read(shown) if event.kind == Kind::Invoke && is_first => {
                     let version = transactions.known.version(operation.key, shown);
                     if !transactions.known.is_initial(version) {
-                        let is_settled =
-                            !is_partitioned && event.time.since(healed) > max_staleness;
+                        let is_settled = is_whole && event.time.since(healed) > max_staleness;
                         *reads.settled.entry(ok.node).or_default() += usize::from(is_settled);
                         continue;
                     }
                     let since = written.iter().filter_map(|(node, &(acknowledged, writer))| {
                         match *node == ok.node {
                             true => Some((acknowledged, writer)),
-                            false => {
-                                (!is_partitioned).then_some((acknowledged.max(healed), writer))
-                            }
+                            false => is_whole.then_some((acknowledged.max(healed), writer)),
                         }
                     });
                     let step = StepId { transaction, step };

@@ -4,6 +4,7 @@ use super::{OddReads, SetFullResults, incomplete, odd_reads, set_full};
 use crate::checker::Verdict;
 use crate::names::NodeNames;
 use crate::record::history::History;
+use crate::record::outages::outages;
 
 /// What became of the values of a run.
 #[derive(Debug, Clone, PartialEq)]
@@ -16,6 +17,10 @@ pub struct ValuesResults {
     /// Whether such a value makes the run invalid, and one that no client had handed over (`--strict`).
     /// Maelstrom does not ask.
     pub strict: bool,
+    /// Whether nodes were down or paused. Then the final read of every node counts, strict or not.
+    pub had_outages: bool,
+    /// The nodes whose final reads all failed, in a run with outages.
+    pub unread: Vec<String>,
     /// What reads returned that a correct node would not have, by node.
     pub odd_reads: Vec<(String, OddReads)>,
 }
@@ -24,7 +29,9 @@ impl ValuesResults {
     /// Invalid if a value was lost or, where that counts, incomplete or made up by a node.
     pub fn verdict(&self) -> Verdict {
         let is_exact = self.incomplete.is_empty() && !self.has_made_up_values();
-        Verdict::merge([self.set_full.verdict, Verdict::from_bool(!self.strict || is_exact)])
+        let has_recovered = self.incomplete.is_empty() && self.unread.is_empty();
+        let is_valid = (!self.strict || is_exact) && (!self.had_outages || has_recovered);
+        Verdict::merge([self.set_full.verdict, Verdict::from_bool(is_valid)])
     }
 
     /// Whether a read returned a value that no client had handed over.
@@ -35,10 +42,13 @@ impl ValuesResults {
 
 /// Checks the values 0, 1, 2, … that the operations called `add` handed over, in their order.
 pub fn check(history: &History, nodes: &NodeNames, add: &str, strict: bool) -> ValuesResults {
+    let had_outages = !outages(history).is_empty();
     ValuesResults {
         set_full: set_full::check(history, add),
         incomplete: incomplete::find(history, nodes, add),
         strict,
+        had_outages,
+        unread: if had_outages { incomplete::unread(history, nodes) } else { vec![] },
         odd_reads: odd_reads::find(history, nodes, add),
     }
 }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead};
+use std::ops::RangeInclusive;
 
 use fixedbitset::FixedBitSet;
 use serde::{Deserialize, Serialize};
@@ -56,6 +57,21 @@ pub struct Lack {
     pub node: usize,
 }
 
+/// A node that had a value from one moment to another.
+#[derive(Debug, Clone)]
+pub struct Holder {
+    /// Its name.
+    pub node: String,
+    /// When it had the value.
+    pub time: RangeInclusive<Time>,
+}
+
+impl Holder {
+    fn has_sent(&self, line: &JournalLine) -> bool {
+        self.time.contains(&line.sent) && line.src == self.node
+    }
+}
+
 /// What nodes were sent.
 ///
 /// The workbench does not know what messages between nodes mean. A field that ever held a number before a client had
@@ -75,26 +91,41 @@ pub struct SentValues<'a> {
     named: BTreeMap<(usize, FieldId), FixedBitSet>,
     /// When a node was last sent a string that only the nodes can read.
     opaque: BTreeMap<usize, Time>,
+    /// Of the values that are watched, those that cannot have left their node in its time.
+    pub unsent: BTreeMap<usize, Holder>,
 }
 
 impl SentValues<'_> {
     /// Reads through the journal of a run of `nodes`, whose clients handed over the values when they were `asked`, and
-    /// notes what was sent to those that lacked one when they were read.
+    /// notes what was sent to those that lacked one when they were read, and whether the `watched` ones left.
     ///
     /// Fails as [`read_journal`] does.
     pub fn read<'a>(
         nodes: &'a NodeNames,
         asked: &'a [Time],
         lacks: BTreeMap<Lack, Time>,
+        watched: BTreeMap<usize, Holder>,
         journal: &mut dyn BufRead,
     ) -> io::Result<SentValues<'a>> {
         let (fields, others, copies) = Default::default();
         let (named, opaque) = Default::default();
-        let mut sent = SentValues { nodes, asked, fields, others, lacks, copies, named, opaque };
+        let mut sent = SentValues {
+            nodes,
+            asked,
+            fields,
+            others,
+            lacks,
+            copies,
+            named,
+            opaque,
+            unsent: watched,
+        };
         read_journal(journal, |line| {
             let is_from_client = matches!(nodes.endpoint(&line.src), Some(Endpoint::Client(_)));
             if let Some(node) = nodes.place(&line.dest).filter(|_| !is_from_client) {
                 sent.note(node, &line);
+            } else if let Some(Endpoint::Service(_)) = nodes.endpoint(&line.dest) {
+                sent.unsent.retain(|_, holder| !holder.has_sent(&line));
             }
         })?;
         Ok(sent)
@@ -103,6 +134,10 @@ impl SentValues<'_> {
     fn note(&mut self, node: usize, line: &JournalLine) {
         let MessageContent { numbers, hidden, is_opaque } =
             MessageContent::read(line.body, self.nodes, &mut self.fields);
+        self.unsent.retain(|value, holder| {
+            let is_named = || numbers.binary_search_by_key(value, |(number, _)| *number).is_ok();
+            !(holder.has_sent(line) && (is_opaque || hidden.contains(value) || is_named()))
+        });
         let is_known = |number: usize| self.asked.get(number).is_some_and(|at| *at <= line.sent);
         for same in numbers.chunk_by(|(one, _), (other, _)| one == other) {
             let value = same[0].0;

@@ -38,3 +38,16 @@ pub(super) fn find(history: &History, nodes: &NodeNames, add: &str) -> Vec<(Stri
     }
     incomplete
 }
+
+/// The nodes that were asked for a final read, and gave none.
+pub(super) fn unread(history: &History, nodes: &NodeNames) -> Vec<String> {
+    let mut is_read: BTreeMap<usize, bool> = BTreeMap::new();
+    for (operation, _, completion) in
+        history.pairs().filter(|(_, invocation, _)| invocation.is_final)
+    {
+        *is_read.entry(operation.node).or_default() |=
+            completion.is_some_and(|event| event.kind == Kind::Ok);
+    }
+    let unread = is_read.into_iter().filter(|(_, is_read)| !is_read);
+    unread.map(|(node, _)| nodes[node].to_owned()).collect()
+}

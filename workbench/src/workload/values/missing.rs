@@ -5,12 +5,14 @@ use std::io::{self, BufRead};
 
 use serde::{Deserialize, Serialize};
 
-use super::copies::{Copies, Lack, SentCopy, SentValues};
+use super::copies::{Copies, Holder, Lack, SentCopy, SentValues};
 use super::odd_reads::mistyped;
 use super::{Outcome, SetFullResults, ValuesResults};
 use crate::json_key::JsonValue;
 use crate::names::NodeNames;
 use crate::record::history::{Event, History, Kind, Operation, Value};
+use crate::record::journal::Fate;
+use crate::record::outages::{Outage, kill_between, outages};
 use crate::record::value_set::ValueSet;
 use crate::time::Time;
 use crate::workload::Explanation;
@@ -32,6 +34,12 @@ pub struct MissingValue {
     /// Who acknowledged it, and when; none if no node did.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub acknowledged: Option<NodeAt>,
+    /// When that node was next killed, if it was.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub killed: Option<Time>,
+    /// Whether it had sent no copy by then.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unsent: bool,
     /// What came instead, if anything did: `error 11`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,
@@ -63,6 +71,9 @@ pub struct MissingOn {
     /// What shows that the node had the value, or was handed it by a client.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub forgot: Option<Proof>,
+    /// Its first kill after the last sign that it had the value, if that was before the read.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kill: Option<Outage>,
     /// How many copies of the value were sent to it, or, if not one was, how many messages that may have held
     /// it. One that the network doubled (`--duplicate`) counts twice.
     pub sent: usize,
@@ -89,6 +100,21 @@ pub enum Proof {
     Acknowledged(Time),
     /// A client sent it the value then; the outcome is unknown.
     Told(Time),
+}
+
+impl MissingOn {
+    /// The last sign before its read that the node had the value.
+    fn last_had(&self) -> Option<Time> {
+        let delivered = self.copies.iter().filter_map(|copy| match copy.fate {
+            Fate::Delivered { at } if at < self.read => Some(at),
+            _ => None,
+        });
+        let shown = self.forgot.and_then(|proof| match proof {
+            Proof::Returned(time) | Proof::Acknowledged(time) => Some(time),
+            Proof::Told(_) => None,
+        });
+        delivered.chain(shown).max()
+    }
 }
 
 fn is_zero(count: &usize) -> bool {
@@ -128,6 +154,7 @@ struct ValueReads<'a> {
     adds: Vec<(&'a Operation, &'a Event, Option<&'a Event>)>,
     /// By node, its reads.
     reads: BTreeMap<usize, Vec<OkRead<'a>>>,
+    outages: Vec<Outage>,
 }
 
 impl<'a> ValueReads<'a> {
@@ -138,7 +165,7 @@ impl<'a> ValueReads<'a> {
             let read = completion.and_then(|completion| OkRead::new(invocation, completion));
             read.into_iter().for_each(|read| reads.entry(operation.node).or_default().push(read));
         }
-        ValueReads { adds, reads }
+        ValueReads { adds, reads, outages: outages(history) }
     }
 
     /// Finds which nodes were handed, acknowledged and lacked the first of the `missing` values. The copies that
@@ -171,6 +198,7 @@ impl<'a> ValueReads<'a> {
                     read: last.time,
                     mistyped: mistyped(last.elements, value).cloned(),
                     forgot: returned.or((reader == operation.node).then_some(handed)),
+                    kill: None,
                     sent: 0,
                     delivered: 0,
                     late: 0,
@@ -181,11 +209,16 @@ impl<'a> ValueReads<'a> {
             let mut lacking: Vec<MissingOn> = lacking.collect();
             let more_lacking = lacking.len().saturating_sub(DESCRIBED);
             lacking.truncate(DESCRIBED);
+            let kill = ok.and_then(|ok| {
+                kill_between(&self.outages, &nodes[operation.node], ok.time, Time::MAX)
+            });
             MissingValue {
                 value,
                 lost: element.outcome == Outcome::Lost,
                 asked: node_at(invocation),
                 acknowledged: ok.map(node_at),
+                killed: kill.map(|kill| kill.from),
+                unsent: false,
                 failure: failure.map(got),
                 lacking,
                 more_lacking,
@@ -211,7 +244,10 @@ impl<'a> ValueReads<'a> {
         let lacks = missing.iter().flat_map(|missing| {
             missing.lacking.iter().filter_map(|lacking| lack(missing.value, lacking))
         });
-        let sent = SentValues::read(nodes, &asked, lacks.collect(), journal)?;
+        let watched = missing.iter().filter_map(|MissingValue { value, asked, killed, .. }| {
+            Some((*value, Holder { node: asked.node.clone(), time: asked.time..=(*killed)? }))
+        });
+        let sent = SentValues::read(nodes, &asked, lacks.collect(), watched.collect(), journal)?;
         // Otherwise, nodes have a notation of their own.
         let is_named = self.reads.iter().all(|(&node, reads)| {
             let handed = self.adds.iter().enumerate().filter(|(_, (add, ..))| add.node == node);
@@ -219,12 +255,16 @@ impl<'a> ValueReads<'a> {
             reads.last().is_none_or(|read| sent.has_named(node, read.elements, &handed))
         });
         let is_readable = is_named && sent.has_value_field();
-        for MissingValue { value, lacking, .. } in missing {
+        for MissingValue { value, lacking, unsent, .. } in missing {
+            *unsent = is_readable && sent.unsent.contains_key(value);
             for lacking in lacking {
                 let Some((lack, _)) = lack(*value, lacking) else { continue };
                 let (Copies { sent, delivered, late, ends }, opaque) = sent.copies(lack);
                 (lacking.sent, lacking.delivered, lacking.late) = (sent, delivered, late);
                 (lacking.copies, lacking.opaque) = (ends, opaque || !is_readable);
+                lacking.kill = lacking.last_had().and_then(|had| {
+                    kill_between(&self.outages, &lacking.node, had, lacking.read).cloned()
+                });
             }
         }
         Ok(())

@@ -21,6 +21,9 @@ const QUANTILE_KEYS: [Edn; 5] =
 /// What is said under that which Maelstrom would let pass.
 const IS_INVALID: &str = "and that makes the run invalid (--strict)";
 
+/// The same in a run with outages.
+const HAS_NOT_RECOVERED: &str = "and after a kill or a pause, that makes the run invalid";
+
 /// What became of the values that an operation handed over.
 #[derive(Debug, Clone)]
 pub struct CheckedValues {
@@ -40,10 +43,11 @@ impl WorkloadResults for CheckedValues {
     }
 
     fn findings(&self) -> Vec<Finding> {
-        let ValuesResults { set_full, incomplete, odd_reads, .. } = &self.values;
+        let ValuesResults { set_full, incomplete, unread, odd_reads, .. } = &self.values;
         let all = [
             (Finding::LOST, set_full.lost_latencies.is_some()),
             (Finding::INCOMPLETE, !incomplete.is_empty()),
+            (Finding("failed-final-reads"), !unread.is_empty()),
             (Finding::ODD_READS, !odd_reads.is_empty()),
         ];
         all.into_iter().filter(|(_, found)| *found).map(|(finding, _)| finding).collect()
@@ -88,7 +92,11 @@ impl WorkloadResults for CheckedValues {
         let lost = self.values.set_full.with(Outcome::Lost).len();
         let values = counted(self.values.set_full.elements.len(), "value");
         let were = if lost == 1 { "was" } else { "were" };
-        (lost > 0).then(|| format!("{lost} of {values} {were} lost"))
+        match &self.values.unread[..] {
+            _ if lost > 0 => Some(format!("{lost} of {values} {were} lost")),
+            [] => None,
+            unread => Some(format!("The final read failed on {}", listed(unread.iter()))),
+        }
     }
 
     fn tiles(&self) -> Vec<Tile> {
@@ -145,14 +153,20 @@ fn set_full_rows(results: &SetFullResults) -> Vec<(&'static str, String)> {
 
 impl CheckedValues {
     fn incomplete_rows(&self) -> Vec<(&'static str, String)> {
-        let ValuesResults { set_full, incomplete, strict, .. } = &self.values;
+        let ValuesResults { set_full, incomplete, strict, had_outages, unread, .. } = &self.values;
         let lacked = incomplete.iter().map(|(node, lacked)| {
             let (count, lacked) = (lacked.len(), listed(lacked.iter()));
             format!("{node} lacked {count} in its final read: {lacked}")
         });
         let is_lost = set_full.verdict == Verdict::Invalid;
-        let so = (*strict && !is_lost && !incomplete.is_empty()).then(|| IS_INVALID.to_owned());
-        labelled("Incomplete", lacked.chain(so))
+        let unread = unread.iter().map(|node| format!("{node}'s final read failed"));
+        let mut rows: Vec<String> = lacked.chain(unread).collect();
+        if !is_lost && !rows.is_empty() {
+            let so =
+                if *had_outages { Some(HAS_NOT_RECOVERED) } else { strict.then_some(IS_INVALID) };
+            rows.extend(so.map(str::to_owned));
+        }
+        labelled("Incomplete", rows.into_iter())
     }
 
     fn odd_reads_rows(&self) -> Vec<(&'static str, String)> {

@@ -5,6 +5,7 @@ use std::cmp::Ordering;
 use super::{MissingOn, MissingValue, NodeAt, Proof, SentCopy};
 use crate::json_key::JsonValue;
 use crate::record::journal::Fate;
+use crate::record::outages::Outage;
 use crate::record::partitions::PartitionRecord;
 use crate::text::{ID, counted, cut, joined};
 use crate::time::Time;
@@ -37,7 +38,9 @@ impl Reason for MissingValue {
 
         let NodeAt { node, time } = &self.asked;
         let told = match (&self.acknowledged, &self.failure) {
-            (Some(NodeAt { node, time }), _) => format!("{node} acknowledged it at {time}"),
+            (Some(NodeAt { node, time }), _) => {
+                format!("{node} acknowledged it at {time}{}", self.and_was_killed())
+            }
             (None, Some(failure)) => {
                 format!("a client sent it to {node} at {time}, and got {failure}")
             }
@@ -58,6 +61,9 @@ impl Reason for MissingValue {
                 ));
             } else if let Some(proof) = &lacking.forgot {
                 paragraph.line(lacking.forgot(proof));
+            }
+            if let Some(Outage { node, from, disk: Some(damage), .. }) = &lacking.kill {
+                paragraph.line(format!("in the kill at {from}, {node}'s disk {damage}"));
             }
         }
         for group in self.alike(partitions) {
@@ -95,11 +101,18 @@ impl Reason for MissingValue {
 }
 
 impl MissingValue {
+    /// What became of the node that acknowledged it, as the end of a sentence.
+    fn and_was_killed(&self) -> String {
+        let unsent = if self.unsent { ", before any copy had left" } else { "" };
+        self.killed.map_or_else(String::new, |time| format!(" and was killed at {time}{unsent}"))
+    }
+
     /// When the first copy was sent that did not arrive; else when the value was asked for.
     fn turning_point(&self) -> Time {
         let copies = self.lacking.iter().flat_map(|lacking| &lacking.copies);
-        let stopped =
-            copies.filter(|copy| matches!(copy.fate, Fate::Dropped { .. } | Fate::Lost { .. }));
+        let stopped = copies.filter(|copy| {
+            matches!(copy.fate, Fate::Dropped { .. } | Fate::Lost { .. } | Fate::Missed { .. })
+        });
         stopped.map(|copy| copy.sent).min().unwrap_or(self.asked.time)
     }
 
@@ -137,13 +150,21 @@ impl MissingOn {
     /// That the node had the value, or was handed it, and did not return it.
     fn forgot(&self, proof: &Proof) -> String {
         let MissingOn { node, read, .. } = self;
-        match proof {
-            Proof::Returned(time) => {
+        match (proof, &self.kill) {
+            (Proof::Returned(time), Some(Outage { from, .. })) => format!(
+                "{node} returned it in a read at {time}, was killed at {from}, and lacked it at {read}"
+            ),
+            (Proof::Returned(time), None) => {
                 format!("{node} returned it in a read at {time}, and not at {read}")
             }
             // The first line of the paragraph says so.
-            Proof::Acknowledged(_) => format!("and yet it is missing from {node}'s read at {read}"),
-            Proof::Told(_) => format!("it is missing from {node}'s read at {read}"),
+            (Proof::Acknowledged(_), Some(_)) => {
+                format!("{node} was restarted, and lacked it at {read}")
+            }
+            (Proof::Acknowledged(_), None) => {
+                format!("and yet it is missing from {node}'s read at {read}")
+            }
+            (Proof::Told(_), _) => format!("it is missing from {node}'s read at {read}"),
         }
     }
 
@@ -170,6 +191,9 @@ impl MissingOn {
                 format!("dropped at {at} by {partition}{}", self.again(index))
             }
             Fate::Lost { at } => format!("lost by the network at {at}{}", self.again(index)),
+            Fate::Missed { at } => {
+                format!("missed at {at}, with {receivers} down{}", self.again(index))
+            }
             Fate::UnderWay => "still under way when the run ended".to_owned(),
         };
         let doubled = if *duplicate { ", doubled by the network" } else { "" };
@@ -180,6 +204,9 @@ impl MissingOn {
     /// How the node could lack what was delivered to it.
     fn despite(&self, delivered: Time) -> String {
         let MissingOn { node: receiver, read, .. } = self;
+        if let Some(kill) = self.kill.as_ref().filter(|kill| delivered <= kill.from) {
+            return format!("before {receiver} was killed at {}", kill.from);
+        }
         match delivered.cmp(read) {
             Ordering::Less => format!("and yet missing from {receiver}'s read at {read}"),
             Ordering::Equal => format!("just as {receiver} was read"),

@@ -1,0 +1,79 @@
+//! A node's disk: one value that outlives the node.
+
+use std::io;
+use std::sync::Arc;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use crate::{Error, ErrorCode, Mutex, Result};
+
+/// A node's disk. It holds one value, as JSON, and is empty when a run begins.
+///
+/// ```
+/// # fn count_starts(node: common::Node) -> common::Result<u64> {
+/// let starts = node.disk().load::<u64>()?.unwrap_or(0) + 1;
+/// node.disk().save(&starts)?;
+/// # Ok(starts) }
+/// ```
+///
+/// No method is `async`, so you can call them in `init`, and while you hold a lock. All fail with
+/// [`ErrorCode::Crash`]: after a failed write, the value may or may not be there.
+pub struct Disk(pub(crate) Arc<dyn Storage>);
+
+impl Disk {
+    /// The value on the disk, or `None` if there has never been one. Fails if it is torn, or is not a `T`.
+    pub fn load<T: DeserializeOwned>(&self) -> Result<Option<T>> {
+        let load = || Ok(self.0.read()?.map(|bytes| serde_json::from_slice(&bytes)).transpose()?);
+        load().map_err(failed("load the value on the disk"))
+    }
+
+    /// Replaces the value, and syncs it. A crash meanwhile leaves the old value or the new one, whole. Whatever the
+    /// node sends after this call leaves only when the value is safe.
+    pub fn save(&self, value: &impl Serialize) -> Result<()> {
+        let save = || self.0.save(serde_json::to_vec(value)?);
+        save().map_err(failed("save to the disk"))
+    }
+
+    /// Overwrites the value without syncing it, as [`std::fs::write`] does. That is fast, but a crash soon after it
+    /// may leave an older value, or only the beginning of this one.
+    pub fn write(&self, value: &impl Serialize) -> Result<()> {
+        let write = || self.0.write(serde_json::to_vec(value)?);
+        write().map_err(failed("write to the disk"))
+    }
+}
+
+fn failed(doing: &str) -> impl FnOnce(io::Error) -> Error {
+    move |why| Error::new(ErrorCode::Crash, format!("cannot {doing}: {why}"))
+}
+
+/// Where the bytes of a [`Disk`] are. A simulator implements this; servers don't need it.
+pub trait Storage: Send + Sync {
+    /// The bytes for [`Disk::load`], if there are any.
+    fn read(&self) -> io::Result<Option<Vec<u8>>>;
+
+    /// Replaces them as [`Disk::save`] promises.
+    fn save(&self, bytes: Vec<u8>) -> io::Result<()>;
+
+    /// Replaces them as [`Disk::write`] does.
+    fn write(&self, bytes: Vec<u8>) -> io::Result<()>;
+}
+
+/// The storage of a node that is never restarted, as in a test.
+#[derive(Default)]
+pub(crate) struct InMemory(Mutex<Option<Vec<u8>>>);
+
+impl Storage for InMemory {
+    fn read(&self) -> io::Result<Option<Vec<u8>>> {
+        Ok(self.0.lock().clone())
+    }
+
+    fn save(&self, bytes: Vec<u8>) -> io::Result<()> {
+        self.write(bytes)
+    }
+
+    fn write(&self, bytes: Vec<u8>) -> io::Result<()> {
+        *self.0.lock() = Some(bytes);
+        Ok(())
+    }
+}

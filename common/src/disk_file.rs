@@ -1,0 +1,60 @@
+//! The disk of a process: a file.
+
+use std::env;
+use std::fs::{self, DirBuilder, File};
+use std::io::{self, ErrorKind, Write};
+use std::os::unix::fs::DirBuilderExt;
+use std::os::unix::process::parent_id;
+use std::path::{Path, PathBuf};
+
+use crate::{Host, Storage};
+
+/// The file `disk.json` in a folder that belongs to one node of one run.
+pub struct DiskFile {
+    folder: PathBuf,
+}
+
+impl DiskFile {
+    /// That of the node `id`. The workbench names its folder. Maelstrom doesn't, and there only the id of the parent
+    /// process tells a restart from a new run.
+    pub fn of_node(id: &str) -> DiskFile {
+        let unnamed = || {
+            let id = id.replace('%', "%25").replace('/', "%2F");
+            env::temp_dir().join(format!("node-disk-{}-{id}", parent_id()))
+        };
+        DiskFile { folder: env::var_os(Host::DISK_VARIABLE).map_or_else(unnamed, PathBuf::from) }
+    }
+
+    /// Does something with the file. An error names it.
+    fn with_path<T>(&self, work: impl FnOnce(&Path) -> io::Result<T>) -> io::Result<T> {
+        let path = self.folder.join("disk.json");
+        let created = DirBuilder::new().recursive(true).mode(0o700).create(&self.folder);
+        let done = created.and_then(|()| work(&path));
+        done.map_err(|why| io::Error::new(why.kind(), format!("{}: {why}", path.display())))
+    }
+}
+
+impl Storage for DiskFile {
+    fn read(&self) -> io::Result<Option<Vec<u8>>> {
+        self.with_path(|path| match fs::read(path) {
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+            read => read.map(Some),
+        })
+    }
+
+    fn save(&self, bytes: Vec<u8>) -> io::Result<()> {
+        self.with_path(|path| {
+            let draft = path.with_extension("new");
+            let mut file = File::create(&draft)?;
+            file.write_all(&bytes)?;
+            file.sync_all()?;
+            // A rename is atomic. It changes the folder, so that needs a sync, too.
+            fs::rename(draft, path)?;
+            File::open(&self.folder)?.sync_all()
+        })
+    }
+
+    fn write(&self, bytes: Vec<u8>) -> io::Result<()> {
+        self.with_path(|path| fs::write(path, bytes))
+    }
+}

@@ -1,0 +1,101 @@
+//! What a node runs on: where its disk is, how often it has been restarted, and whether it is paused.
+
+use std::env;
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::task::{Context, Poll, Waker};
+
+use crate::disk::InMemory;
+use crate::disk_file::DiskFile;
+use crate::{Disk, Mutex, Storage};
+
+tokio::task_local! {
+    static CURRENT: Host;
+}
+
+/// What a node runs on, from one start to its end. A simulator makes one; servers don't need it. Clones share it.
+#[derive(Clone)]
+pub struct Host(Arc<Inner>);
+
+struct Inner {
+    /// `None` for a file, which may be named after the node.
+    storage: Option<Arc<dyn Storage>>,
+    restarts: u32,
+    is_paused: AtomicBool,
+    /// The tasks that would have run during the pause, in that order.
+    overdue: Mutex<Vec<Waker>>,
+}
+
+impl Host {
+    /// The environment variable that names the folder for a process's files.
+    pub const DISK_VARIABLE: &str = "WORKBENCH_DISK";
+
+    /// The environment variable that says how often a node has been restarted in this run.
+    pub const RESTARTS_VARIABLE: &str = "WORKBENCH_RESTARTS";
+
+    /// The host of a simulated node that has been restarted so many times.
+    pub fn new(storage: Arc<dyn Storage>, restarts: u32) -> Host {
+        Host::with(Some(storage), restarts)
+    }
+
+    /// This process.
+    pub(crate) fn of_process() -> Host {
+        let restarts = env::var(Host::RESTARTS_VARIABLE).ok().and_then(|text| text.parse().ok());
+        Host::with(None, restarts.unwrap_or(0))
+    }
+
+    /// The host that [runs](Host::run) this task; if none does, one with an empty disk in memory.
+    pub(crate) fn current() -> Host {
+        CURRENT
+            .try_with(Host::clone)
+            .unwrap_or_else(|_| Host::new(Arc::new(InMemory::default()), 0))
+    }
+
+    fn with(storage: Option<Arc<dyn Storage>>, restarts: u32) -> Host {
+        let (is_paused, overdue) = Default::default();
+        Host(Arc::new(Inner { storage, restarts, is_paused, overdue }))
+    }
+
+    /// Runs a node on this host: a future that awaits [`serve`](crate::serve).
+    pub fn run<F: Future + Unpin>(self, node: F) -> impl Future<Output = F::Output> {
+        CURRENT.scope(self.clone(), self.pausable(node))
+    }
+
+    /// Stops the node with its handlers and the tasks of [`Node::spawn`](crate::Node::spawn). Its clock goes on.
+    pub fn pause(&self) {
+        self.0.is_paused.store(true, Ordering::Relaxed);
+    }
+
+    /// Lets them go on. Timers that ran out meanwhile fire now.
+    pub fn resume(&self) {
+        self.0.is_paused.store(false, Ordering::Relaxed);
+        self.0.overdue.lock().drain(..).for_each(Waker::wake);
+    }
+
+    /// The same task, which makes no progress while the node is paused.
+    pub(crate) fn pausable<F: Future + Unpin>(
+        self,
+        mut task: F,
+    ) -> impl Future<Output = F::Output> {
+        poll_fn(move |context: &mut Context| {
+            if self.0.is_paused.load(Ordering::Relaxed) {
+                self.0.overdue.lock().push(context.waker().clone());
+                return Poll::Pending;
+            }
+            Pin::new(&mut task).poll(context)
+        })
+    }
+
+    /// The disk of the node `id`.
+    pub(crate) fn disk(&self, id: &str) -> Disk {
+        Disk(self.0.storage.clone().unwrap_or_else(|| Arc::new(DiskFile::of_node(id))))
+    }
+
+    /// Where the node's message ids begin. If they began at 1 again after a restart, a late reply to a request from
+    /// before the crash would pass for the reply to a new one.
+    pub(crate) fn msg_id_base(&self) -> i64 {
+        i64::from(self.0.restarts) * 1_000_000_000
+    }
+}

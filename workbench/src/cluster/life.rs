@@ -1,0 +1,210 @@
+//! One life of a simulated node, from its start until it is killed: its task, and its ways to the outside.
+
+use std::collections::VecDeque;
+use std::future::poll_fn;
+use std::io;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+
+use common::{Host, Message, Mutex, Output, Storage};
+use tokio::runtime::Handle;
+use tokio::sync::mpsc;
+use tokio::sync::mpsc::error::TrySendError;
+use tokio::task::JoinHandle;
+use tokio::time::{Instant, sleep_until};
+
+use super::node_log::NodeLog;
+use super::simulated_disk::SimulatedDisk;
+use super::watchdog::Watchdog;
+use super::{Backlogged, NodeEvent};
+
+/// How many messages may wait to be read by one node.
+const MAX_INBOX_MESSAGES: usize = 100_000;
+
+/// What all lives of a node are connected to.
+#[derive(Clone)]
+pub struct Wiring {
+    /// The node's index.
+    pub node: usize,
+    pub events: mpsc::UnboundedSender<NodeEvent>,
+    pub unread: Arc<Unread>,
+    pub log: Arc<NodeLog>,
+    pub disk: Arc<Mutex<SimulatedDisk>>,
+    pub watchdog: Watchdog,
+}
+
+/// The messages that nodes have sent and the run has not read. A handler that sends in a loop, and never waits, must
+/// not fill the memory.
+pub struct Unread {
+    pub messages: AtomicUsize,
+    /// Further ones are dropped.
+    pub most: AtomicUsize,
+}
+
+/// A node that has been started.
+pub struct Life {
+    inbox: mpsc::Sender<Message>,
+    host: Host,
+    ports: Arc<Ports>,
+    task: JoinHandle<()>,
+}
+
+/// All that a life does to the outside goes through here. A task from `tokio::spawn` can be neither killed nor paused,
+/// but it can be cut off.
+struct Ports {
+    wiring: Wiring,
+    runtime: Handle,
+    is_killed: AtomicBool,
+    held: Mutex<Held>,
+}
+
+/// Messages that cannot leave yet.
+#[derive(Default)]
+struct Held {
+    /// Each with the end of the sync that it waits for.
+    messages: VecDeque<(Option<Instant>, Message)>,
+    /// When the last sync ends, if one is going on. A real node would be blocked until then.
+    sync_end: Option<Instant>,
+    is_paused: bool,
+}
+
+impl Life {
+    /// Starts a node that has been restarted so many times. `node` makes it from an inbox and an outbox.
+    pub fn begin<F: Future<Output = ()> + Send + Unpin + 'static>(
+        wiring: &Wiring,
+        restarts: u32,
+        node: impl FnOnce(mpsc::Receiver<Message>, Box<dyn Fn(Output) + Send + Sync>) -> F,
+    ) -> Life {
+        let (is_killed, held) = Default::default();
+        let ports =
+            Arc::new(Ports { wiring: wiring.clone(), runtime: Handle::current(), is_killed, held });
+        let host = Host::new(Arc::new(DiskPort(ports.clone())), restarts);
+        let (inbox, messages) = mpsc::channel(MAX_INBOX_MESSAGES);
+        let (outbox, ending) = (ports.clone(), Ending(ports.clone()));
+        let mut future = node(messages, Box::new(move |output| outbox.put(output)));
+        let task = tokio::spawn(host.clone().run(poll_fn(move |context| {
+            let Wiring { node, watchdog, .. } = &ending.0.wiring;
+            watchdog.working(*node, || Pin::new(&mut future).poll(context))
+        })));
+        Life { inbox, host, ports, task }
+    }
+
+    /// Adds a message to the inbox. Fails if that is full.
+    pub fn deliver(&self, message: Message) -> Result<(), Backlogged> {
+        match self.inbox.try_send(message) {
+            Err(TrySendError::Full(_)) => {
+                Err(Backlogged(format!("{MAX_INBOX_MESSAGES} messages wait for it in its inbox")))
+            }
+            // The end of a node is an event of its own.
+            Ok(()) | Err(TrySendError::Closed(_)) => Ok(()),
+        }
+    }
+
+    /// Pauses or resumes the node.
+    pub fn set_paused(&self, is_paused: bool) {
+        self.ports.held.lock().is_paused = is_paused;
+        if is_paused {
+            self.host.pause();
+        } else {
+            self.ports.release();
+            self.host.resume();
+        }
+    }
+
+    /// Ends the node at once: not even its destructors can send or save anything.
+    pub fn kill(&self) {
+        self.ports.is_killed.store(true, Ordering::Relaxed);
+        let unsent = std::mem::take(&mut self.ports.held.lock().messages);
+        self.ports.wiring.unread.messages.fetch_sub(unsent.len(), Ordering::Relaxed);
+        // Tasks that are ready would run once more before they are dropped.
+        self.host.pause();
+        self.stop();
+    }
+
+    /// Ends the node, because the run is over.
+    pub fn stop(&self) {
+        self.task.abort();
+    }
+}
+
+impl Ports {
+    fn is_killed(&self) -> bool {
+        self.is_killed.load(Ordering::Relaxed)
+    }
+
+    fn put(&self, output: Output) {
+        let Unread { messages, most } = &*self.wiring.unread;
+        match output {
+            _ if self.is_killed() => {}
+            Output::Log(line) => self.wiring.log.keep(&line),
+            Output::Message(_)
+                if messages.load(Ordering::Relaxed) >= most.load(Ordering::Relaxed) => {}
+            Output::Message(message) => {
+                messages.fetch_add(1, Ordering::Relaxed);
+                match &mut *self.held.lock() {
+                    Held { sync_end: None, is_paused: false, .. } => self.send(message),
+                    Held { sync_end, messages, .. } => messages.push_back((*sync_end, message)),
+                }
+            }
+        }
+    }
+
+    /// Sends the messages that have nothing more to wait for.
+    fn release(&self) {
+        let (mut held, now) = (self.held.lock(), Instant::now());
+        if !held.is_paused {
+            held.sync_end.take_if(|end| *end <= now);
+            let free = held.messages.partition_point(|(sync_end, _)| *sync_end <= Some(now));
+            held.messages.drain(..free).for_each(|(_, message)| self.send(message));
+        }
+    }
+
+    fn send(&self, message: Message) {
+        // The receiver is gone when the run is over.
+        let _ = self.wiring.events.send(NodeEvent::Message { node: self.wiring.node, message });
+    }
+}
+
+/// A life's way to its disk.
+struct DiskPort(Arc<Ports>);
+
+impl Storage for DiskPort {
+    fn read(&self) -> io::Result<Option<Vec<u8>>> {
+        Ok(self.0.wiring.disk.lock().read())
+    }
+
+    fn save(&self, bytes: Vec<u8>) -> io::Result<()> {
+        if self.0.is_killed() {
+            return Ok(());
+        }
+        let ports = self.0.clone();
+        let end = ports.wiring.disk.lock().save(bytes, Instant::now());
+        if ports.held.lock().sync_end.replace(end) != Some(end) {
+            self.0.runtime.spawn(async move {
+                sleep_until(end).await;
+                ports.release();
+            });
+        }
+        Ok(())
+    }
+
+    fn write(&self, bytes: Vec<u8>) -> io::Result<()> {
+        if !self.0.is_killed() {
+            self.0.wiring.disk.lock().write(bytes, Instant::now());
+        }
+        Ok(())
+    }
+}
+
+/// Reports the end of a node that was not killed when it is dropped, even by a panic.
+struct Ending(Arc<Ports>);
+
+impl Drop for Ending {
+    fn drop(&mut self) {
+        let Wiring { node, events, .. } = &self.0.wiring;
+        if !self.0.is_killed() {
+            let _ = events.send(NodeEvent::Ended { node: *node, how: "ended by itself".into() });
+        }
+    }
+}

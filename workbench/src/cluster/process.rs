@@ -1,0 +1,158 @@
+//! One process of a node: the tasks that carry its streams, and wait for its end.
+
+use std::fs::File;
+use std::io::{self, Write};
+use std::os::unix::process::ExitStatusExt;
+use std::process::ExitStatus;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::time::Duration;
+
+use common::{Lines, excerpt_of};
+use rustix::process::{Pid, Signal};
+use tokio::io::AsyncWriteExt;
+use tokio::process::{Child, ChildStderr, ChildStdin};
+use tokio::sync::mpsc;
+use tokio::task::{AbortHandle, JoinHandle};
+use tokio::time::timeout;
+
+use super::NodeEvent;
+use super::channel::Sender;
+use super::inspected::Inspected;
+use super::recent_lines::RecentLines;
+use super::stdout::read_stdout;
+use crate::console::Console;
+
+/// How long to wait for the last output of a node that has ended or been killed.
+pub const LAST_OUTPUT_LIMIT: Duration = Duration::from_millis(500);
+
+/// A process that has been started.
+#[derive(Debug)]
+pub struct NodeProcess {
+    /// Its id, which is that of its process group, too.
+    pub group: Pid,
+    pub stdin: mpsc::UnboundedSender<String>,
+    /// How many bytes it has yet to read.
+    pub backlogged: Arc<AtomicUsize>,
+    pub stdout: RecentLines,
+    pub stderr: RecentLines,
+    pub supervisor: JoinHandle<()>,
+    /// The task that reads its stdout.
+    reader: AbortHandle,
+    is_killed: Arc<AtomicBool>,
+}
+
+impl NodeProcess {
+    /// Starts the tasks that carry the streams of a child and wait for its end. How it ended is said with
+    /// the `note`.
+    pub fn watch(
+        index: usize,
+        mut child: Child,
+        note: String,
+        log: StderrLog,
+        events: Sender,
+    ) -> io::Result<NodeProcess> {
+        let gone = || io::Error::from(io::ErrorKind::BrokenPipe);
+        let group =
+            child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)).ok_or_else(gone)?;
+        let (stdout, stderr) = (RecentLines::default(), RecentLines::default());
+        let (stdin, lines) = mpsc::unbounded_channel();
+        let backlogged = Arc::new(AtomicUsize::new(0));
+        tokio::spawn(write(child.stdin.take().ok_or_else(gone)?, lines, backlogged.clone()));
+        let output = child.stdout.take().ok_or_else(gone)?;
+        let mut read = tokio::spawn(read_stdout(index, output, stdout.clone(), events.clone()));
+        let errors = child.stderr.take().ok_or_else(gone)?;
+        let mut logged = tokio::spawn(log.keep(errors, stderr.clone()));
+        let (reader, is_killed) = (read.abort_handle(), Arc::new(AtomicBool::new(false)));
+        let was_killed = is_killed.clone();
+        let supervisor = tokio::spawn(async move {
+            let status = tokio::select! {
+                biased;
+                status = child.wait() => status,
+                Ok(()) = &mut read => match timeout(LAST_OUTPUT_LIMIT, child.wait()).await {
+                    Ok(status) => status,
+                    Err(_) => {
+                        // It is still running, but can no longer answer.
+                        let reason = "it closed its stdout, so it can no longer answer".into();
+                        let invalid = NodeEvent::InvalidLine { node: index, reason, line: String::new() };
+                        events.send_now(invalid);
+                        child.wait().await
+                    }
+                },
+            };
+            // Its last output comes before its end. A child of its own may keep the streams open.
+            for stream in [&mut read, &mut logged] {
+                if !stream.is_finished() && timeout(LAST_OUTPUT_LIMIT, &mut *stream).await.is_err()
+                {
+                    stream.abort();
+                }
+            }
+            // A node that crashed just before it was to be killed has still crashed.
+            let signal = status.as_ref().ok().and_then(ExitStatus::signal);
+            if was_killed.load(Ordering::Relaxed) && signal == Some(Signal::KILL.as_raw()) {
+                return;
+            }
+            let how = status.map_or_else(|failure| format!("was lost: {failure}"), describe);
+            events.send_now(NodeEvent::Ended { node: index, how: how + &note });
+        });
+        Ok(NodeProcess { group, stdin, backlogged, stdout, stderr, supervisor, reader, is_killed })
+    }
+
+    /// The process is about to be killed. Neither its end nor a line that it could not finish is its fault.
+    pub fn expect_kill(&self) {
+        self.is_killed.store(true, Ordering::Relaxed);
+        self.reader.abort();
+    }
+}
+
+/// `exited with status 1`, `was killed by signal 9`
+fn describe(status: ExitStatus) -> String {
+    match (status.code(), status.signal()) {
+        (Some(code), _) => format!("exited with status {code}"),
+        (None, Some(signal)) => format!("was killed by signal {signal}"),
+        (None, None) => format!("ended: {status}"),
+    }
+}
+
+/// Writes the queued lines to a node's stdin, in batches.
+async fn write(
+    mut stdin: ChildStdin,
+    mut lines: mpsc::UnboundedReceiver<String>,
+    backlogged: Arc<AtomicUsize>,
+) {
+    const BATCH: usize = 64 * 1024;
+    while let Some(mut batch) = lines.recv().await {
+        while batch.len() < BATCH
+            && let Ok(line) = lines.try_recv()
+        {
+            batch.push_str(&line);
+        }
+        if stdin.write_all(batch.as_bytes()).await.is_err() {
+            return;
+        }
+        backlogged.fetch_sub(batch.len(), Ordering::Relaxed);
+    }
+}
+
+/// Where a node's stderr goes.
+pub struct StderrLog {
+    pub node: String,
+    pub file: File,
+    pub console: Option<Arc<Console>>,
+}
+
+impl StderrLog {
+    /// Writes every byte to the file, and every line to the console.
+    async fn keep(self, stderr: ChildStderr, recent_lines: RecentLines) {
+        let StderrLog { node, mut file, console } = self;
+        // A full disk must not stop the node.
+        let copy = move |bytes: &[u8]| drop(file.write_all(bytes));
+        let mut lines = Lines::new(Inspected::new(stderr, copy));
+        while let Ok(Some((line, length))) = lines.next().await {
+            recent_lines.push(excerpt_of(line, length));
+            if let Some(console) = &console {
+                console.line(&format!("{node}: {}", String::from_utf8_lossy(line)));
+            }
+        }
+    }
+}

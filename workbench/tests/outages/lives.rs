@@ -1,0 +1,116 @@
+//! What a kill, a restart and a pause do to a simulated node.
+
+use std::time::Duration;
+
+use common::{Handler, Node, Result};
+use serde_json::{Value, json};
+use tokio::time::{Instant, sleep};
+use workbench::Verdict;
+use workbench::cluster::tasks::Program;
+use workbench::simulation::JudgedRun;
+
+use super::{run, server};
+
+const SECOND: Duration = Duration::from_secs(1);
+
+/// n0 tells n1 its age every second, from a task of the node's and from one of tokio's. A request takes a second.
+struct Ticks;
+
+impl Handler for Ticks {
+    type Request = Value;
+    type Response = Value;
+
+    fn init(node: Node) -> Ticks {
+        let tick = async |node: Node, kind: &'static str| {
+            let started = Instant::now();
+            while node.id() == "n0" {
+                sleep(SECOND).await;
+                node.send("n1", &json!({"type": kind, "age": started.elapsed().as_millis()}));
+            }
+        };
+        node.spawn(tick(node.clone(), "own"));
+        tokio::spawn(tick(node, "stray"));
+        Ticks
+    }
+
+    async fn handle(&self, _request: Value) -> Result<Value> {
+        let asked = Instant::now();
+        sleep(SECOND).await;
+        Ok(json!({"type": "generate_ok", "id": asked.elapsed().as_millis()}))
+    }
+}
+
+fn ids(program: Program, steps: &str) -> JudgedRun {
+    run(program, &format!("workload = 'unique-ids'\nnode-count = 2\nsteps = [{steps}]"))
+}
+
+/// The messages of that type: when each was sent, in milliseconds, and the number in that field, or 0.
+fn sent(run: &JudgedRun, kind: &str, field: &str) -> Vec<(i64, i64)> {
+    let lines = run.journal.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+    let lines = lines.filter(|line| line["body"]["type"] == kind);
+    let number = |value: &Value| value.as_i64().unwrap_or(0);
+    lines.map(|line| (number(&line["sent"]) / 1_000_000, number(&line["body"][field]))).collect()
+}
+
+#[test]
+fn a_kill_ends_handlers_and_tasks_in_the_middle_of_an_await() {
+    let steps = "{ at = 1, node = 'n0', op = 'generate' }, { at = 1.5, kill = 'n0' }, { at = 4, start = 'all' }";
+    let run = ids(Program::of::<Ticks>(), steps);
+    assert_eq!(sent(&run, "generate_ok", "id"), []);
+    for kind in ["own", "stray"] {
+        assert_eq!(sent(&run, kind, "age"), [(1000, 1000), (5010, 1000)], "{kind}");
+    }
+}
+
+#[test]
+fn timers_are_overdue_after_a_pause_and_the_node_is_heard_again() {
+    let steps = "{ at = 1, node = 'n0', op = 'generate' }, { at = 1.5, pause = 'n0' },
+        { at = 30, node = 'n0', op = 'generate' }, { at = 30.5, resume = 'n0' }";
+    let run = ids(Program::of::<Ticks>(), steps);
+    assert_eq!(sent(&run, "own", "age")[..2], [(1000, 1000), (30_500, 30_500)]);
+    assert_eq!(sent(&run, "stray", "age")[1].0, 30_500);
+    assert_eq!(sent(&run, "generate_ok", "id"), [(30_500, 29_500), (31_500, 1000)]);
+    assert_eq!((run.results.stats.total.info, run.results.stats.total.ok), (1, 1));
+}
+
+#[test]
+fn a_restarted_node_misses_what_came_meanwhile_and_may_be_asked_before_init() {
+    let scenario = "workload = 'broadcast'\nnode-count = 1\nsteps = [
+        { at = 1, kill = 'n0' }, { at = 1, node = 'n0', op = 'broadcast' },
+        { at = 2, start = 'n0' }, { at = 2, node = 'n0', op = 'broadcast' }]";
+    let run = run(server("values::RIGHT"), scenario);
+    assert!(run.journal.contains(r#""missed":1000000000"#));
+    assert_eq!(sent(&run, "error", "code"), [(2000, 11)]);
+    assert_eq!(sent(&run, "init", "msg_id"), [(0, 1), (2010, 1)]);
+    assert_eq!(sent(&run, "topology", "msg_id"), [(0, 1)]);
+}
+
+#[test]
+fn a_node_is_not_blamed_for_an_init_that_the_nemesis_held_up() {
+    for end in ["{ at = 30, resume = 'n0' }", "{ at = 2, kill = 'n0' }, { at = 30, start = 'n0' }"]
+    {
+        let steps = format!(
+            "{{ at = 1, kill = 'n0' }}, {{ at = 1, start = 'n0' }}, {{ at = 1, pause = 'n0' }}, {end},
+            {{ at = 50, node = 'n0', op = 'generate' }}"
+        );
+        assert_eq!(ids(server("ids::RIGHT"), &steps).results.verdict, Verdict::Valid);
+    }
+}
+
+#[test]
+fn a_reply_leaves_only_when_the_save_before_it_is_synced() {
+    let replies = |kill: &str| {
+        let steps =
+            format!("{{ at = 1, node = 'n0', op = 'generate' }}, {{ at = {kill}, kill = 'n0' }}");
+        sent(&ids(server("ids::RIGHT"), &steps), "generate_ok", "in_reply_to")
+    };
+    assert_eq!(replies("1.004"), []);
+    assert_eq!(replies("1.006"), [(1005, 1)]);
+}
+
+#[test]
+fn a_restarted_node_does_not_use_its_message_ids_again() {
+    let run = run(server("values::RIGHT"), include_str!("wrong/all-down.toml"));
+    let ids = sent(&run, "gossip", "msg_id");
+    assert_eq!((ids[0].1, ids[1].1), (1, 1_000_000_001));
+}

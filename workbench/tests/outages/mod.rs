@@ -1,0 +1,21 @@
+//! Kills and pauses in virtual time.
+
+mod lives;
+mod verdicts;
+mod wrong;
+
+use workbench::cluster::tasks::Program;
+use workbench::options::Options;
+use workbench::plan::scenario::ScenarioFile;
+use workbench::simulation::{JudgedRun, judge_run};
+
+/// The run of `program` in that scenario.
+#[track_caller]
+fn run(program: Program, scenario: &str) -> JudgedRun {
+    let options = Options::of_scenario(ScenarioFile::new("the scenario", scenario)).unwrap();
+    judge_run(program, &options, options.seed_or_random()).unwrap()
+}
+
+fn server(name: &str) -> Program {
+    (wrong::named(name).expect("a server of that name").simulated)()
+}

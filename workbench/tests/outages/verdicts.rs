@@ -1,0 +1,128 @@
+//! What the workbench finds in runs with kills and pauses, and how it says so.
+
+use workbench::options::Options;
+use workbench::simulation::judge_run;
+use workbench::simulation::shrink::shrink;
+use workbench::simulation::sweep::judge_seed;
+use workbench::{Stage, Verdict};
+
+use super::wrong::{CASES, named};
+use super::{run, server};
+
+/// A short run for the server of that name, with more `flags`.
+fn options(name: &str, flags: &str) -> Options {
+    let workload = if name.starts_with("ids") { "unique-ids --rate 100" } else { "broadcast" };
+    let shared = "--node-count 2 --time-limit 10 --concurrency 10n --nemesis-interval 1";
+    format!("-w {workload} {shared} {flags}").parse().unwrap()
+}
+
+#[test]
+fn each_scenario_fails_the_wrong_nodes_and_passes_the_right_one() {
+    for case in CASES {
+        let Some(scenario) = case.scenario else { continue };
+        let run = run((case.simulated)(), scenario);
+        assert_eq!(
+            run.results.verdict,
+            Verdict::from_bool(case.is_right()),
+            "{}{}",
+            case.name,
+            run.printed()
+        );
+    }
+}
+
+#[test]
+fn a_sweep_finds_each_wrong_node_with_its_fault_and_not_without() {
+    for case in CASES {
+        let (name, program) = (case.name, (case.simulated)());
+        assert!(judge_seed(&program, &options(name, ""), 1).is_valid(), "{name}");
+        let options = options(name, &format!("--nemesis {} --excuse-outages", case.fault));
+        let mut seeds = 1..=if case.is_right() { 10 } else { 100 };
+        let found = seeds.find(|seed| judge_seed(&program, &options, *seed).failure.is_some());
+        assert_eq!(found.is_none(), case.is_right(), "{name}: {found:?}");
+    }
+}
+
+#[test]
+fn a_seed_and_its_scenario_give_the_same_run_with_all_faults_and_a_disk() {
+    let flags = "--nemesis pause,kill,partition --loss 0.1 --duplicate 0.1 --latency 20 --latency-dist uniform";
+    let mut damaged_disks = 0;
+    for name in ["ids::NEVER_SYNCS", "values::RIGHT"] {
+        let options = options(name, flags);
+        for seed in 1..=5 {
+            let first = judge_run(server(name), &options, seed).unwrap();
+            let scenario = options.render_scenario(&options.whole_plan(seed).unwrap(), seed);
+            for again in
+                [judge_run(server(name), &options, seed).unwrap(), run(server(name), &scenario)]
+            {
+                assert!(first.journal == again.journal, "{name}, seed {seed}");
+                assert_eq!(first.info.outages, again.info.outages);
+            }
+            damaged_disks +=
+                first.info.outages.iter().filter(|outage| outage.disk.is_some()).count();
+        }
+    }
+    assert!(damaged_disks > 0);
+}
+
+#[test]
+fn the_summary_tells_what_a_kill_has_cost() {
+    let names = [
+        "ids::COUNTS_IN_MEMORY",
+        "values::KEEPS_ALL_IN_MEMORY",
+        "values::SAVES_ONLY_FOR_CLIENTS",
+        "values::UNWRAPS_ITS_TOPOLOGY",
+    ];
+    let printed = |name| run(server(name), named(name).unwrap().scenario.unwrap()).printed();
+    insta::assert_snapshot!(names.map(printed).concat());
+}
+
+#[test]
+fn no_copy_is_said_to_have_left_only_if_none_has() {
+    for (kill, is_said) in [(0.09, true), (0.11, false)] {
+        let scenario = format!(
+            "workload = 'broadcast'\nnode-count = 2\nlatency = 50
+            steps = [{{ at = 0, node = 'n0', op = 'broadcast' }}, {{ at = {kill}, kill = 'all' }}]"
+        );
+        let run = run(server("values::KEEPS_ALL_IN_MEMORY"), &scenario);
+        let why = run.explanation().paragraphs(&[]).next().unwrap();
+        assert_eq!(why.lines[0].contains("before any copy had left"), is_said, "{why:?}");
+    }
+}
+
+#[test]
+fn after_a_kill_the_final_read_of_every_node_counts() {
+    for order in ["[0, 1]", "[1, 0]"] {
+        let scenario = format!(
+            "workload = 'broadcast'\nnode-count = 2\nfinal-order = {order}
+            steps = [{{ at = 0, node = 'n0', op = 'broadcast' }}, {{ at = 1, kill = 'n1' }}]"
+        );
+        let run = Stage::named("broadcast-3c").scenario::<broadcast_3c::Server>(&scenario);
+        assert_eq!(run.results.verdict, Verdict::Invalid, "{order}");
+    }
+}
+
+#[test]
+fn an_outage_excuses_failures_on_request_and_only_while_it_lasts() {
+    let verdict = |name, is_excused, read| {
+        let scenario = format!(
+            "workload = 'broadcast'\nnode-count = 2\navailability = 'total'\nexcuse-outages = {is_excused}
+            steps = [{{ at = 1, kill = 'n1' }}, {{ at = 1, node = 'n1', op = 'read' }}, {{ at = 2, start = 'n1' }},
+            {{ at = {read}, node = 'n1', op = 'read' }}]"
+        );
+        run(server(name), &scenario).results.availability.verdict
+    };
+    assert_eq!(verdict("values::RIGHT", false, 9), Verdict::Invalid);
+    assert_eq!(verdict("values::RIGHT", true, 2), Verdict::Valid);
+    assert_eq!(verdict("values::UNWRAPS_ITS_TOPOLOGY", true, 9), Verdict::Invalid);
+}
+
+#[test]
+fn shrinking_leaves_out_the_faults_that_are_not_needed() {
+    let name = "ids::COUNTS_IN_MEMORY";
+    let options = options(name, "--rate 10 --node-count 3 --nemesis partition,kill,pause");
+    let seed = (1..20).find(|seed| !judge_seed(&server(name), &options, *seed).is_valid()).unwrap();
+    let shrunk = shrink(&server(name), &options, seed, |_, _| true).unwrap();
+    assert!(shrunk.from.contains("pause") && shrunk.from.contains("partition"), "{}", shrunk.from);
+    assert_eq!(shrunk.case.size(), "2 operations, 1 node and 1 kill");
+}

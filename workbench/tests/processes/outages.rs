@@ -1,0 +1,82 @@
+//! Kills and pauses of real processes.
+
+use std::thread;
+
+use rustix::process::Signal;
+
+use crate::bench::{Bench, ENDLESS, workbench};
+use crate::wrong::CASES;
+
+crate::tests![
+    a_restarted_process_has_its_disk_and_nothing_else,
+    a_node_that_may_be_killed_runs_in_a_folder_of_its_own,
+    no_process_is_left_whenever_a_run_with_outages_is_ended;
+    ignored: each_scenario_fails_the_wrong_processes_and_passes_the_right_one
+];
+
+/// Answers `init`, and has a child.
+const PARENT: &str = r#"sleep 10000 & echo pid $! >&2
+    echo "life $WORKBENCH_RESTARTS" >> lives
+    echo "begins life $WORKBENCH_RESTARTS" >&2
+    while read -r line; do
+        echo "$line" | sed 's/.*"src":\("[^"]*"\),"dest":\("[^"]*"\).*/{"src":\2,"dest":\1,"body":{"type":"init_ok","in_reply_to":1}}/'
+    done"#;
+
+fn a_restarted_process_has_its_disk_and_nothing_else() {
+    // A client waits for 5 s, so the value is acknowledged before the kill or never.
+    let scenario = "workload = 'broadcast'\nnode-count = 1\nfinal-read = 6\nsteps = [
+        { at = 0, pause = 'n0' }, { at = 0, node = 'n0', op = 'broadcast' }, { at = 0.1, resume = 'n0' },
+        { at = 5.5, kill = 'n0' }]";
+    let [right, wrong] = ["values::RIGHT", "values::KEEPS_ALL_IN_MEMORY"]
+        .map(|node| Bench::of_scenario(node, scenario).start());
+    let right = right.finish().ends(0, &["paused: n0", "down: n0"]);
+    assert_eq!(right.text("node-disks/n0/disk.json"), "[0]");
+    assert_eq!(right.pids().len(), 2, "the log has both lives");
+    assert!(right.text("history.txt").contains(":nemesis\t:info\t:kill\t{\"n0\" :killed}\n"));
+    let wrong = wrong.finish().ends(1, &["and was killed at"]);
+    let again = workbench(&["check".as_ref(), wrong.store.join("latest").as_os_str()]);
+    assert_eq!(String::from_utf8_lossy(&again.stdout), wrong.stdout);
+}
+
+fn endless(faults: &str) -> Bench {
+    let flags = format!("-w echo --node-count 2 --rate 0 --seed 1 --log-stderr --nemesis {faults}");
+    Bench::of_script(PARENT).flags(&flags).flags(ENDLESS).flags("--nemesis-interval 0.05")
+}
+
+fn a_node_that_may_be_killed_runs_in_a_folder_of_its_own() {
+    let mut running = endless("kill").start();
+    (0..2).for_each(|_| drop(running.wait_for("n0: begins life")));
+    running.signal(Signal::INT);
+    let lives = running.finish().text("node-disks/n0/lives");
+    assert!(lives.starts_with("life 0\nlife ") && lives.matches("life 0").count() == 1, "{lives}");
+}
+
+fn no_process_is_left_whenever_a_run_with_outages_is_ended() {
+    for signal in [Signal::INT, Signal::TERM, Signal::KILL] {
+        for moment in ["paused", "down", "begins life"] {
+            let mut running = endless("kill,pause").start();
+            running.wait_for("main phase");
+            running.wait_for(moment);
+            running.signal(signal);
+            // This waits for the end of each of them.
+            assert!(running.finish().pids().len() >= 4);
+        }
+    }
+}
+
+/// The scenarios give a process half a second to start, so this needs a machine that is not overloaded.
+fn each_scenario_fails_the_wrong_processes_and_passes_the_right_one() {
+    for cases in CASES.chunks(6) {
+        thread::scope(|scope| {
+            for case in cases {
+                let Some(scenario) = case.scenario else { continue };
+                scope.spawn(move || {
+                    let finished = Bench::of_scenario(case.name, scenario).run();
+                    let said = format!("{}\n{}{}", case.name, finished.stderr, finished.stdout);
+                    assert_eq!(finished.code, Some(i32::from(!case.is_right())), "{said}");
+                    assert!(!said.contains("not one"), "{said}");
+                });
+            }
+        });
+    }
+}
