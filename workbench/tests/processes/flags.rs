@@ -26,7 +26,7 @@ fn wrong_flags_are_refused() {
             "-w gossip",
             "[possible values: echo, unique-ids, broadcast, g-counter, pn-counter, g-set, kafka, lin-kv, txn-rw-register, txn-list-append]",
         ),
-        ("-w echo --nemesis flood", "[possible values: partition]"),
+        ("-w echo --nemesis flood", "[possible values: partition, kill, pause]"),
         ("-w echo --nemesis partition,flood", "'flood'"),
         ("-w echo --topology ring", "[possible values: grid, line, tree, tree3, tree4, total]"),
         ("-w echo --latency-dist normal", "[possible values: constant, uniform, exponential]"),

@@ -183,6 +183,10 @@ impl Reader<'_> {
 
     /// `"n0 | n1 n2"`, or links such as `"n0 -> n1"` and `"n0 <-> n2"`, in a list or with commas.
     fn partition(&self, item: &Item) -> Result<Partition, Mistake> {
+        // The nemesis draws such a one in a small cluster, as Maelstrom's does.
+        if item.get_ref().as_str() == Some("none") {
+            return Ok(Partition::blocking(self.partitions, self.setting.nodes, []));
+        }
         let texts: Vec<(&str, &Item)> = match item.get_ref() {
             DeValue::Array(list) => {
                 let text = |link| string("partition", link).map(|text| (text, link));

@@ -88,6 +88,9 @@ fn step_fields(step: &Step, nodes: &NodeNames) -> String {
 fn cuts(partition: &Partition, nodes: &NodeNames) -> String {
     let names =
         |side: &Vec<usize>| side.iter().map(|node| &nodes[*node]).collect::<Vec<_>>().join(" ");
+    if partition.pairs().next().is_none() {
+        return quoted("none");
+    }
     if let Some(sides) = partition.sides() {
         return quoted(&sides.iter().map(names).collect::<Vec<_>>().join(" | "));
     }
