@@ -20,14 +20,15 @@ own_stages := $(strip $(foreach name_,$(stage_names),\
 	$(if $(filter $(name_),$(unlisted_stages))$(findstring $$,$(value $(name_))),$(name_))))
 
 # What each target lets you set. Anything else is refused: a variable without effect would mislead.
-run_takes := MODULE WORKLOAD SEED FLAGS SCENARIO BIN BENCH MAELSTROM
-simulate_takes := MODULE WORKLOAD SEED FLAGS SCENARIO
-sweep_takes := MODULE WORKLOAD SEED SEEDS FLAGS SCENARIO
-shrink_takes := MODULE WORKLOAD SEED FLAGS SCENARIO
-watch_takes := MODULE WORKLOAD SEED SEEDS FLAGS PORT ALLOWED_HOST
+run_takes := MODULE WORKLOAD SEED FLAGS FAULTS SCENARIO BIN BENCH MAELSTROM
+simulate_takes := MODULE WORKLOAD SEED FLAGS FAULTS SCENARIO
+sweep_takes := MODULE WORKLOAD SEED SEEDS FLAGS FAULTS SCENARIO
+shrink_takes := MODULE WORKLOAD SEED FLAGS FAULTS SCENARIO
+watch_takes := MODULE WORKLOAD SEED SEEDS FLAGS FAULTS PORT ALLOWED_HOST
+lab_takes := $(watch_takes) SCENARIO
 progress_takes := SEEDS
 diff_takes := MODULE FROM
-compare_takes := MODULE FROM WORKLOAD SEED SEEDS FLAGS
+compare_takes := MODULE FROM WORKLOAD SEED SEEDS FLAGS FAULTS
 new_takes := MODULE FROM WORKLOAD
 remove_takes := MODULE
 prune_takes := KEEP
@@ -47,7 +48,7 @@ is_typed = $(filter $(1),$(typed_names))
 bench_name := $(if $(filter run,$(MAKECMDGOALS)),$(or $(BENCH),workbench))
 overruled_names := $(if $(call is_typed,MODULE),BIN) $(if $(call is_typed,BIN),MODULE) \
 	$(if $(call is_typed,SCENARIO),WORKLOAD) $(if $(call is_typed,WORKLOAD),SCENARIO) \
-	$(if $(filter maelstrom,$(bench_name)),SEED SCENARIO,MAELSTROM)
+	$(if $(filter maelstrom,$(bench_name)),SEED SCENARIO FAULTS,MAELSTROM)
 inherited_names := $(strip $(foreach name_,$(filter-out $(overruled_names),$(sort $(goal_takes))),\
 	$(if $(filter environment,$(origin $(name_))),$(if $($(name_)),$(name_)))))
 # $(call shell_word,TEXT): as one word for the shell.
@@ -115,12 +116,14 @@ typed_workload = $(if $(scenario_path),,$(if $(filter-out $(2),$(faced_challenge
 # $(call typed_command,GOAL,STAGE): what to type, but for the seed, for a run of that stage, quoted for the shell.
 typed_command = $(call shell_word,$(strip make $(1) $(if $(bin_path),BIN=$(call in_quotes,$(bin_path)),MODULE=$(2)) \
 	$(typed_workload) $(if $(scenario_path),SCENARIO=$(call in_quotes,$(scenario_path))) \
-	$(if $(more_flags),FLAGS="$(more_flags)")))
+	$(if $(fault_names),FAULTS=$(call in_quotes,$(fault_names))) $(if $(more_flags),FLAGS="$(more_flags)")))
 # $(call reproduce_with,GOAL): tells the workbench what was typed, so that it can say how to reproduce a run.
 reproduce_with = --reproduce-with $(call typed_command,$(1),$(module_name))
 # The flags of a run come last: after -- they are the node's.
 more_flags := $(call value_of,FLAGS)
-run_flags = $(if $(call value_of,SEED),--seed $(call value_of,SEED)) $(more_flags)
+fault_names := $(call value_of,FAULTS)
+run_flags = $(if $(call value_of,SEED),--seed $(call value_of,SEED)) \
+	$(if $(fault_names),--faults $(call shell_word,$(fault_names))) $(more_flags)
 allowed_host = $(if $(call value_of,ALLOWED_HOST),--allowed-host "$(call value_of,ALLOWED_HOST)")
 
 define help_text
@@ -129,6 +132,7 @@ make simulate MODULE=broadcast-3c     the same in virtual time: milliseconds
 make sweep MODULE=broadcast-3c        simulate many seeds: SEEDS=1000
 make shrink MODULE=mine               find the smallest run that fails
 make watch MODULE=broadcast-3c        after every save, sweep and show a run
+make lab MODULE=broadcast-3b          play with a cluster: cut, kill, drop
 make report                           open the report of the last run
 make diff MODULE=broadcast-3c         what a stage adds to the one before it
 make compare MODULE=broadcast-3c      what that buys, and costs, in 200 runs
@@ -139,7 +143,7 @@ make test                             run all tests; MODULE=mine: only its tests
 make book                             build the book
 make help                             list all other commands and variables
 
-run, simulate, sweep, compare, shrink and watch also take
+run, simulate, sweep, compare, shrink, watch and lab also take
   WORKLOAD=broadcast-3c               another challenge than the stage's own
   SEED=1                              the seed of a run that you have seen
   FLAGS="--latency 100"               more flags; FLAGS=--help lists them
@@ -149,7 +153,11 @@ Challenges that have no stage yet: $(more_challenges))
 endef
 define more_help
 
-run, simulate, sweep and shrink also take
+run, simulate, sweep, compare, shrink, watch and lab also take
+  FAULTS=kill,pause                   these faults, not those of the challenge
+  FAULTS=any                          each seed draws its own mix of faults
+
+run, simulate, sweep, shrink and lab also take
   SCENARIO=scenario.toml              what happens, step by step, in a file;
                                       each run leaves one in its folder
 
@@ -158,7 +166,7 @@ run also takes
                                       its own arguments follow -- in FLAGS=
   BENCH=maelstrom                     the real Maelstrom, not the workbench
 
-watch and book-serve also take
+watch, lab and book-serve also take
   PORT=8080                           another port than 3001 and 3000
   ALLOWED_HOST=name.example           the name of a forwarded port, as that of
                                       a Codespace
@@ -171,7 +179,7 @@ make prune                            keep the newest KEEP=20 runs in store/
 make build                            build the stages and the workbench
 make book-serve                       serve the book at http://127.0.0.1:3000;
                                       it follows your changes
-make test INSTA_UPDATE=always         accept changed snapshots
+make test INSTA_UPDATE=always         accept changed snapshots and pages
 make test-browser                     test reports and book in a real Chromium
 make lint                             check format, lints and documentation
 make bench                            measure the speed of nodes and workbench
@@ -181,7 +189,7 @@ make maelstrom                        download the real Maelstrom
 make clean                            delete what was built, but not store/
 endef
 
-.PHONY: short_help help run simulate sweep shrink watch progress report diff compare new remove prune build test test-browser bench \
+.PHONY: short_help help run simulate sweep shrink watch lab progress report diff compare new remove prune build test test-browser bench \
 	fuzz soak lint book book-serve clean maelstrom
 
 short_help:
@@ -202,8 +210,9 @@ run:
 ifeq ($(bench_name),maelstrom)
 	$(if $(call value_of,SEED),$(error SEED= has no effect with BENCH=maelstrom: Maelstrom has no seeds))
 	$(if $(scenario_path),$(error SCENARIO= has no effect with BENCH=maelstrom: Maelstrom has no scenarios))
+	$(if $(fault_names),$(error FAULTS= has no effect with BENCH=maelstrom: give it FLAGS="--nemesis partition"))
 	$(if $(call is_program,$(maelstrom_program)),,$(error there is no program $(maelstrom_program). `make maelstrom` \
-		downloads it; it needs Java 11 or later, and gnuplot. If you have it elsewhere: MAELSTROM=/path/to/maelstrom))
+		downloads it; it needs Java 11 or later, gnuplot and Graphviz. If you have it elsewhere: MAELSTROM=/path/to/maelstrom))
 	@for word in $($(workload_name)) $(more_flags); do case $$word in --) break ;; $(odd_words)) \
 		echo "Maelstrom would pass $$word to the node: begin flags with plain hyphens, as in --rate" >&2; exit 1 ;; esac; done
 	@$(if $(bin_path),,$(call build_first,--package $(module_name) --bins)) \
@@ -222,12 +231,14 @@ simulate sweep shrink:
 		"$$programs/examples/simulate-$(module_name)" \
 		$(or $(simulation_$@),$@) $(case_flags) $(call reproduce_with,simulate) $(run_flags)
 
-# It goes on to other challenges by itself.
-watch: typed_workload =
-watch:
+# They go on to other challenges by themselves, and the lab only begins with its scenario.
+lab_flags := --lab $(if $(scenario_path),--open $(call shell_word,$(scenario_path)))
+watch lab: typed_workload =
+lab: scenario_path :=
+watch lab:
 	$(need_module)$(need_workload)
 	@$(run_workbench) watch $(module_name) --challenge $(workload_name) \
-		--seeds $(call value_of,SEEDS,100) --port $(call value_of,PORT,3001) $(allowed_host) \
+		--seeds $(call value_of,SEEDS,100) --port $(call value_of,PORT,3001) $(allowed_host) $($@_flags) \
 		--simulate "$$programs/examples/simulate-$(module_name)" -- $(call reproduce_with,simulate) $(run_flags)
 
 progress:
@@ -283,10 +294,11 @@ ifneq ($(module_name),)
 	$(CARGO) test --no-fail-fast --lib --test '*' --package $(module_name)
 else
 # Unit tests take seconds without the optimiser, and a workbench optimised for them alone a minute. If one
-# fails, the others are run all the same.
-	$(CARGO) test --no-fail-fast --lib $(not_optimised) $(tested_packages); unit_tests=$$?; \
-	$(CARGO) test --no-fail-fast --test '*' $(tested_packages) && \
-	$(CARGO) test --no-fail-fast --doc $(tested_packages) && exit $$unit_tests
+# fails, the others are run all the same. The tests named PAGE.md come after those that accept what pages show.
+	$(CARGO) test --no-fail-fast --lib $(not_optimised) $(tested_packages); failed=$$?; \
+	$(CARGO) test --no-fail-fast --test '*' $(tested_packages) -- --skip .md || failed=$$?; \
+	$(CARGO) test --no-fail-fast --test book $(tested_packages) && \
+	$(CARGO) test --no-fail-fast --doc $(tested_packages) && exit $$failed
 	@echo "Not tested here: how pages look in a browser. \`make test-browser\` does that."
 endif
 
@@ -321,7 +333,7 @@ lint:
 	RUSTDOCFLAGS="-D warnings" $(CARGO) doc --workspace --no-deps
 
 book:
-	@$(CARGO) run --package book-builder $(not_optimised) -- build book
+	@$(CARGO) run --package book-builder --no-default-features -- build book
 
 book-serve:
 	@$(CARGO) run --package book-builder $(not_optimised) -- serve book $(call value_of,PORT,3000) $(allowed_host)

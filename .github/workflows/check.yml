@@ -74,7 +74,7 @@ jobs:
         with:
           distribution: temurin
           java-version: "21"
-      - run: sudo apt-get update && sudo apt-get install --yes gnuplot
+      - run: sudo apt-get update && sudo apt-get install --yes gnuplot graphviz
       - run: make maelstrom
       - run: make run MODULE=${{ matrix.stage }} BENCH=maelstrom
       - if: failure()

@@ -1,4 +1,4 @@
-//! An entry of `mutations.toml`. `build.rs` applies it, and the book's builder shows it.
+//! An entry of `mutations.toml`. `build.rs` applies it, and `book/pages` shows it.
 
 use serde::Deserialize;
 

@@ -35,5 +35,5 @@ tar -xf "$part/maelstrom.tar.bz2" -C "$part" ||
     fail "$address does not hold what it should: a program maelstrom/maelstrom."
 mv "$part/maelstrom" maelstrom
 
-echo "Maelstrom $version is in maelstrom/. It needs Java 11 or later, and gnuplot. Try it:"
+echo "Maelstrom $version is in maelstrom/. It needs Java 11 or later, gnuplot and Graphviz. Try it:"
 echo "  make run MODULE=broadcast-3c BENCH=maelstrom"

@@ -1,5 +1,5 @@
 //! Serves the book on a local port, for its authors: rebuilds it, and reloads open pages, when a page
-//! or something it shows has changed.
+//! or the theme has changed.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -11,7 +11,7 @@ use std::time::SystemTime;
 
 use workbench::local_server::{HostName, LocalServer, WebAnswer};
 
-use crate::check::{files, is_left_over};
+use crate::files::files;
 use crate::{Error, build};
 
 /// Where a page asks how often the book has been rebuilt.
@@ -21,9 +21,6 @@ const SCRIPT: &str = "<script>(() => { let first; setInterval(async () => { try 
     const version = await (await fetch('/.version')).text(); first ??= version; \
     if (version !== first) location.reload(); } catch { /* The server is gone. */ } }, 1000); \
     })();</script>";
-
-/// The folder in the book's own to which the pages are written.
-const PAGES: &str = "book";
 
 /// A server that only this machine can reach.
 pub struct Server {
@@ -72,28 +69,18 @@ impl Server {
     }
 }
 
-/// When each file that the book may be made from was last written: those of the book but its pages, those
-/// of the crates next to it, and the Makefile.
+/// When each file that the book is made from was last written.
 fn times(book: &Path) -> BTreeMap<PathBuf, SystemTime> {
-    let root = book.join("..");
-    let crates = entries(&root).filter(|path| path.join("Cargo.toml").is_file());
-    let of_book = entries(book).filter(|path| !path.ends_with(PAGES));
     // A file that cannot be read counts as absent.
-    crates
-        .chain(of_book)
-        .chain([root.join("Makefile")])
+    ["book.toml", "src", "theme"]
+        .into_iter()
+        .map(|name| book.join(name))
         .flat_map(|path| if path.is_dir() { files(&path).unwrap_or_default() } else { vec![path] })
         .filter_map(|path| {
             let time = fs::metadata(&path).and_then(|metadata| metadata.modified()).ok()?;
             Some((path, time))
         })
         .collect()
-}
-
-/// The files and folders in a folder.
-fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> {
-    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-    entries.filter(|entry| !is_left_over(&entry.file_name())).map(|entry| entry.path())
 }
 
 /// A file of the book, or the book's version.

@@ -7,15 +7,13 @@ use tracing::field::{Field, Visit};
 use tracing::span::{Attributes, Id, Record};
 use tracing::{Event, Level, Metadata, Subscriber};
 
-use crate::problem::Problem;
-
 /// Runs `work`. Gives its result, and the warnings and errors that mdBook logged meanwhile.
-pub fn collect<T>(work: impl FnOnce() -> T) -> (T, Vec<Problem>) {
+pub fn collect<T>(work: impl FnOnce() -> T) -> (T, Vec<String>) {
     let collector = Collector::default();
     let texts = collector.texts.clone();
     let result = tracing::subscriber::with_default(collector, work);
     let texts = std::mem::take(&mut *texts.lock().unwrap_or_else(PoisonError::into_inner));
-    (result, texts.into_iter().map(|text| Problem::of("mdBook", text)).collect())
+    (result, texts)
 }
 
 /// Listens for mdBook's warnings and errors.

@@ -18,7 +18,7 @@ fn get(server: &Server, path: &str) -> String {
 
 #[test]
 fn the_book_is_served_and_follows_changes() {
-    let repository = Repository::with_page("# One\n").with("echo/Cargo.toml", "");
+    let repository = Repository::with_page("# One\n");
     let server = Server::start(&repository.book(), 0, None).unwrap();
     assert!(server.address().ip().is_loopback());
     assert!(get(&server, "/page.html?highlight=one#one").contains(">One</a>"));
@@ -33,25 +33,21 @@ fn the_book_is_served_and_follows_changes() {
     }
     assert!(!server.follow().unwrap());
 
-    let repository = repository.with("book/src/page.md", "# Two\n\n{{#listing echo/src/a.rs}}\n");
+    let repository = repository.with("book/src/page.md", "# Two\n\n<details>\n");
     let problems = server.follow().unwrap_err().to_string();
-    assert!(
-        problems.contains("page.md:3: {{#listing}}: there is no file echo/src/a.rs"),
-        "{problems}"
-    );
-    assert!(get(&server, "/page.html").contains(">One</a>"));
+    assert!(problems.contains("unclosed HTML tag `<details>` found in `page.md`"), "{problems}");
 
-    let mut repository = repository.with("echo/src/a.rs", "fn a() {}\n");
+    let mut repository = repository.with("book/src/page.md", "# Three\n");
     assert!(server.follow().unwrap());
-    assert!(get(&server, "/page.html").contains("fn a() {}"));
+    assert!(get(&server, "/page.html").contains(">Three</a>"));
     assert!(get(&server, "/.version").ends_with("\r\n\r\n1"));
 
-    for path in ["book/performance/node.txt", "book/numbers.toml", "echo/examples/simulate.rs"] {
+    for path in ["book/src/pictures/run.svg", "book/theme/pages.css"] {
         repository = repository.with(path, "");
         assert!(server.follow().unwrap(), "{path}");
         assert!(!server.follow().unwrap(), "the pages that were written are no change");
     }
-    for path in ["book/src/#page.md#", "book/#numbers.toml#", "echo/src/.a.rs.swp"] {
+    for path in ["book/src/#page.md#", "book/theme/.pages.css.swp"] {
         repository = repository.with(path, "");
         assert!(!server.follow().unwrap(), "{path} is that of an editor");
     }

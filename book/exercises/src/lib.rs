@@ -1,5 +1,5 @@
 //! What the book shows, as tested code: the runs on its pages, mutations of the stages, and solutions
-//! to the exercises. `tests/pages` recreates every snapshot in `snapshots/` and compares.
+//! to the exercises. `tests/pages` recreates what the pages show, and compares.
 
 #![warn(missing_docs)]
 

@@ -21,6 +21,10 @@ const HEIGHT: f64 = 190.0;
 const RING: f64 = 56.0;
 const NODE: f64 = 13.0;
 
+/// A picture brings its own background, so it can be read on any page.
+pub const COLOURS: &str = "svg { --paper: #fff; color: #222; background: var(--paper) } \
+    @media (prefers-color-scheme: dark) { svg { --paper: #16181d; color: #ddd } }";
+
 /// One partition of each shape over `nodes` nodes, as `seed` gives them.
 fn partitions(nodes: usize, seed: u64) -> impl Iterator<Item = Partition> {
     let nodes = NodeNames::numbered(nodes);
@@ -43,7 +47,9 @@ pub fn svg(nodes: usize, seed: u64) -> String {
     let mut svg = format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {} {}\" \
          width=\"{}\" font-family=\"sans-serif\" font-size=\"12\" text-anchor=\"middle\" \
-         fill=\"currentColor\" stroke=\"none\" role=\"img\">",
+         fill=\"currentColor\" stroke=\"none\" role=\"img\" \
+         aria-label=\"Which of {nodes} nodes reach each other, in each shape of a partition\">\
+         <style>{COLOURS}</style>",
         WIDTH * 2.0,
         HEIGHT * 2.0,
         WIDTH * 2.0
@@ -86,7 +92,7 @@ fn draw(svg: &mut String, partition: &Partition) {
         };
         let _ = write!(
             svg,
-            "<circle cx=\"{x:.1}\" cy=\"{y:.1}\" r=\"{NODE}\" fill=\"var(--bg, #fff)\" \
+            "<circle cx=\"{x:.1}\" cy=\"{y:.1}\" r=\"{NODE}\" fill=\"var(--paper)\" \
              stroke-width=\"3\" {look}/><text x=\"{x:.1}\" y=\"{:.1}\">n{node}</text>",
             y + 4.0
         );

@@ -129,3 +129,20 @@ fn a_forwarded_port_has_a_name_of_its_own() {
     let serve = workspace.called("bin/cargo").expect("a call of cargo");
     assert!(serve.ends_with(" -- serve book 3000"), "{serve}");
 }
+
+#[test]
+fn faults_are_part_of_the_command_that_reproduces_a_run() {
+    let workspace = Workspace::new();
+    workspace.make(&["run", "MODULE=echo", "FAULTS=kill,pause"]).succeeds();
+    let run = workspace.called(WORKBENCH).expect("a call");
+    assert!(run.ends_with(" MODULE=echo FAULTS=kill,pause --faults kill,pause"), "{run}");
+}
+
+#[test]
+fn the_lab_only_begins_with_its_scenario() {
+    let workspace = Workspace::new();
+    workspace.make(&["lab", "MODULE=echo", "SCENARIO=my run.toml"]).succeeds();
+    let lab = workspace.called(WORKBENCH).expect("a call");
+    assert_contains(&lab, " --lab --open my run.toml --simulate ");
+    assert!(lab.ends_with(" -- --reproduce-with make simulate MODULE=echo"), "{lab}");
+}

@@ -38,7 +38,13 @@ fn without_maelstrom_nothing_is_built() {
     let workspace = Workspace::new();
     let text =
         workspace.make(&["run", "MODULE=echo", "BENCH=maelstrom", "MAELSTROM=no/such"]).fails();
-    let parts = ["no program no/such", "`make maelstrom`", "Java 11", "gnuplot", "MAELSTROM=/"];
+    let parts = [
+        "no program no/such",
+        "`make maelstrom`",
+        "Java 11",
+        "gnuplot and Graphviz",
+        "MAELSTROM=/",
+    ];
     parts.iter().for_each(|part| assert_contains(&text, part));
     let text = workspace.make(&["run", "MODULE=echo", "BENCH=jepsen"]).fails();
     assert_contains(&text, "BENCH=jepsen: there is no such bench. There are: workbench maelstrom");

@@ -211,7 +211,7 @@ fn a_variable_without_effect_is_refused() {
         (
             "run modul=echo",
             "modul=",
-            "which takes MODULE= WORKLOAD= SEED= FLAGS= SCENARIO= BIN= BENCH=",
+            "which takes MODULE= WORKLOAD= SEED= FLAGS= FAULTS= SCENARIO= BIN=",
         ),
         ("simulate BIN=node.py WORKLOAD=echo", "BIN=", "no effect on `make simulate`"),
         ("simulate MODULE=echo SEEDS=5", "SEEDS=", "no effect on `make simulate`"),
@@ -404,7 +404,7 @@ fn a_failed_unit_test_fails_make_test_and_the_other_tests_are_run() {
     workspace.program("bin/cargo", cargo);
     workspace.make(&["test"]).fails();
     let calls = workspace.called("bin/cargo").expect("calls of cargo");
-    for tests in ["--lib", "--test *", "--doc"] {
+    for tests in ["--lib", "--test *", "--test book", "--doc"] {
         assert_contains(&calls, &format!("test --no-fail-fast {tests} "));
     }
 }

@@ -8,11 +8,12 @@ use std::process::{Command, Output};
 use tempfile::TempDir;
 
 /// What the Makefile, make itself and cargo read: what the caller of these tests set must not reach them.
-const VARIABLES: [&str; 24] = [
+const VARIABLES: [&str; 25] = [
     "MODULE",
     "WORKLOAD",
     "SEED",
     "FLAGS",
+    "FAULTS",
     "BIN",
     "FROM",
     "BENCH",

@@ -11,7 +11,7 @@ pub struct Solution {
     pub from: &'static str,
     /// What its `Cargo.toml` adds to that challenge.
     pub flags: &'static str,
-    /// The commands that show its effect, each with the name of its snapshot.
+    /// The commands that show its effect, each with the name of its output.
     pub runs: &'static [(&'static str, &'static str)],
     /// The server.
     pub program: fn() -> Program,

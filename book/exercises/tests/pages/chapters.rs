@@ -9,7 +9,7 @@ use workbench::time::Time;
 use crate::runs::stage;
 use crate::{keep, make};
 
-/// The runs: the name of each snapshot, and the command that prints it.
+/// The runs: the name of each output, and the command that prints it.
 pub const RUNS: &[(&str, &str)] = &[
     ("start", START),
     ("start-unlucky", "make simulate MODULE=broadcast-3b WORKLOAD=broadcast-3c SEED=866"),

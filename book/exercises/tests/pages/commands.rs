@@ -1,16 +1,15 @@
-//! Every simulation that a page tells the reader to run is run by a test.
+//! Every simulation that a page tells the reader to run is run by a test, and every output is made by one.
 
 use std::fs;
+use std::path::Path;
 
+use book_pages::Book;
 use exercises::{mutations, solutions};
 
 use crate::chapters;
-use crate::pictures::CYCLE;
+use crate::pictures::PICTURED;
 use crate::runs::{COMPARISONS, RUNS};
 use crate::small_runs::{SCENARIOS, SHRUNK};
-
-/// The folder of the pages.
-const PAGES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../src");
 
 /// Commands that no test of the pages runs: the help, a stage that is a plain copy, a run of which only the
 /// history matters, and a sweep that takes too long for a test.
@@ -27,7 +26,7 @@ fn every_simulation_on_a_page_is_run_by_a_test() {
     let mut known: Vec<&str> = RUNS.iter().map(|(_, command)| *command).collect();
     known.extend(COMPARISONS.iter().map(|(_, _, command)| *command));
     known.extend(crate::solutions::COMPARISONS.iter().map(|(_, command)| *command));
-    known.push(CYCLE);
+    known.extend(PICTURED);
     known.extend(SHRUNK);
     known.extend(SCENARIOS.iter().map(|(_, command, _)| *command));
     known.extend(chapters::RUNS.iter().map(|(_, command)| *command));
@@ -36,12 +35,42 @@ fn every_simulation_on_a_page_is_run_by_a_test() {
     known.extend(solutions::ALL.iter().flat_map(|solution| solution.runs).map(|run| run.1));
     let goals = ["make simulate ", "make sweep ", "make compare ", "make shrink "];
     let mut unknown = vec![];
-    for entry in fs::read_dir(PAGES).expect("the book's pages") {
-        let path = entry.expect("a page").path();
-        let text = fs::read_to_string(&path).unwrap_or_else(|error| panic!("{path:?}: {error}"));
-        let commands = text.lines().filter(|line| goals.iter().any(|goal| line.starts_with(goal)));
+    let book = Book::here();
+    for page in book.pages().iter().filter(|page| page.starts_with("book/")) {
+        let text = book.read(page).unwrap();
+        let typed = text.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next());
+        let commands = typed
+            .flat_map(str::lines)
+            .filter(|line| goals.iter().any(|goal| line.starts_with(goal)));
         let commands = commands.filter(|command| !known.contains(command));
-        unknown.extend(commands.map(|command| format!("{}: {command}", path.display())));
+        unknown.extend(commands.map(|command| format!("{page}: {command}")));
     }
     assert!(unknown.is_empty(), "no test runs these:\n{}", unknown.join("\n"));
+}
+
+/// Otherwise a block would stay on its page, unchecked, after its test is gone.
+#[test]
+fn every_output_on_a_page_is_named_by_a_test() {
+    let tests = sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests"));
+    let mut names = Book::here().kept_names().unwrap_or_else(|why| panic!("{why}"));
+    for mutation in mutations::ALL {
+        names.remove(&format!("mutation-{}.txt", mutation.name));
+    }
+    for (name, _) in solutions::ALL.iter().flat_map(|solution| solution.runs) {
+        names.remove(&format!("solution-{name}.txt"));
+    }
+    let is_named = |name: &str| tests.contains(&format!("\"{name}\","));
+    names.retain(|name| !is_named(name) && !is_named(name.trim_end_matches(".txt")));
+    assert!(names.is_empty(), "no test keeps {names:?}");
+}
+
+/// The text of a Rust file, or of all in a folder.
+fn sources(path: &Path) -> String {
+    match fs::read_dir(path) {
+        Ok(entries) => entries.flatten().map(|entry| sources(&entry.path())).collect(),
+        Err(_) if path.extension() == Some("rs".as_ref()) => {
+            fs::read_to_string(path).unwrap_or_default()
+        }
+        Err(_) => String::new(),
+    }
 }

@@ -1,4 +1,4 @@
-//! Recreates everything that the pages show, and compares it with `snapshots/`.
+//! Recreates the outputs, pictures and replays on the pages, and compares.
 //!
 //! `INSTA_UPDATE=always make test` accepts changes, as it does for the stages' snapshots.
 
@@ -6,6 +6,7 @@ mod by_hand;
 mod chapters;
 mod cheat_sheet;
 mod commands;
+mod glossary;
 mod mutations;
 mod pictures;
 mod reading;
@@ -17,9 +18,7 @@ mod solutions;
 mod tour;
 mod your_turn;
 
-use std::fs;
-use std::path::Path;
-
+use book_pages::Book;
 use exercises::make::Make;
 
 #[global_allocator]
@@ -33,27 +32,19 @@ fn make(command: &str) -> Make {
     command.parse().unwrap_or_else(|why| panic!("{why}"))
 }
 
-/// Compares `text` with the snapshot of that file name, or writes it if changes are accepted.
+/// Compares `text` with the blocks below the marks that name it, or writes it there if changes are accepted.
 ///
-/// Panics if they differ, and says where.
+/// Panics if they differ, with the page and a diff.
 #[track_caller]
 fn keep(name: &str, text: &str) {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("snapshots").join(name);
-    let kept = fs::read_to_string(&path).unwrap_or_default();
-    if kept == text {
-        return;
+    if let Err(problems) = Book::here().keep(name, text) {
+        panic!("{problems}");
     }
-    if std::env::var("INSTA_UPDATE").is_ok_and(|update| update == "always") {
-        return fs::write(&path, text).expect("a folder of snapshots");
-    }
-    let pairs = kept.lines().chain([""]).zip(text.lines().chain([""]));
-    let (number, (was, is)) =
-        pairs.enumerate().find(|(_, (was, is))| was != is).unwrap_or((0, ("", "")));
-    panic!(
-        "book/exercises/snapshots/{name} is out of date, and so is the book. From line {}:\n  was {was}\n  \
-         is  {is}\nIf this is intended: INSTA_UPDATE=always make test",
-        number + 1
-    );
+}
+
+/// The text of the page with that name.
+fn page(name: &str) -> String {
+    Book::here().read(&format!("book/src/{name}.md")).unwrap_or_else(|why| panic!("{why}"))
 }
 
 /// Shortens the output of a run or a sweep to what a mutation needs: the numbers, the first of the seeds

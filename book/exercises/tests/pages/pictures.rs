@@ -12,6 +12,22 @@ use workbench::time::Time;
 use crate::runs::stage;
 use crate::{keep, make};
 
+/// The commands whose runs are pictured.
+pub const PICTURED: [&str; 6] = [SPREAD, CYCLE, LOST, DELIVERED, RING, STAIRCASE];
+
+const SPREAD: &str = "make simulate MODULE=broadcast-3b FLAGS=\"--rate 1 --latency 100\" SEED=115";
+/// What a reader types after removing the "seen before?" check.
+const CYCLE: &str = "make simulate MODULE=broadcast-3b \
+                     FLAGS=\"--node-count 3 --rate 1 --latency 100\" SEED=115";
+const LOST: &str = "make simulate MODULE=broadcast-3b WORKLOAD=broadcast-3c \
+                    FLAGS=\"--rate 1 --latency 100\" SEED=413";
+const DELIVERED: &str =
+    "make simulate MODULE=broadcast-3c FLAGS=\"--rate 1 --latency 100\" SEED=413";
+const RING: &str = "make simulate MODULE=broadcast-3b WORKLOAD=broadcast-3c \
+                    FLAGS=\"--rate 1 --latency 100\" SEED=115";
+const STAIRCASE: &str =
+    "make simulate MODULE=broadcast-3c FLAGS=\"--rate 1 --latency 100\" SEED=613";
+
 /// The window of the run of `command`, in milliseconds.
 fn message_window(command: &str, window: Range<i64>) -> MessageWindow {
     let make = make(command);
@@ -35,8 +51,7 @@ fn heal(message_window: &MessageWindow) -> Option<i64> {
 
 #[test]
 fn one_value_spreads() {
-    let command = "make simulate MODULE=broadcast-3b FLAGS=\"--rate 1 --latency 100\" SEED=115";
-    let message_window = message_window(command, 0..260);
+    let message_window = message_window(SPREAD, 0..260);
     assert_eq!(message_window.messages.len(), 22, "the client's two, and twenty copies");
     keep("trace-spread.json", &trace(&message_window));
     keep("diagram-spread.svg", &diagram(&message_window, &[]));
@@ -54,18 +69,9 @@ fn without_the_seen_before_check_copies_double_at_each_step() {
     keep("trace-cycle.json", &trace(&message_window));
 }
 
-/// What a reader types after removing the check.
-pub const CYCLE: &str = "make simulate MODULE=broadcast-3b \
-                         FLAGS=\"--node-count 3 --rate 1 --latency 100\" SEED=115";
-
 #[test]
 fn one_value_is_lost_by_3b_and_delivered_by_3c() {
-    let flags = "FLAGS=\"--rate 1 --latency 100\" SEED=413";
-    let lost = message_window(
-        &format!("make simulate MODULE=broadcast-3b WORKLOAD=broadcast-3c {flags}"),
-        0..3900,
-    );
-    let delivered = message_window(&format!("make simulate MODULE=broadcast-3c {flags}"), 0..3900);
+    let [lost, delivered] = [LOST, DELIVERED].map(|command| message_window(command, 0..3900));
     assert_eq!(lost.info.partitions, delivered.info.partitions);
     assert_eq!(heal(&delivered), Some(2506));
     assert_eq!(tries(&delivered, "n4", "n0"), [0, 1047, 2128, 3252]);
@@ -79,9 +85,7 @@ fn one_value_is_lost_by_3b_and_delivered_by_3c() {
 
 #[test]
 fn a_value_reaches_every_node_of_a_ring() {
-    let command = "make simulate MODULE=broadcast-3b WORKLOAD=broadcast-3c \
-                   FLAGS=\"--rate 1 --latency 100\" SEED=115";
-    let message_window = message_window(command, 0..450);
+    let message_window = message_window(RING, 0..450);
     let dropped = |message: &&Message| matches!(message.fate, Fate::Dropped { .. });
     assert_eq!(message_window.messages.iter().filter(dropped).count(), 10, "of twenty");
     keep("trace-ring.json", &trace(&message_window));
@@ -89,8 +93,7 @@ fn a_value_reaches_every_node_of_a_ring() {
 
 #[test]
 fn retries_form_a_staircase() {
-    let command = "make simulate MODULE=broadcast-3c FLAGS=\"--rate 1 --latency 100\" SEED=613";
-    let message_window = message_window(command, 0..6300);
+    let message_window = message_window(STAIRCASE, 0..6300);
     assert_eq!(heal(&message_window), Some(5617));
     assert_eq!(tries(&message_window, "n1", "n0"), [0, 1048, 2142, 3268, 4600, 6021]);
     keep("trace-staircase.json", &trace(&message_window));

@@ -4,7 +4,7 @@ use workbench::cluster::tasks::Program;
 
 use crate::{keep, make};
 
-/// The runs: the name of each snapshot, and the command that prints it.
+/// The runs: the name of each output, and the command that prints it.
 pub const RUNS: &[(&str, &str)] = &[
     ("run-echo", "make simulate MODULE=echo SEED=1"),
     ("run-unique-ids", "make simulate MODULE=unique-ids SEED=1"),
@@ -20,10 +20,6 @@ pub const RUNS: &[(&str, &str)] = &[
         "make sweep MODULE=broadcast-3b FLAGS=\"--loss 0.2 --strict=false\" SEEDS=100",
     ),
     (
-        "run-3b-one-value",
-        "make simulate MODULE=broadcast-3b WORKLOAD=broadcast-3c FLAGS=\"--rate 1 --latency 100\" SEED=413",
-    ),
-    (
         "run-3c-one-value",
         "make simulate MODULE=broadcast-3c FLAGS=\"--rate 1 --latency 100\" SEED=413",
     ),
@@ -33,18 +29,6 @@ pub const RUNS: &[(&str, &str)] = &[
         "run-3c-too-slow",
         "make simulate MODULE=broadcast-3c WORKLOAD=broadcast-3b FLAGS=\"--latency 600\" SEED=1",
     ),
-    (
-        "run-3c-staircase",
-        "make simulate MODULE=broadcast-3c FLAGS=\"--rate 1 --latency 100\" SEED=613",
-    ),
-    (
-        "run-3b-one-value-ring",
-        "make simulate MODULE=broadcast-3b WORKLOAD=broadcast-3c FLAGS=\"--rate 1 --latency 100\" SEED=115",
-    ),
-    (
-        "run-3b-one-value-quiet",
-        "make simulate MODULE=broadcast-3b FLAGS=\"--rate 1 --latency 100\" SEED=115",
-    ),
     ("sweep-3c", "make sweep MODULE=broadcast-3c SEEDS=100"),
     (
         "sweep-3c-all-faults",
@@ -52,7 +36,7 @@ pub const RUNS: &[(&str, &str)] = &[
     ),
 ];
 
-/// The snapshot of a comparison, the stage before, and the command.
+/// The output of a comparison, the stage before, and the command.
 pub const COMPARISONS: [(&str, &str, &str); 3] = [
     ("compare-3b", "broadcast-3a", "make compare MODULE=broadcast-3b SEEDS=100"),
     ("compare-3c", "broadcast-3b", "make compare MODULE=broadcast-3c SEEDS=100"),

@@ -12,7 +12,7 @@ use workbench::{Stage, Transcript};
 
 use crate::{keep, make};
 
-/// Comparisons of two solutions: the snapshot, and the command.
+/// Comparisons of two solutions: the output, and the command.
 pub const COMPARISONS: [(&str, &str); 4] = [
     (
         "compare-3d",

@@ -31,7 +31,7 @@ pub const SHRINK_3B: &str = "make shrink MODULE=broadcast-3b WORKLOAD=broadcast-
 /// After the mutation `five-tries`.
 const SHRINK_FIVE_TRIES: &str = "make shrink MODULE=broadcast-3c SEED=1";
 
-/// The scenarios on the pages: the snapshot of each, the command, and the file that it names.
+/// The scenarios on the pages: the output of each, the command, and the file that it names.
 pub const SCENARIOS: [(&str, &str, &str); 4] = [
     (
         "scenario-long-partition",

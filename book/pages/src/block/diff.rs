@@ -1,0 +1,46 @@
+//! `diff OLD NEW`: what changed between two Rust files.
+
+use similar::TextDiff;
+
+use super::fenced;
+use crate::callout;
+use crate::page::{Fault, Mark};
+use crate::repository::Repository;
+
+/// How many unchanged lines are shown before and after a change.
+const CONTEXT: usize = 3;
+
+/// The diff, with both paths and the number of changed lines above it.
+pub fn diff(mark: &Mark, repository: &Repository) -> Result<String, Fault> {
+    let [old, new] = &mark.words[..] else {
+        return Err((mark.line, "name two files: the old one and the new one".into()));
+    };
+    let read = |path: &str| repository.read(path).map_err(|why| (mark.line, why));
+    let lines = changes(&read(old)?, &read(new)?);
+    if lines.is_empty() {
+        return Err((mark.line, format!("{old} and {new} are the same")));
+    }
+    let lines = callout::place(mark, &lines, "//", |line| line.starts_with('+'))?;
+    Ok(format!("`{old}` → `{new}` {}\n{}", count(&lines), fenced("diff", &lines)))
+}
+
+/// The lines that changed and some around them, each after its sign. `…` replaces those in between.
+pub fn changes(old: &str, new: &str) -> Vec<String> {
+    let diff = TextDiff::from_lines(old, new);
+    let mut lines = Vec::new();
+    for group in diff.grouped_ops(CONTEXT) {
+        if !lines.is_empty() {
+            lines.push("…".to_owned());
+        }
+        let changes = group.iter().flat_map(|op| diff.iter_changes(op));
+        lines
+            .extend(changes.map(|change| format!("{}{}", change.tag(), change.value().trim_end())));
+    }
+    lines
+}
+
+/// How many lines were added and removed: `+3 −1`.
+pub fn count(changes: &[String]) -> String {
+    let of = |sign| changes.iter().filter(|line| line.starts_with(sign)).count();
+    format!("+{} −{}", of('+'), of('-'))
+}

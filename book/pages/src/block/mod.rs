@@ -1,0 +1,62 @@
+//! The block that belongs below each kind of mark, as Markdown.
+
+mod diff;
+mod item;
+mod listing;
+mod mutation;
+mod output;
+mod picture;
+mod replay;
+
+use crate::page::{Fault, Mark};
+use crate::repository::Repository;
+
+/// Whether a test makes what the mark shows. All else comes from files.
+pub fn is_kept(mark: &Mark) -> bool {
+    ["output", "picture", "replay", "lab"].contains(&mark.kind.as_str())
+}
+
+/// The block that shows on `page` what a test has made.
+pub fn of_test(mark: &Mark, page: &str, made: &str) -> Result<String, Fault> {
+    without_callouts(
+        mark,
+        match mark.kind.as_str() {
+            "picture" => picture::picture(mark, page, made),
+            "replay" | "lab" => replay::replay(mark, made),
+            _ => output::output(mark, made),
+        },
+    )
+}
+
+/// The block that shows files of the repository.
+pub fn of_files(mark: &Mark, repository: &Repository) -> Result<String, Fault> {
+    match mark.kind.as_str() {
+        "listing" => listing::listing(mark, repository),
+        "diff" => diff::diff(mark, repository),
+        "file" => without_callouts(mark, output::file(mark, repository)),
+        "mutation" => without_callouts(mark, mutation::mutation(mark, repository)),
+        kind => {
+            let kinds = "output, picture, replay, lab, listing, diff, file, mutation";
+            Err((mark.line, format!("there is no mark `{kind}`. There are: {kinds}")))
+        }
+    }
+}
+
+fn without_callouts(mark: &Mark, block: Result<String, String>) -> Result<String, Fault> {
+    match mark.callouts.first() {
+        Some((line, _)) => {
+            Err((*line, "only the marks `listing` and `diff` take further lines".into()))
+        }
+        None => block.map_err(|why| (mark.line, why)),
+    }
+}
+
+/// The lines as fenced code, without the spaces at their ends, which editors would remove.
+fn fenced(language: &str, lines: &[impl AsRef<str>]) -> String {
+    let code: String = lines.iter().map(|line| format!("{}\n", line.as_ref().trim_end())).collect();
+    let mut fence = "```".to_owned();
+    while code.contains(&fence) {
+        fence.push('`');
+    }
+    format!("{fence}{language}\n{code}{fence}\n")
+}

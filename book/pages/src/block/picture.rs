@@ -1,0 +1,15 @@
+//! `picture NAME`: an SVG that a test has drawn.
+
+use crate::page::Mark;
+use crate::repository::{PAGES, PICTURES};
+
+/// The picture, with the words that it has for those who can't see it.
+pub fn picture(mark: &Mark, page: &str, svg: &str) -> Result<String, String> {
+    let [name] = &mark.words[..] else {
+        return Err("name the picture alone: its caption is the next paragraph, in italics".into());
+    };
+    let label = svg.split_once("aria-label=\"").and_then(|(_, rest)| rest.split('"').next());
+    let label = label.ok_or(format!("{name} needs an aria-label that describes it"))?;
+    let folder = if page.starts_with(PAGES) { &PICTURES[PAGES.len()..] } else { PICTURES };
+    Ok(format!("![{label}]({folder}{name})\n"))
+}

@@ -1,0 +1,148 @@
+//! Compares the blocks of the pages with what the code gives, or replaces them.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use similar::TextDiff;
+
+use crate::page::{self, Fault, Mark, marks};
+use crate::repository::{PAGES, PICTURES, Repository};
+use crate::{block, check};
+
+const HOW_TO_ACCEPT: &str = "If this is intended: INSTA_UPDATE=always make test";
+
+/// The pages of a repository. An error lists all that is wrong, each with its page and line.
+pub struct Book {
+    repository: Repository,
+    accepts: bool,
+}
+
+impl Book {
+    /// The book of this repository. It accepts changes if `INSTA_UPDATE` is `always`, as snapshots do.
+    pub fn here() -> Book {
+        let accepts = std::env::var("INSTA_UPDATE").is_ok_and(|update| update == "always");
+        Book::of(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../.."), accepts)
+    }
+
+    /// The book of the repository at `root`. If it `accepts`, an outdated block is replaced, and is not an error.
+    pub fn of(root: &Path, accepts: bool) -> Book {
+        Book { repository: Repository { root: root.to_owned() }, accepts }
+    }
+
+    /// The paths of the book's pages, and of the documents next to it.
+    pub fn pages(&self) -> Vec<String> {
+        let others = ["README.md", "CONTRIBUTING.md"].map(str::to_owned).into_iter();
+        let others = others.filter(|path| self.repository.root.join(path).exists());
+        let folders = [PAGES, "workbench/"].map(|folder| self.repository.files(folder, ".md"));
+        folders.into_iter().flatten().chain(others).collect()
+    }
+
+    /// The text of a page.
+    pub fn read(&self, page: &str) -> Result<String, String> {
+        self.repository.read(page)
+    }
+
+    /// The ids that links to a page can name, on GitHub.
+    pub fn ids(&self, page: &str) -> Result<BTreeSet<String>, String> {
+        Ok(check::ids(&self.read(page)?))
+    }
+
+    /// The names of the outputs, pictures and traces that tests have to [`keep`](Book::keep).
+    pub fn kept_names(&self) -> Result<BTreeSet<String>, String> {
+        let pictures = self.repository.files(PICTURES, ".svg");
+        let mut names: BTreeSet<_> =
+            pictures.iter().map(|path| path.replace(PICTURES, "")).collect();
+        for page in self.pages() {
+            let parts = page::parts(&self.read(&page)?).map_err(|fault| at(&page, fault))?;
+            let kept = marks(&parts).filter(|mark| block::is_kept(mark));
+            names.extend(kept.map(|mark| mark.source().to_owned()));
+        }
+        Ok(names)
+    }
+
+    /// Compares what a test has made, an output, a picture or a trace, with every block that shows it.
+    pub fn keep(&self, name: &str, made: &str) -> Result<(), String> {
+        let mut problems = Vec::new();
+        let mut is_shown = false;
+        for page in self.pages() {
+            if self.read(&page)?.contains(name) {
+                problems.extend(self.update(&page, |mark| {
+                    let shows_it = block::is_kept(mark) && mark.source() == name;
+                    is_shown |= shows_it;
+                    shows_it.then(|| block::of_test(mark, &page, made))
+                })?);
+            }
+        }
+        if !is_shown {
+            return Err(format!(
+                "no page shows {name}: add a mark for it, as CONTRIBUTING.md says"
+            ));
+        }
+        if name.ends_with(".svg") {
+            problems.extend(self.update_picture(&format!("{PICTURES}{name}"), made).err());
+        }
+        none_or(&problems)
+    }
+
+    /// Compares the blocks of a page that come from files with those, and checks what is typed on it.
+    pub fn check(&self, page: &str) -> Result<(), String> {
+        let of_files = |mark: &Mark| block::of_files(mark, &self.repository);
+        let mut problems =
+            self.update(page, |mark| (!block::is_kept(mark)).then(|| of_files(mark)))?;
+        let faults = check::faults(page, &self.repository)?;
+        problems.extend(faults.into_iter().map(|fault| at(page, fault)));
+        none_or(&problems)
+    }
+
+    /// Compares or replaces each block for which `wanted` gives one. Gives the problems.
+    fn update(
+        &self,
+        page: &str,
+        mut wanted: impl FnMut(&Mark) -> Option<Result<String, Fault>>,
+    ) -> Result<Vec<String>, String> {
+        let _only_writer = self.accepts.then(|| self.repository.lock()).transpose()?;
+        let text = self.read(page)?;
+        let parts = page::parts(&text).map_err(|fault| at(page, fault))?;
+        let mut lines: Vec<String> = text.lines().map(|line| format!("{line}\n")).collect();
+        let mut faults = Vec::new();
+        // From the bottom, so that the blocks above stay in their places.
+        for mark in marks(&parts).rev() {
+            match wanted(mark) {
+                None => {}
+                Some(Ok(block)) if block == mark.block => {}
+                Some(Ok(block)) if self.accepts => drop(lines.splice(mark.place.clone(), [block])),
+                Some(Ok(block)) => {
+                    let what = format!("{} {}", mark.kind, mark.words.join(" "));
+                    faults.push((mark.line, outdated(&what, &mark.block, &block)));
+                }
+                Some(Err(fault)) => faults.push(fault),
+            }
+        }
+        if self.accepts && lines.concat() != text {
+            self.repository.write(page, &lines.concat())?;
+        }
+        Ok(faults.into_iter().rev().map(|fault| at(page, fault)).collect())
+    }
+
+    fn update_picture(&self, path: &str, svg: &str) -> Result<(), String> {
+        match self.read(path).unwrap_or_default() {
+            old if old == svg => Ok(()),
+            _ if self.accepts => self.repository.write(path, svg),
+            old => Err(outdated(path, &old, svg)),
+        }
+    }
+}
+
+fn outdated(what: &str, old: &str, new: &str) -> String {
+    let diff = TextDiff::from_lines(old, new);
+    let diff = diff.unified_diff().header("the book", "the code").to_string();
+    format!("{what} is out of date:\n{diff}{HOW_TO_ACCEPT}")
+}
+
+fn at(page: &str, (line, text): Fault) -> String {
+    format!("{page}:{line}: {text}")
+}
+
+fn none_or(problems: &[String]) -> Result<(), String> {
+    if problems.is_empty() { Ok(()) } else { Err(problems.join("\n")) }
+}

@@ -1,0 +1,71 @@
+//! The `make` commands that pages tell readers to type: the target and the stages of each must exist.
+
+use std::collections::BTreeSet;
+
+use crate::page::{Fault, Part};
+use crate::repository::Repository;
+
+/// What is wrong with the commands in the `sh` blocks of a page. A stage exists, too, if the page or the text of
+/// the `earlier` ones tells its reader to make it.
+pub fn faults(parts: &[Part], earlier: &str, repository: &Repository) -> Vec<Fault> {
+    // A line that ends in a backslash continues on the next.
+    let makefile = repository.read("Makefile").unwrap_or_default().replace("\\\n", " ");
+    let phony = makefile.lines().find_map(|line| line.strip_prefix(".PHONY:"));
+    let targets: Vec<&str> = phony.unwrap_or_default().split_whitespace().collect();
+    let challenges = repository.read("workbench/challenges.mk").unwrap_or_default();
+    let names = challenges.lines().filter_map(|line| Some(line.split_once('=')?.0.trim()));
+    let stages: Vec<&str> = names.filter(|name| !name.contains(['#', '_'])).collect();
+    let mut own: BTreeSet<&str> = earlier.lines().filter_map(new_stage).collect();
+
+    let mut faults = Vec::new();
+    for (line, command) in commands(parts) {
+        own.extend(new_stage(command));
+        let words = command.split_whitespace().skip(1).take_while(|word| *word != "#");
+        let target = words.clone().find(|word| !word.contains('=') && !word.starts_with('-'));
+        if let Some(target) = target.filter(|target| !targets.contains(target)) {
+            faults.push((line, format!("the Makefile has no target `{target}` (see its .PHONY)")));
+        }
+        for (name, value) in words.filter_map(|word| word.split_once('=')) {
+            let is_known = stages.contains(&value) || own.contains(value);
+            if ["MODULE", "WORKLOAD", "FROM"].contains(&name) && !is_known {
+                let stages = stages.join(", ");
+                faults.push((
+                    line,
+                    format!("{name}={value}: there is no such stage. There are: {stages}"),
+                ));
+            }
+        }
+    }
+    faults
+}
+
+/// The stage that a command makes, if it makes one.
+fn new_stage(command: &str) -> Option<&str> {
+    command
+        .trim()
+        .strip_prefix("make new ")?
+        .split(' ')
+        .find_map(|word| word.strip_prefix("MODULE="))
+}
+
+/// The lines that begin with `make` in `sh` blocks, with their numbers.
+fn commands(parts: &[Part]) -> Vec<(usize, &str)> {
+    let mut commands = Vec::new();
+    let mut shell = false;
+    let mut inside = false;
+    for part in parts {
+        let Part::Line { line, text, code: true } = part else {
+            inside = false;
+            continue;
+        };
+        let text = text.trim();
+        if text.starts_with("```") {
+            // One block may end on the line before the next begins.
+            inside = !inside || text.len() > 3;
+            shell = inside && text.trim_start_matches('`') == "sh";
+        } else if shell && (text == "make" || text.starts_with("make ")) {
+            commands.push((*line, text));
+        }
+    }
+    commands
+}

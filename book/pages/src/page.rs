@@ -1,0 +1,129 @@
+//! Splits a page into what its author has typed, and marks with their blocks.
+
+use std::ops::Range;
+
+/// A part of a page.
+pub enum Part {
+    /// A typed line. `code` if it is in a fenced code block, or begins or ends one.
+    Line { line: usize, text: String, code: bool },
+    /// A mark and its block.
+    Mark(Mark),
+}
+
+/// A comment such as `<!-- listing echo/src/lib.rs -->`, and the block below it.
+pub struct Mark {
+    /// The line it begins on, from 1.
+    pub line: usize,
+    /// Its first word, such as `listing`.
+    pub kind: String,
+    /// The other words of its first line.
+    pub words: Vec<String>,
+    /// Its other lines, trimmed, with their numbers.
+    pub callouts: Vec<(usize, String)>,
+    /// What follows it, up to the first empty line that is not code.
+    pub block: String,
+    /// The indices of those lines.
+    pub place: Range<usize>,
+}
+
+impl Mark {
+    /// The file, output or mutation that it names.
+    pub fn source(&self) -> &str {
+        self.words.first().map_or("", String::as_str)
+    }
+}
+
+/// Something wrong at a line.
+pub type Fault = (usize, String);
+
+/// The marks among the parts.
+pub fn marks(parts: &[Part]) -> impl DoubleEndedIterator<Item = &Mark> {
+    parts.iter().filter_map(|part| match part {
+        Part::Mark(mark) => Some(mark),
+        Part::Line { .. } => None,
+    })
+}
+
+/// A page's parts, in order.
+///
+/// # Errors
+/// If it is not clear where a block ends: replacing it could delete what the author has typed.
+pub fn parts(page: &str) -> Result<Vec<Part>, Fault> {
+    let lines: Vec<&str> = page.lines().collect();
+    let mut parts = Vec::new();
+    let mut next = 0;
+    while let Some(text) = lines.get(next) {
+        if text.trim_start().starts_with("<!--") {
+            let mark = mark(&lines, next)?;
+            next = mark.place.end;
+            parts.push(Part::Mark(mark));
+        } else {
+            let end = end_of_code(&lines, next)?;
+            let (code, end) = (end.is_some(), end.unwrap_or(next + 1));
+            let line =
+                |index: usize| Part::Line { line: index + 1, text: lines[index].into(), code };
+            parts.extend((next..end).map(line));
+            next = end;
+        }
+    }
+    Ok(parts)
+}
+
+/// The mark that begins at that index.
+fn mark(lines: &[&str], first: usize) -> Result<Mark, Fault> {
+    let line = first + 1;
+    let is_filled = |index: &usize| lines.get(*index).is_some_and(|text| !text.trim().is_empty());
+    let last = (first..).take_while(is_filled).find(|index| lines[*index].contains("-->"));
+    let last = last.unwrap_or(first);
+    let comment = lines[first..=last].join("\n");
+    let inside = comment.strip_prefix("<!--").and_then(|rest| rest.trim_end().strip_suffix("-->"));
+    let inside =
+        inside.ok_or((line, "a mark begins a line with <!-- and ends one with -->".into()))?;
+    let mut inside = inside.trim_end().lines().map(|text| text.trim().to_owned());
+    let head = inside.next().unwrap_or_default();
+    let mut words = head.split_whitespace().map(str::to_owned);
+
+    let mut place = last + 1..last + 1;
+    while is_filled(&place.end) {
+        let (index, text) = (place.end, lines[place.end]);
+        // Besides code, a block has one line at most, its first: a caption, a picture or a trace.
+        let is_caption = lines.get(index + 1).is_some_and(|next| fence(next).is_some());
+        let is_own = is_caption || text.starts_with("![") || text.starts_with("<!-- {");
+        place.end = match end_of_code(lines, index)? {
+            Some(end) => end,
+            None if is_own && place.is_empty() => index + 1,
+            None => {
+                return Err((index + 1, "leave an empty line after a mark and its block".into()));
+            }
+        };
+    }
+    Ok(Mark {
+        line,
+        kind: words.next().unwrap_or_default(),
+        words: words.collect(),
+        callouts: (line + 1..).zip(inside).collect(),
+        block: lines[place.clone()].iter().map(|text| format!("{text}\n")).collect(),
+        place,
+    })
+}
+
+/// The index after the fenced code that begins at `first`, if some does.
+fn end_of_code(lines: &[&str], first: usize) -> Result<Option<usize>, Fault> {
+    let Some(fence) = fence(lines[first]) else { return Ok(None) };
+    let next = (first + 1..lines.len()).find(|index| lines[*index].trim_start().starts_with(fence));
+    match next {
+        // With a language after it, that fence begins the next code.
+        Some(last) if lines[last].trim().chars().all(|sign| fence.contains(sign)) => {
+            Ok(Some(last + 1))
+        }
+        _ => Err((first + 1, format!("this code is not closed: end it with {fence}"))),
+    }
+}
+
+/// The fence with which a line begins code, if it does.
+fn fence(line: &str) -> Option<&str> {
+    let line = line.trim_start();
+    let language = line.trim_start_matches(['`', '~']);
+    let fence = &line[..line.len() - language.len()];
+    (fence.len() >= 3 && !language.contains('`')).then_some(fence)
+}

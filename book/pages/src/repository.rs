@@ -1,0 +1,61 @@
+//! The pages and the files that they show, found by their paths from the repository's root.
+
+use std::fs::{self, File};
+use std::io::ErrorKind;
+use std::path::{Component, Path, PathBuf};
+
+use rustix::fs::{FlockOperation, flock};
+
+/// The folder of the pages.
+pub const PAGES: &str = "book/src/";
+/// The folder of their pictures.
+pub const PICTURES: &str = "book/src/pictures/";
+
+/// The repository that the book is about. Its errors are sentences.
+pub struct Repository {
+    pub root: PathBuf,
+}
+
+impl Repository {
+    /// The text of a file, with `\n` at the ends of lines.
+    pub fn read(&self, path: &str) -> Result<String, String> {
+        let inside = Path::new(path).components().all(|part| matches!(part, Component::Normal(_)));
+        if !inside || path.is_empty() {
+            return Err(format!("`{path}`: give a path from the repository's root, without `..`"));
+        }
+        match fs::read_to_string(self.root.join(path)) {
+            Ok(text) => Ok(text.replace("\r\n", "\n")),
+            Err(error) if error.kind() == ErrorKind::NotFound => Err(format!(
+                "there is no file {path}. Give the path from the repository's root; was the file renamed?"
+            )),
+            Err(error) => Err(format!("{path} cannot be read: {error}")),
+        }
+    }
+
+    /// Replaces a file in one step, so that neither another test nor Ctrl-C finds half a page.
+    pub fn write(&self, path: &str, text: &str) -> Result<(), String> {
+        let draft = self.root.join(format!("{path}~new"));
+        let written =
+            fs::write(&draft, text).and_then(|()| fs::rename(&draft, self.root.join(path)));
+        written.map_err(|error| format!("{path} cannot be written: {error}"))
+    }
+
+    /// Keeps other writers of pages waiting, in any thread or process, until the result is dropped.
+    pub fn lock(&self) -> Result<File, String> {
+        let locked = File::open(self.root.join(PAGES)).and_then(|folder| {
+            flock(&folder, FlockOperation::LockExclusive)?;
+            Ok(folder)
+        });
+        locked.map_err(|error| format!("{PAGES} cannot be locked: {error}"))
+    }
+
+    /// The paths of the files in a folder that have this ending and are not hidden, sorted.
+    pub fn files(&self, folder: &str, ending: &str) -> Vec<String> {
+        let entries = fs::read_dir(self.root.join(folder)).into_iter().flatten().flatten();
+        let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
+        let names = names.filter(|name| name.ends_with(ending) && !name.starts_with('.'));
+        let mut paths: Vec<String> = names.map(|name| format!("{folder}{name}")).collect();
+        paths.sort();
+        paths
+    }
+}

@@ -1,0 +1,71 @@
+//! The checks of what is typed, on pages with one mistake each.
+
+use crate::with_page;
+
+#[test]
+fn links_reach_headings_by_the_ids_that_github_gives_them() {
+    let links = "[a](#one--two) [b](page.md#one--two-1) <https://jepsen.io>";
+    with_page(&format!("## One & `two`\n\n## One & two\n\n{links}\n")).accepted();
+}
+
+#[test]
+fn what_would_not_read_on_github_is_refused() {
+    for (typed, problem) in [
+        ("[a](pages.md)", "the link pages.md is broken: there is no such file"),
+        ("![a](a.svg)", "the link a.svg is broken"),
+        ("[a](#pages)", "the link #pages is broken: that page has only page"),
+        ("[a](../../Makefile)", "the link ../../Makefile is broken: the built book has only"),
+        ("![a](https://example.org/a.png)", "https://example.org/a.png is fetched from elsewhere"),
+        ("{{#include a.rs}}", "only mdBook carries out a directive"),
+        ("```text\n```", "this block is empty"),
+        ("<script></script>", "<script>: use Markdown"),
+        ("A Vec<u8>.", "<u8>: use Markdown"),
+        ("<a id=\"page\"></a>", "<a id=\"page\">: the page has this id twice"),
+        ("- ① One.", "no listing above has the callout ①"),
+    ] {
+        with_page(&format!("# Page\n\n{typed}\n")).fails_with(&format!("page.md:3: {problem}"));
+    }
+}
+
+#[test]
+fn every_page_is_in_the_summary() {
+    with_page("# Page\n").with("book/src/SUMMARY.md", "").fails_with("add it to SUMMARY.md");
+}
+
+#[test]
+fn captions_of_a_replay_have_times_in_order() {
+    let begin = "<!-- replay a.json -->\n\n> **Replay.** A run.\n>\n> - **4.060 s** One.\n";
+    let with = |caption| with_page(&format!("{begin}> - {caption}\n"));
+    with("**4.310 s** Two.").accepted();
+    with("**3.000 s** Two.").fails_with(":6: captions must be in order of time");
+    with("5 Two.").fails_with(":6: write a caption as");
+    with("**4.310 s** Value 123.").fails_with(":6: the page shows 123 nowhere else");
+}
+
+#[test]
+fn a_command_names_a_target_and_a_stage() {
+    let with = |command: &str| with_page(&format!("```sh\n{command}\n```\n"));
+    with("make new MODULE=mine FROM=echo\nmake run MODULE=mine SEED=1").accepted();
+    with("make runs MODULE=echo").fails_with(":2: the Makefile has no target `runs`");
+    let with = |summary| {
+        with("make run MODULE=mine")
+            .with("book/src/other.md", "make new MODULE=mine FROM=echo")
+            .with("book/src/SUMMARY.md", summary)
+    };
+    with("[A](other.md) [B](page.md)").accepted();
+    with("[A](page.md) [B](other.md)").fails_with("there is no such stage. There are: echo");
+}
+
+#[test]
+fn a_large_number_is_shown_calculated_or_an_exception() {
+    let with = |text: &str| with_page(&format!("<!-- output a -->\n```\n1200\n```\n\n{text}\n"));
+    with("Of 1,200, n100 lost 12: 1,200 − 2 · 11 = 1,178, and 1,178 / 11 = 107.1.").accepted();
+    with("Of 1,300.").fails_with(":6: the page shows 1,300 nowhere else");
+    with("1,200 − 2 · 11 = 1,187.").fails_with(":6: this sum is 1178, not 1,187");
+    with("1,300 − 2 · 11 = 1,278.").fails_with("the page shows 1,278 nowhere else");
+
+    let excepted = |text| with(text).with("book/numbers.toml", "[page]\n'1,300' = 'measured'");
+    excepted("Of 1,300.").accepted();
+    excepted("Of 1,200.").fails_with("1,300 needs no exception");
+    with("").with("book/numbers.toml", "[gone]").fails_with("there is no page gone.md");
+}
