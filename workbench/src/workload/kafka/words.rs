@@ -1,4 +1,5 @@
-//! What is wrong with a log, in sentences.
+//! What is wrong with a log, in sentences. A poll ends when its commit is acknowledged, and only then is it
+//! successful: its messages came by that time, and those of other polls do not count.
 
 use super::explanation::{Answered, BrokenLog, LogAnswer};
 use super::message::{LogMessage, read_committed, read_offset, read_polled, read_sent};
@@ -125,23 +126,31 @@ impl BrokenLog {
                         cut(&read.message, ID),
                         if is_quoted(&read.message, &sent.message) { " (a string)" } else { "" }
                     ),
-                    false => format!("{} returned messages up to {}", read.node, read.place()),
+                    false => format!(
+                        "{} returned message {} at {}",
+                        read.node,
+                        cut(&read.message, ID),
+                        read.place()
+                    ),
                 };
                 vec![
                     sent.in_words(),
-                    format!("{sequel}, at {}, and no poll ever returned this one", read.at),
+                    format!("{sequel}, by {}, and no successful poll returned this one", read.at),
                 ]
             }
             ("incomplete", [sent]) => {
-                vec![sent.in_words(), "other nodes returned it, and this one never did".to_owned()]
+                vec![
+                    sent.in_words(),
+                    "other nodes returned it, and no successful poll of this one did".to_owned(),
+                ]
             }
             ("unseen", [sent]) => {
-                vec![sent.in_words(), "no poll returned it, or anything after it".to_owned()]
+                vec![sent.in_words(), "no successful poll returned it".to_owned()]
             }
             ("int-poll-skip" | "int-nonmonotonic-poll", [one, next, skipped @ ..]) => {
                 let [from, to] = [one, next].map(|answer| answer.place());
                 let jump = format!(
-                    "a poll of {}, answered at {}, went from {from} to {to}",
+                    "a poll of {} that ended at {} went from {from} to {to}",
                     one.node, one.at
                 );
                 [jump]
@@ -152,7 +161,7 @@ impl BrokenLog {
             ("poll-skip" | "nonmonotonic-poll", [one, next, skipped @ ..]) => {
                 let LogAnswer { node, at, .. } = one;
                 let jump = format!(
-                    "a client of {node} had read up to {} by {at}; what it got next, at {}, began at {}",
+                    "a client of {node} had read up to {} by {at}; what it got next, by {}, began at {}",
                     one.place(),
                     next.at,
                     next.place()
@@ -180,6 +189,7 @@ fn is_quoted(returned: &LogMessage, sent: &LogMessage) -> bool {
 fn shared_offset(answers: &[LogAnswer]) -> Vec<String> {
     let is_given = answers.iter().all(|answer| answer.answer == Answered::Acknowledged);
     let mut nodes: Vec<&str> = answers.iter().map(|answer| answer.node.as_str()).collect();
+    nodes.sort_unstable();
     nodes.dedup();
     let mut lines: Vec<String> = answers.iter().map(LogAnswer::in_words).collect();
     if is_given && nodes.len() > 1 {
@@ -210,7 +220,10 @@ impl LogAnswer {
                 )
             }
             Answered::Returned => {
-                format!("{node} returned message {message} at {}, at {at}", self.place())
+                format!(
+                    "{node} returned message {message} at {}, in a poll that ended at {at}",
+                    self.place()
+                )
             }
         }
     }
@@ -222,9 +235,9 @@ impl LogAnswer {
         let told = if *answer == Answered::Returned { "returned" } else { "acknowledged" };
         match *at <= poll.asked {
             true => {
-                format!("{place} is message {message}, which {node} had {told} before, at {at}")
+                format!("{place} is message {message}, which {node} had {told} before, by {at}")
             }
-            false => format!("{place} is message {message}, which {node} {told} at {at}"),
+            false => format!("{place} is message {message}, which {node} {told} by {at}"),
         }
     }
 }

@@ -118,7 +118,7 @@ impl Teller<'_> {
                         let earlier = name_of(named, earlier);
                         let node = &self.nodes[self.transactions().all[lost.transaction].node];
                         vec![
-                            format!("{writer} {wrote} at {node}, after {earlier} had {did} there"),
+                            format!("{writer} {wrote} at {node}, after {earlier} {did} there"),
                             format!("{writer} was acknowledged; {ends}"),
                         ]
                     }

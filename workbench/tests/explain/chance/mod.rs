@@ -6,6 +6,8 @@
 mod counter;
 mod habits;
 mod keys;
+mod logs;
+mod transactions;
 mod values;
 
 use std::time::Duration;
@@ -19,6 +21,8 @@ use workbench::workload::WorkloadKind;
 use self::counter::Counter;
 pub use self::habits::Habits;
 use self::keys::Keys;
+use self::logs::Logs;
+use self::transactions::Transactions;
 use self::values::Values;
 
 tokio::task_local! {
@@ -40,6 +44,8 @@ struct ByChance {
     values: Values,
     counter: Counter,
     keys: Keys,
+    logs: Logs,
+    transactions: Transactions,
 }
 
 impl Handler for ByChance {
@@ -52,6 +58,8 @@ impl Handler for ByChance {
             values: Values::new(&node, &habits),
             counter: Counter::new(&node, &habits),
             keys: Keys::new(&node, &habits),
+            logs: Logs::new(&node, &habits),
+            transactions: Transactions::new(&node, &habits),
             node,
             habits,
         }
@@ -104,6 +112,8 @@ impl ByChance {
                     self.values.take(&request)
                 }
             }
+            _ if self.habits.workload == WorkloadKind::Kafka => self.logs.take(request).await?,
+            "txn" | "copy" => self.transactions.take(request).await,
             "add" | "count" | "totals" => self.counter.take(&request).await?,
             "read" if request["key"].is_null() => self.counter.read().await?,
             "read" | "write" | "cas" => self.keys.take(request).await?,

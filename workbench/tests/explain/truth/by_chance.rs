@@ -4,14 +4,15 @@ use workbench::checker::Verdict;
 use workbench::options::Options;
 use workbench::simulation::judge_run;
 use workbench::workload::WorkloadKind::{
-    self, Broadcast, Echo, GCounter, GSet, LinKv, PnCounter, UniqueIds,
+    self, Broadcast, Echo, GCounter, GSet, Kafka, LinKv, PnCounter, TxnListAppend, TxnRwRegister,
+    UniqueIds,
 };
 
 use super::hold;
 use crate::explain::chance::{self, Habits};
 
 /// The workloads, and the flags of their runs.
-const WORKLOADS: [(WorkloadKind, &str); 7] = [
+const WORKLOADS: [(WorkloadKind, &str); 10] = [
     (GCounter, "--node-count 3 --rate 20 --max-msgs-per-op 4"),
     (PnCounter, "--node-count 3 --rate 20"),
     (Broadcast, "--node-count 3 --rate 10 --max-msgs-per-op 1"),
@@ -19,6 +20,12 @@ const WORKLOADS: [(WorkloadKind, &str); 7] = [
     (LinKv, "--node-count 2 --concurrency 4n --rate 40"),
     (UniqueIds, "--node-count 2 --rate 20"),
     (Echo, "--node-count 1 --rate 20"),
+    (Kafka, "--node-count 2 --concurrency 2n --rate 100 --strict --committed-offsets"),
+    (
+        TxnRwRegister,
+        "--node-count 2 --concurrency 2n --rate 30 --max-writes-per-key 6 --strict --final-reads --max-staleness 200",
+    ),
+    (TxnListAppend, "--node-count 2 --concurrency 2n --rate 30 --max-writes-per-key 4 --strict"),
 ];
 
 /// What may happen to the messages.
@@ -29,10 +36,10 @@ const NETWORKS: [&str; 4] = [
     "--latency 5 --nemesis partition --nemesis-interval 1",
 ];
 
-/// Runs nodes with `count` seeds from `first` on, for each workload or for one `only`. Gives how many runs were
-/// explained, and what was said of them that is not so.
+/// Runs nodes with `count` seeds from `first` on, for each workload or for one `only`. Gives how many
+/// sentences explained their runs, and what of that is not so.
 fn search(first: u64, count: u64, only: Option<&str>) -> (usize, Vec<String>) {
-    let (mut explained, mut untrue) = (0, vec![]);
+    let (mut sentences, mut untrue) = (0, vec![]);
     for (workload, flags) in WORKLOADS {
         if only.is_some_and(|only| only != workload.name()) {
             continue;
@@ -45,7 +52,7 @@ fn search(first: u64, count: u64, only: Option<&str>) -> (usize, Vec<String>) {
                 continue;
             };
             let (told, wrong) = hold(&run);
-            explained += usize::from(!told.is_empty());
+            sentences += told.iter().map(|told| told.lines.len()).sum::<usize>();
             assert!(!told.is_empty() || run.results.workload.verdict() != Verdict::Invalid);
             if !wrong.is_empty() {
                 let habits = Habits::draw(workload, seed);
@@ -53,14 +60,14 @@ fn search(first: u64, count: u64, only: Option<&str>) -> (usize, Vec<String>) {
             }
         }
     }
-    (explained, untrue)
+    (sentences, untrue)
 }
 
 #[test]
 fn what_is_said_of_nodes_that_nobody_wrote_is_true() {
-    let (explained, untrue) = search(1, 20, None);
+    let (sentences, untrue) = search(1, 20, None);
     assert!(untrue.is_empty(), "{}", untrue.join("\n\n"));
-    assert!(explained > 50, "{explained} explained");
+    assert!(sentences > 1_000, "{sentences} sentences");
 }
 
 /// For a long search: `CHANCE="1 1000" cargo test … a_long_search -- --ignored`, or with a workload's name at the end.
@@ -71,7 +78,7 @@ fn a_long_search_finds_nothing_that_is_not_so() {
     let mut words = asked.split(' ');
     let mut number = || words.next().and_then(|word| word.parse().ok()).expect("two numbers");
     let (first, count) = (number(), number());
-    let (explained, untrue) = search(first, count, words.next());
-    eprintln!("{explained} runs were explained, {} of them wrongly", untrue.len());
+    let (sentences, untrue) = search(first, count, words.next());
+    eprintln!("{sentences} sentences, and {} runs of which one is not so", untrue.len());
     assert!(untrue.is_empty(), "{}", untrue.join("\n\n"));
 }

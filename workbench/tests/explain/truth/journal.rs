@@ -45,6 +45,32 @@ pub enum Answer {
     Set(Vec<String>),
 }
 
+/// An operation with its request, and the reply to that.
+pub struct Call<'a> {
+    pub operation: &'a Operation,
+    pub request: &'a Message,
+    pub reply: Option<&'a Message>,
+}
+
+impl<'a> Call<'a> {
+    /// The body of the reply, if the operation succeeded.
+    pub fn result(&self) -> Option<&'a Json> {
+        self.operation.answer.as_ref().and(self.reply).map(|reply| &reply.body)
+    }
+
+    /// Whether the node said that it had not done it.
+    pub fn is_refused(&self) -> bool {
+        self.reply.is_some_and(|reply| matches!(reply.body["code"].as_u64(), Some(11 | 14)))
+    }
+
+    /// When the operation ended, in words.
+    pub fn ended(&self) -> String {
+        let Operation { answer, failure, .. } = self.operation;
+        let ended = answer.as_ref().map(|(at, _)| at).or(failure.as_ref().map(|(at, _)| at));
+        ended.map(Time::to_string).unwrap_or_default()
+    }
+}
+
 impl Facts {
     pub fn read(run: &JudgedRun) -> Facts {
         let time = |line: &Json, name: &str| line[name].as_i64().map(Time::from_nanos);
@@ -94,6 +120,23 @@ impl Facts {
             operations: operations.collect(),
             sides: sides.collect(),
         }
+    }
+
+    /// The operations of that name, each of which begins with a request of that type.
+    pub fn calls(&self, f: &'static str) -> Vec<Call<'_>> {
+        let requests = self.messages.iter();
+        let requests =
+            requests.filter(|message| message.src.starts_with('c') && message.body["type"] == f);
+        let call =
+            |(operation, request)| Call { operation, request, reply: self.reply_to(request) };
+        self.of(f).zip(requests).map(call).collect()
+    }
+
+    pub fn reply_to(&self, request: &Message) -> Option<&Message> {
+        let mut later = self.messages.iter().filter(|message| message.id > request.id);
+        later.find(|reply| {
+            reply.dest == request.src && reply.body["in_reply_to"] == request.body["msg_id"]
+        })
     }
 
     /// The operation that hands over values.

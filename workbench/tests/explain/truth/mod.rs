@@ -9,13 +9,16 @@ mod costs;
 mod counters;
 mod journal;
 mod keys;
+mod logs;
 mod replies;
+mod transactions;
 mod values;
 
 use serde_json::Value as Json;
 use workbench::cluster::tasks::Program;
 use workbench::options::Options;
 use workbench::simulation::{JudgedRun, judge_run};
+use workbench::workload::WorkloadKind;
 
 use self::journal::Facts;
 
@@ -30,7 +33,7 @@ struct Told {
 type Reference = fn(&Facts, &Told) -> Vec<String>;
 
 /// Who decides, by what was wrong.
-fn reference(noun: &str) -> Option<Reference> {
+fn reference(workload: WorkloadKind, noun: &str) -> Option<Reference> {
     Some(match noun {
         "lost value" | "incomplete value" => values::untrue,
         "wrong sum" => counters::untrue,
@@ -38,6 +41,8 @@ fn reference(noun: &str) -> Option<Reference> {
         "duplicated id" => replies::untrue_of_ids,
         "wrong echo" => replies::untrue_of_echoes,
         "missed target" => costs::untrue,
+        _ if workload == WorkloadKind::Kafka => logs::untrue,
+        _ if workload.name().starts_with("txn") => transactions::untrue,
         _ => return None,
     })
 }
@@ -53,7 +58,7 @@ fn hold(run: &JudgedRun) -> (Vec<Told>, Vec<String>) {
         let facts_told = serde_json::from_str(&reason.to_json().to_string()).unwrap();
         let (heading, lines) = (paragraph.heading, paragraph.lines);
         let told = Told { facts: facts_told, heading, lines };
-        if let Some(reference) = reference(reason.noun()) {
+        if let Some(reference) = reference(run.info.workload, reason.noun()) {
             let wrong = reference(&facts, &told).into_iter();
             untrue.extend(wrong.map(|wrong| format!("{}\n  {wrong}", told.heading)));
         }

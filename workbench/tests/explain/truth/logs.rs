@@ -1,0 +1,223 @@
+//! What is said of a log, held to the requests and replies in the journal.
+
+use serde_json::{Value as Json, json};
+
+use super::journal::{Call, Facts};
+use super::{Told, lines_but, names, scan};
+
+/// What a reply has shown of the log: a message at an offset.
+struct Shown<'a> {
+    call: &'a Call<'a>,
+    offset: i64,
+    message: String,
+}
+
+/// All that clients asked about one key, and what came of it.
+struct Log<'a> {
+    facts: &'a Facts,
+    told: &'a Told,
+    key: &'a str,
+    sends: &'a [Call<'a>],
+    acknowledged: Vec<Shown<'a>>,
+    /// By polls that succeeded.
+    returned: Vec<Shown<'a>>,
+}
+
+pub fn untrue(facts: &Facts, told: &Told) -> Vec<String> {
+    let key = told.facts["key"].as_str().unwrap();
+    let (mut sends, polls) = (facts.calls("send"), facts.calls("poll"));
+    sends.retain(|send| send.request.body["key"] == key);
+    let acknowledged = sends.iter().filter_map(|call| {
+        let offset = call.result()?["offset"].as_i64()?;
+        Some(Shown { call, offset, message: call.request.body["msg"].to_string() })
+    });
+    let returned = polls.iter().flat_map(|call| {
+        let entries = call.result().and_then(|reply| reply["msgs"][key].as_array());
+        let shown = move |entry: &Json| Shown {
+            call,
+            offset: entry[0].as_i64().unwrap(),
+            message: entry[1].to_string(),
+        };
+        entries.into_iter().flatten().map(shown)
+    });
+    let (acknowledged, returned) = (acknowledged.collect(), returned.collect());
+    let log = Log { facts, told, key, sends: &sends, acknowledged, returned };
+    lines_but(told, |line| {
+        log.of_one_reply(line).or_else(|| log.of_polls(line)).or_else(|| log.of_storing(line))
+    })
+}
+
+impl Shown<'_> {
+    /// Whether that node has shown that offset, in an operation that ended then.
+    fn is(&self, node: &str, offset: &str, ended: &str) -> bool {
+        self.call.request.dest == node
+            && self.offset.to_string() == offset
+            && self.call.ended() == ended
+    }
+}
+
+fn has(all: &[Shown], [node, message, offset, ended]: [&str; 4]) -> bool {
+    all.iter().any(|shown| shown.is(node, offset, ended) && shown.message == message)
+}
+
+impl Log<'_> {
+    fn of_one_reply(&self, line: &str) -> Option<bool> {
+        let line = line.trim_start_matches("and again: ");
+        if let Some(rest) = line.strip_prefix("the next one of the same client came before it: ") {
+            let [first, next] = [0, 1].map(|place| {
+                let message = &self.told.facts["answers"][place]["message"];
+                self.sends
+                    .iter()
+                    .find(|send| send.request.body["msg"] == *message)
+                    .map(|send| send.request)
+            });
+            return Some(
+                first?.src == next?.src && first?.id < next?.id && self.of_one_reply(rest)?,
+            );
+        }
+        if let Some([offset, message, node, how, at]) =
+            scan("offset {} is message {}, which {} had {} before, by {}", line)
+                .or_else(|| scan("offset {} is message {}, which {} {} by {}", line))
+        {
+            let all = if how == "returned" { &self.returned } else { &self.acknowledged };
+            return Some(has(all, [node, message, offset, at]));
+        }
+        if let Some(words) = scan("{} acknowledged message {} at offset {}, at {}", line) {
+            return Some(has(&self.acknowledged, words));
+        }
+        if let Some(words) =
+            scan("{} returned message {} at offset {}, in a poll that ended at {}", line)
+        {
+            return Some(has(&self.returned, words));
+        }
+        let [node, message, asked, ended, _] =
+            scan("{} was asked to store message {} at {}, which ended at {}: {}", line)?;
+        let send = self
+            .sends
+            .iter()
+            .find(|send| Some(&send.request.body["msg"]) == message.parse().ok().as_ref())?;
+        let is_then = send.request.sent.to_string() == asked && send.ended() == ended;
+        Some(is_then && send.request.dest == node && send.result().is_none())
+    }
+
+    fn of_polls(&self, line: &str) -> Option<bool> {
+        let first = &self.told.facts["answers"][0];
+        let (message, offset) = (first["message"].to_string(), first["offset"].as_i64());
+        let mut readers = self.returned.iter().filter(|shown| shown.message == message).peekable();
+        let is_read = readers.peek().is_some();
+        if let Some(line) = line.strip_suffix(", and no successful poll returned this one") {
+            if let Some([node, other, at]) =
+                scan("{} returned message {} there instead, by {}", line)
+            {
+                return Some(
+                    !is_read && has(&self.returned, [node, other, &offset?.to_string(), at]),
+                );
+            }
+            let [node, other, later, at] =
+                scan("{} returned message {} at offset {}, by {}", line)?;
+            return Some(!is_read && has(&self.returned, [node, other, later, at]));
+        }
+        if let Some([node, at, from, to]) =
+            scan("a poll of {} that ended at {} went from offset {} to offset {}", line)
+        {
+            return Some(
+                self.returned
+                    .windows(2)
+                    .any(|two| two[0].is(node, from, at) && two[1].is(node, to, at)),
+            );
+        }
+        if let Some([node, from, by, at, to]) = scan(
+            "a client of {} had read up to offset {} by {}; what it got next, by {}, began at offset {}",
+            line,
+        ) {
+            return Some(self.returned.iter().enumerate().any(|(place, last)| {
+                let mut later = self.returned[place + 1..].iter();
+                let next = later.find(|next| next.call.request.src == last.call.request.src);
+                last.is(node, from, by) && next.is_some_and(|next| next.is(node, to, at))
+            }));
+        }
+        if let Some([nodes]) = scan("{} each gave it to a message", line) {
+            let gave = |node: &String| {
+                self.acknowledged
+                    .iter()
+                    .any(|shown| shown.call.request.dest == *node && Some(shown.offset) == offset)
+            };
+            let nodes = names(nodes);
+            return Some(nodes.iter().all(gave) && nodes.is_sorted_by(|one, next| one < next));
+        }
+        match line {
+            "no successful poll returned it" => Some(!is_read),
+            "other nodes returned it, and no successful poll of this one did" => Some(
+                is_read
+                    && readers
+                        .all(|shown| self.told.facts["missing-from"] != *shown.call.request.dest),
+            ),
+            _ => None,
+        }
+    }
+
+    /// Of commits, and of writes to a service.
+    fn of_storing(&self, line: &str) -> Option<bool> {
+        let of = |kind: &'static str| {
+            self.facts.messages.iter().filter(move |message| message.body["type"] == kind)
+        };
+        let listed_at = self.told.facts["at"].as_i64();
+        let commits = of("commit_offsets").filter(|commit| Some(commit.sent.nanos()) < listed_at);
+        let commits = commits.filter(|commit| {
+            self.facts.reply_to(commit).is_none_or(|reply| reply.body["type"] != "error")
+        });
+        let highest = commits.filter_map(|commit| commit.body["offsets"][self.key].as_i64()).max();
+        let lists = |node: &str, offset: Json, at: &str| {
+            of("list_committed_offsets_ok").any(|reply| {
+                reply.src == node
+                    && reply.sent.to_string() == at
+                    && reply.body["offsets"][self.key] == offset
+            })
+        };
+        if let Some([node, offset, at]) =
+            scan("{} acknowledged the commit of offset {} at {}", line)
+        {
+            let offset: Json = offset.parse().ok()?;
+            let commits =
+                of("commit_offsets").filter(|commit| commit.body["offsets"][self.key] == offset);
+            let mut replies = commits.filter_map(|commit| self.facts.reply_to(commit));
+            return Some(replies.any(|reply| {
+                reply.src == node && reply.sent.to_string() == at && reply.body["type"] != "error"
+            }));
+        }
+        if let Some([node, offset, at]) =
+            scan("{} was asked for it, and listed offset {}, at {}", line)
+        {
+            return Some(lists(node, offset.parse().ok()?, at));
+        }
+        if let Some([node, at]) = scan("{} was asked for it, and did not list the key, at {}", line)
+        {
+            return Some(lists(node, json!(null), at));
+        }
+        if let Some([offset]) = scan("no client had committed more than offset {}", line) {
+            return Some(highest <= offset.parse().ok());
+        }
+        if let Some([does]) = scan("a client that goes on from there {}", line) {
+            let is_ahead =
+                self.told.facts["listed"].as_i64() > self.told.facts["committed"][0].as_i64();
+            return Some(is_ahead == (does == "skips messages"));
+        }
+        if line == "no client had committed any offset" {
+            return Some(highest.is_none());
+        }
+        let [node, new, key, service, at, old, by, before] =
+            scan("{} wrote {} to {} in {} at {}, over the {} that {} had written at {}", line)?;
+        let key: Json = key.parse().ok()?;
+        let writes = of("write").filter(|write| write.dest == service && write.body["key"] == key);
+        let writes: Vec<_> = writes.filter_map(|write| Some((write, write.delivered?))).collect();
+        Some(writes.windows(2).any(|two| {
+            two.iter().zip([(by, old, before), (node, new, at)]).all(
+                |((write, arrived), (node, value, at))| {
+                    let is_value =
+                        write.body["value"].to_string().starts_with(value.trim_end_matches('…'));
+                    write.src == node && is_value && arrived.to_string() == at
+                },
+            )
+        }))
+    }
+}

@@ -1,0 +1,312 @@
+//! What is said of transactions, held to the requests and replies in the journal.
+
+use serde_json::Value as Json;
+
+use super::journal::{Call, Facts};
+use super::{Told, lines_but, names, scan};
+
+/// All transactions of a run, and those that a story calls `T1`, `T2`, …
+struct Story<'a> {
+    all: &'a [Call<'a>],
+    named: Vec<&'a Call<'a>>,
+}
+
+pub fn untrue(facts: &Facts, told: &Told) -> Vec<String> {
+    let all = facts.calls("txn");
+    let named = told.facts["transactions"].as_array().unwrap().iter().map(|named| {
+        let is_it = |call: &&Call| {
+            let is_there =
+                named["node"] == *call.request.dest && named["asked"] == call.request.sent.nanos();
+            is_there
+                && named["did"] == Json::from(did(call))
+                && (named["outcome"] == "ok") == call.result().is_some()
+        };
+        all.iter().find(is_it).ok_or_else(|| format!("there is no {named}"))
+    });
+    let story = match named.collect() {
+        Ok(named) => Story { all: &all, named },
+        Err(missing) => return vec![missing],
+    };
+    lines_but(told, |line| story.holds(line))
+}
+
+/// The steps of the reply or, without one that counts, of the request.
+fn steps<'a>(call: &Call<'a>) -> &'a [Json] {
+    call.result().unwrap_or(&call.request.body)["txn"].as_array().unwrap()
+}
+
+fn asked<'a>(call: &Call<'a>) -> &'a [Json] {
+    call.request.body["txn"].as_array().unwrap()
+}
+
+fn did(call: &Call) -> Vec<String> {
+    steps(call).iter().map(|step| in_words(step, call.result().is_some())).collect()
+}
+
+fn in_words(step: &Json, is_answered: bool) -> String {
+    let (key, value) = (&step[1], step[2].to_string().replace(',', ", "));
+    match step[0].as_str() {
+        Some("w") => format!("wrote key {key} = {value}"),
+        Some("append") => format!("appended {value} to key {key}"),
+        _ if is_answered => format!("read key {key} = {value}"),
+        _ => format!("asked for key {key}"),
+    }
+}
+
+/// What a transaction was asked to write to a key, in order.
+fn writes(call: &Call, key: &str) -> Vec<String> {
+    let writes =
+        asked(call).iter().filter(|step| step[0] != "r" && step[1].as_u64() == key.parse().ok());
+    writes.map(|step| step[2].to_string()).collect()
+}
+
+fn has_read(call: &Call, key: &str, value: &str) -> bool {
+    did(call).contains(&format!("read key {key} = {value}"))
+}
+
+/// Those of a list, or a value alone.
+fn elements(value: &str) -> Vec<&str> {
+    value.trim_matches(['[', ']']).split(", ").filter(|element| *element != "null").collect()
+}
+
+impl Story<'_> {
+    fn holds(&self, line: &str) -> Option<bool> {
+        // The transactions themselves have been found, and one beyond them has no name to look up.
+        if scan::<3>("T{}, n{}: {}", line).is_some_and(|[number, ..]| number.len() == 1)
+            || line.contains("another ") && !line.contains("circle")
+            || line.ends_with("another")
+        {
+            return Some(true);
+        }
+        self.of_the_end(line)
+            .or_else(|| self.of_a_read(line))
+            .or_else(|| self.of_an_order(line))
+            .or_else(|| self.of_several(line))
+    }
+
+    fn get(&self, name: &str) -> Option<&Call<'_>> {
+        self.named.get(name.strip_prefix('T')?.parse::<usize>().ok()? - 1).copied()
+    }
+
+    fn wrote(&self, name: &str, key: &str, value: &str) -> Option<bool> {
+        Some(writes(self.get(name)?, key).iter().any(|written| written == value))
+    }
+
+    /// `T1 read key 5 = 2`, and what is wrong with that.
+    fn of_a_read(&self, line: &str) -> Option<bool> {
+        let [name, key, rest] = scan("{} read key {} = {}", line)?;
+        let reader = self.get(name)?;
+        let end =
+            if rest.starts_with('[') { rest.find(']')? + 1 } else { rest.find([',', ';', ' '])? };
+        let (value, rest) = rest.split_at(end);
+        let shown = elements(value);
+        let is_so = if rest == ", which nobody had written" {
+            let written: Vec<String> = self.all.iter().flat_map(|call| writes(call, key)).collect();
+            shown.iter().any(|shown| written.iter().all(|written| written != shown))
+        } else if let Some([writer, later]) = scan(", which {} overwrote with {}", rest)
+            .or_else(|| scan(", to which {} appended {}", rest))
+        {
+            self.wrote(writer, key, later)? && !shown.contains(&later)
+        } else if let Some([writer]) = scan(", which {} wrote", rest) {
+            self.wrote(writer, key, value)?
+        } else if let Some([writer, element]) = scan(", where {} appended {}", rest) {
+            self.wrote(writer, key, element)? && shown.contains(&element)
+        } else if let Some([_, element, but]) = scan("; T2 {} {}, but {}", rest) {
+            let is_last = writes(self.get("T2")?, key).last()? == element;
+            let is_so = if but == "had failed" { self.get("T2")?.is_refused() } else { !is_last };
+            is_so && self.wrote("T2", key, element)? && shown.contains(&element)
+        } else if let Some([expected]) =
+            scan("; by what it had read and written itself, that was {}", rest)
+        {
+            let own = steps(reader).iter().filter(|step| step[1].as_u64() == key.parse().ok());
+            let own: Vec<String> = own.map(|step| step[2].to_string().replace(',', ", ")).collect();
+            let expected = expected.trim_start_matches("a list that ends with ");
+            let is_own = |element: &&str| own.iter().any(|value| elements(value).contains(element));
+            expected != value && elements(expected).iter().all(is_own)
+        } else if let Some([element]) = scan(", and appended {} only after that", rest) {
+            let place = |words: String| did(reader).iter().position(|step| *step == words);
+            shown.contains(&element)
+                && place(format!("read key {key} = {value}"))?
+                    < place(format!("appended {element} to key {key}"))?
+        } else if let Some([repeated]) = scan(", which has {} more than once", rest) {
+            names(repeated).iter().all(|one| shown.iter().filter(|other| *other == one).count() > 1)
+        } else if let Some([other]) =
+            scan(" and T2 read {}: neither list continues the other", rest)
+        {
+            has_read(self.get("T2")?, key, other)
+                && shown.iter().zip(elements(other)).any(|(one, other)| *one != other)
+        } else if rest
+            .starts_with(", though T2 had written it, of which this node could know since")
+        {
+            shown.is_empty()
+                && !writes(self.get("T2")?, key).is_empty()
+                && self.is_before("T2", "T1")?
+        } else {
+            rest == ", and was asked to overwrite that, of which its reply says nothing"
+                && writes(reader, key).last()? != shown.last()?
+                && steps(reader).len() != asked(reader).len()
+        };
+        Some(is_so && has_read(reader, key, value))
+    }
+
+    fn is_before(&self, first: &str, next: &str) -> Option<bool> {
+        Some(self.get(first)?.reply?.id < self.get(next)?.request.id)
+    }
+
+    /// Why one transaction comes before another.
+    fn of_an_order(&self, line: &str) -> Option<bool> {
+        if let Some([first, next]) = scan("{} had ended before {} began", line) {
+            return self.is_before(first, next);
+        }
+        if let Some([first, next]) =
+            scan("The same client asked for {} first, and for {} once that had ended", line)
+        {
+            return Some(
+                self.is_before(first, next)?
+                    && self.get(first)?.request.src == self.get(next)?.request.src,
+            );
+        }
+        let lists = |key: &str| -> Vec<String> {
+            let read = format!("read key {key} = ");
+            self.all
+                .iter()
+                .flat_map(did)
+                .filter_map(|step| Some(step.strip_prefix(&read)?.to_owned()))
+                .collect()
+        };
+        if let Some([new, next, key, old, first]) = scan(
+            "No read shows the {} that {} appended to key {}, so it counts as later than the {} of {}",
+            line,
+        ) {
+            let is_shown = lists(key).iter().any(|list| elements(list).contains(&new));
+            return Some(!is_shown && self.wrote(next, key, new)? && self.wrote(first, key, old)?);
+        }
+        if let Some([next, new, key, old, first]) =
+            scan("{} appended {} to key {}, after the {} of {}", line)
+        {
+            let is_shown = lists(key).iter().any(|list| {
+                elements(list).iter().skip_while(|one| **one != old).any(|one| *one == new)
+            });
+            return Some(is_shown && self.wrote(next, key, new)? && self.wrote(first, key, old)?);
+        }
+        if let Some([new, next, key, old, first]) = scan(
+            "The longest list that was read lacks the {} that {} appended to key {}, so it counts as later than the {} of {}",
+            line,
+        ) {
+            let lists = lists(key);
+            let longest = lists.iter().map(|list| elements(list).len()).max()?;
+            let lacks = lists
+                .iter()
+                .map(|list| elements(list))
+                .any(|list| list.len() == longest && !list.contains(&new));
+            return Some(lacks && self.wrote(next, key, new)? && self.wrote(first, key, old)?);
+        }
+        let (line, end) = split(line, "; in the end, it is ");
+        let [next, key, new, old, first] = scan("{} wrote key {} = {}, over the {} of {}", line)?;
+        let stays = end.is_none_or(|end| {
+            self.all.iter().any(|call| call.operation.is_final && has_read(call, key, end))
+        });
+        Some(stays && self.wrote(next, key, new)? && self.wrote(first, key, old)?)
+    }
+
+    /// What the final reads returned, and what should have been there.
+    fn of_the_end(&self, line: &str) -> Option<bool> {
+        let has_done = |name, step: &str| {
+            let call = self.get(name)?;
+            Some(
+                did(call)
+                    .into_iter()
+                    .chain(asked(call).iter().map(|step| in_words(step, false)))
+                    .any(|done| done == step),
+            )
+        };
+        if let Some([writer, wrote, node, earlier, step]) =
+            scan("{} {} at {}, after {} {} there", line)
+        {
+            let is_there =
+                self.get(writer)?.request.dest == node && self.get(earlier)?.request.dest == node;
+            return Some(
+                is_there
+                    && has_done(writer, wrote)?
+                    && has_done(earlier, step)?
+                    && self.is_before(earlier, writer)?,
+            );
+        }
+        let (before, end) =
+            line.split_once("; yet in the end, ").or_else(|| line.split_once("In the end, "))?;
+        let mut is_so = before.is_empty() || self.get(&before[..2])?.result().is_some();
+        if let Some([writer, step, then]) = scan("{} {}, and {}", before) {
+            is_so &= has_done(writer, step)?
+                && (then == "was acknowledged"
+                    || has_done(writer, then.strip_prefix("after that ")?)?);
+        }
+        for part in end.replace(" returns ", " return ").split(", and ") {
+            let (part, writer) = split(part, ", written by ");
+            let [nodes, key, value] = scan("{} return key {} = {}", part)?;
+            let returns = |node: &String| {
+                self.all.iter().any(|call| {
+                    call.operation.is_final
+                        && call.request.dest == *node
+                        && has_read(call, key, value)
+                })
+            };
+            is_so &= names(nodes).iter().all(returns)
+                && writer.map_or(Some(true), |writer| self.wrote(writer, key, value))?;
+        }
+        Some(is_so)
+    }
+
+    fn of_several(&self, line: &str) -> Option<bool> {
+        if let Some([all, key, value, _]) = scan("{} each read key {} = {} and then {}", line) {
+            let collides =
+                |call: &Call| has_read(call, key, value) && !writes(call, key).is_empty();
+            return Some(names(all).iter().all(|name| self.get(name).is_some_and(collides)));
+        }
+        if let Some([other]) = scan("T1 was to do something else: {}", line) {
+            let [asked, replied] = [asked, steps].map(|steps| {
+                steps(self.named[0]).iter().map(|step| in_words(step, false)).collect::<Vec<_>>()
+            });
+            return Some(asked != replied && asked.join(", ") == other);
+        }
+        if let Some([key, list]) =
+            scan("key {} holds {}: T1, which had failed, appended the first, and T2 the last", line)
+        {
+            let list = elements(list);
+            return Some(
+                self.named[0].is_refused()
+                    && self.wrote("T1", key, list[0])?
+                    && self.wrote("T2", key, list.last()?)?,
+            );
+        }
+        if let Some([reader, writer]) =
+            scan("{} returned many values, and never one that {} had written", line)
+        {
+            let at = |node: &str| -> Vec<String> {
+                self.all.iter().filter(|call| call.request.dest == node).flat_map(did).collect()
+            };
+            let read = at(reader);
+            return Some(
+                at(writer)
+                    .iter()
+                    .filter_map(|step| step.strip_prefix("wrote"))
+                    .all(|value| !read.contains(&format!("read{value}"))),
+            );
+        }
+        let [values, key] = scan(
+            "The values {} of key {} follow each other in a circle: each was written by a transaction that had read another of them",
+            line,
+        )?;
+        let values = names(values);
+        Some(values.iter().all(|value| {
+            let mut writers = self.all.iter().filter(|call| writes(call, key).contains(value));
+            writers.any(|writer| {
+                values.iter().any(|other| other != value && has_read(writer, key, other))
+            })
+        }))
+    }
+}
+
+/// What comes before a separator and, if there is one, after it.
+fn split<'a>(line: &'a str, separator: &str) -> (&'a str, Option<&'a str>) {
+    line.split_once(separator).map_or((line, None), |(before, after)| (before, Some(after)))
+}
