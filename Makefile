@@ -20,15 +20,15 @@ own_stages := $(strip $(foreach name_,$(stage_names),\
 	$(if $(filter $(name_),$(unlisted_stages))$(findstring $$,$(value $(name_))),$(name_))))
 
 # What each target lets you set. Anything else is refused: a variable without effect would mislead.
-run_takes := MODULE WORKLOAD SEED FLAGS FAULTS SCENARIO BIN BENCH MAELSTROM
-simulate_takes := MODULE WORKLOAD SEED FLAGS FAULTS SCENARIO
-sweep_takes := MODULE WORKLOAD SEED SEEDS FLAGS FAULTS SCENARIO
-shrink_takes := MODULE WORKLOAD SEED FLAGS FAULTS SCENARIO
-watch_takes := MODULE WORKLOAD SEED SEEDS FLAGS FAULTS PORT ALLOWED_HOST
+run_takes := MODULE WORKLOAD SEED FLAGS FAULTS SCENARIO BIN BENCH MAELSTROM DRAW
+simulate_takes := MODULE WORKLOAD SEED FLAGS FAULTS SCENARIO DRAW
+sweep_takes := MODULE WORKLOAD SEED SEEDS FLAGS FAULTS SCENARIO DRAW
+shrink_takes := MODULE WORKLOAD SEED FLAGS FAULTS SCENARIO DRAW
+watch_takes := MODULE WORKLOAD SEED SEEDS FLAGS FAULTS PORT ALLOWED_HOST DRAW
 lab_takes := $(watch_takes) SCENARIO
-progress_takes := SEEDS
+progress_takes := SEEDS DRAW
 diff_takes := MODULE FROM
-compare_takes := MODULE FROM WORKLOAD SEED SEEDS FLAGS FAULTS
+compare_takes := MODULE FROM WORKLOAD SEED SEEDS FLAGS FAULTS DRAW
 new_takes := MODULE FROM WORKLOAD
 remove_takes := MODULE
 prune_takes := KEEP
@@ -48,7 +48,7 @@ is_typed = $(filter $(1),$(typed_names))
 bench_name := $(if $(filter run,$(MAKECMDGOALS)),$(or $(BENCH),workbench))
 overruled_names := $(if $(call is_typed,MODULE),BIN) $(if $(call is_typed,BIN),MODULE) \
 	$(if $(call is_typed,SCENARIO),WORKLOAD) $(if $(call is_typed,WORKLOAD),SCENARIO) \
-	$(if $(filter maelstrom,$(bench_name)),SEED SCENARIO FAULTS,MAELSTROM)
+	$(if $(filter maelstrom,$(bench_name)),SEED SCENARIO FAULTS DRAW,MAELSTROM) $(if $(SCENARIO),DRAW)
 inherited_names := $(strip $(foreach name_,$(filter-out $(overruled_names),$(sort $(goal_takes))),\
 	$(if $(filter environment,$(origin $(name_))),$(if $($(name_)),$(name_)))))
 # $(call shell_word,TEXT): as one word for the shell.
@@ -80,12 +80,21 @@ need_module = $(call need_name,MODULE,$(module_name),$(stage_names),stage)
 need_workload = $(call need_name,WORKLOAD,$(workload_name),$(challenge_names),challenge)$(foreach name_,\
 	$(call referred_to,$(workload_name)),$(call need_name,$(workload_name),$(name_),$(challenge_names),challenge))
 
+# Seeds draw their conditions where they search for a failing run. A single seed has to be told: DRAW=yes.
+is_searching := $(filter sweep watch lab progress $(if $(call value_of,SEED),,shrink),$(MAKECMDGOALS))
+is_written := $(and $(scenario_path),$(filter-out lab,$(MAKECMDGOALS)))
+draw_answer := $(call value_of,DRAW,$(if $(is_written),no,$(if $(is_searching),yes,no)))
+draw_flag := $(if $(filter yes Yes YES true on 1,$(draw_answer)),--draw,$(if $(filter no No NO false off 0,$(draw_answer)),,\
+	$(error DRAW=$(draw_answer): say yes or no)))
+$(if $(and $(draw_flag),$(is_written)),$(error DRAW= has no effect with SCENARIO=: the scenario has its conditions))
+
 # The flags of the challenge and, of the workbench alone, its targets. A line may refer to another one, and add
-# flags to it.
+# flags to it. What a reader has written comes after --draw, so that it stays as it is.
 referred_to = $(patsubst $$(%),%,$(filter $$(%),$(value $(1))))
 # (Expanding $($(1)) first makes a line that refers to itself an error, not an endless loop.)
 flags_of = $(if $(and $($(1)),$(call referred_to,$(1))),$(foreach name_,$(call referred_to,$(1)),$(call flags_of,$(name_))) \
-	$(filter-out $$(%),$(value $(1))),$($(1))) $($(1)_targets)
+	$(filter-out $$(%),$(value $(1))) $($(1)_targets),\
+	$(if $(filter $(1),$(listed_names)),$($(1)) $($(1)_targets) $(draw_flag),$(draw_flag) $($(1))))
 challenge_flags = $(call flags_of,$(workload_name))
 
 # A scenario says what happens instead of the challenge, and names its own workload.
@@ -116,7 +125,8 @@ typed_workload = $(if $(scenario_path),,$(if $(filter-out $(2),$(faced_challenge
 # $(call typed_command,GOAL,STAGE): what to type, but for the seed, for a run of that stage, quoted for the shell.
 typed_command = $(call shell_word,$(strip make $(1) $(if $(bin_path),BIN=$(call in_quotes,$(bin_path)),MODULE=$(2)) \
 	$(typed_workload) $(if $(scenario_path),SCENARIO=$(call in_quotes,$(scenario_path))) \
-	$(if $(fault_names),FAULTS=$(call in_quotes,$(fault_names))) $(if $(more_flags),FLAGS="$(more_flags)")))
+	$(if $(fault_names),FAULTS=$(call in_quotes,$(fault_names))) $(if $(more_flags),FLAGS="$(more_flags)") \
+	$(if $(draw_flag),DRAW=yes)))
 # $(call reproduce_with,GOAL): tells the workbench what was typed, so that it can say how to reproduce a run.
 reproduce_with = --reproduce-with $(call typed_command,$(1),$(module_name))
 # The flags of a run come last: after -- they are the node's.
@@ -156,6 +166,9 @@ define more_help
 run, simulate, sweep, compare, shrink, watch and lab also take
   FAULTS=kill,pause                   these faults, not those of the challenge
   FAULTS=any                          each seed draws its own mix of faults
+  DRAW=yes                            the seed draws latency, load and length,
+                                      as in sweep, watch and progress
+  DRAW=no                             the challenge's own conditions alone
 
 run, simulate, sweep, shrink and lab also take
   SCENARIO=scenario.toml              what happens, step by step, in a file;
@@ -209,6 +222,7 @@ run:
 	$(if $(bin_path),$(if $(module_name),$(error BIN= takes the place of MODULE=: set one of them)),$(need_module))$(need_case)
 ifeq ($(bench_name),maelstrom)
 	$(if $(call value_of,SEED),$(error SEED= has no effect with BENCH=maelstrom: Maelstrom has no seeds))
+	$(if $(draw_flag),$(error DRAW= has no effect with BENCH=maelstrom: Maelstrom has no seeds))
 	$(if $(scenario_path),$(error SCENARIO= has no effect with BENCH=maelstrom: Maelstrom has no scenarios))
 	$(if $(fault_names),$(error FAULTS= has no effect with BENCH=maelstrom: give it FLAGS="--nemesis partition"))
 	$(if $(call is_program,$(maelstrom_program)),,$(error there is no program $(maelstrom_program). `make maelstrom` \
@@ -237,12 +251,12 @@ watch lab: typed_workload =
 lab: scenario_path :=
 watch lab:
 	$(need_module)$(need_workload)
-	@$(run_workbench) watch $(module_name) --challenge $(workload_name) \
+	@$(run_workbench) watch $(module_name) --challenge $(workload_name) $(draw_flag) \
 		--seeds $(call value_of,SEEDS,100) --port $(call value_of,PORT,3001) $(allowed_host) $($@_flags) \
 		--simulate "$$programs/examples/simulate-$(module_name)" -- $(call reproduce_with,simulate) $(run_flags)
 
 progress:
-	@$(run_workbench) progress --seeds $(call value_of,SEEDS,100) --programs "$$programs/examples"
+	@$(run_workbench) progress $(draw_flag) --seeds $(call value_of,SEEDS,100) --programs "$$programs/examples"
 
 report:
 	@$(run_workbench) report --open
@@ -324,7 +338,8 @@ fuzz:
 last_stage = $(lastword $(filter-out $(own_stages),$(stage_names)))
 soak:
 	$(CARGO) test --package workbench --test processes -- --ignored
-	@$(MAKE) --no-print-directory sweep MODULE=$(last_stage) WORKLOAD= SCENARIO= SEED= \
+	$(CARGO) test --package workbench --test all -- --ignored --nocapture --test-threads 1
+	@$(MAKE) --no-print-directory sweep MODULE=$(last_stage) WORKLOAD= SCENARIO= SEED= DRAW=no \
 		SEEDS=$(call value_of,SEEDS,100000) FLAGS="--loss 0.2 --duplicate 0.2 --latency 50 --latency-dist exponential"
 
 lint:

@@ -1,6 +1,7 @@
 //! The challenges: one line for each in `challenges.mk`, which make includes, too, and one in the
 //! `Cargo.toml` of each stage of your own.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -103,6 +104,23 @@ pub fn challenges_file(root: &Path) -> PathBuf {
 /// blank, nor a comment, nor `NAME = FLAGS`, nor `NAME = $(NAME OF A LINE ABOVE) MORE FLAGS`, nor
 /// `NAME_targets = MORE FLAGS` after the line of that name.
 pub fn read_challenges(root: &Path) -> Result<Vec<Challenge>, Error> {
+    read(root, false)
+}
+
+/// The flags of the challenge of that name, with `--draw` where make puts it: after what `challenges.mk` spells out,
+/// and before what a stage of your own adds.
+///
+/// Fails as [`read_challenges`] does, and if there is no such challenge.
+pub fn flags_with_draw(root: &Path, name: &str) -> Result<String, Error> {
+    let challenge = read(root, true)?.into_iter().find(|challenge| challenge.name == name);
+    let flags =
+        challenge.ok_or_else(|| Error::Asked(format!("there is no challenge `{name}`")))?.flags;
+    Ok(if flags.split(' ').any(|word| word == DRAW) { flags } else { format!("{DRAW} {flags}") })
+}
+
+const DRAW: &str = "--draw";
+
+fn read(root: &Path, draws: bool) -> Result<Vec<Challenge>, Error> {
     let path = challenges_file(root);
     let text = fs::read_to_string(&path).map_err(|error| match error.kind() {
         io::ErrorKind::NotFound => Error::Asked(format!(
@@ -113,8 +131,22 @@ pub fn read_challenges(root: &Path) -> Result<Vec<Challenge>, Error> {
     })?;
     let mut challenges = parse(&text)
         .map_err(|(line, why)| Error::Asked(format!("{}:{line}: {why}", path.display())))?;
+    if draws {
+        add_draw(&mut challenges);
+    }
     add_own(&mut challenges, own_stages(root)?);
     Ok(challenges)
+}
+
+/// Adds `--draw` to the lines of `challenges.mk`. One that refers to another has it where that one has.
+fn add_draw(challenges: &mut [Challenge]) {
+    let mut places = BTreeMap::new();
+    for Challenge { name, flags, began_as } in challenges {
+        let inherited = began_as.as_ref().and_then(|other| places.get(other)).copied();
+        let place = inherited.filter(|place| flags.is_char_boundary(*place)).unwrap_or(flags.len());
+        flags.insert_str(place, &format!(" {DRAW}"));
+        places.insert(name.clone(), place);
+    }
 }
 
 /// What a stage of your own says in its `Cargo.toml`.

@@ -28,6 +28,10 @@ pub struct ProgressArguments {
     #[arg(long, value_name = "NUMBER", default_value_t = 100, value_parser = whole(1..=u64::MAX))]
     seeds: u64,
 
+    /// Let each seed draw the conditions of a challenge
+    #[arg(long)]
+    draw: bool,
+
     /// The folder in which cargo puts examples
     #[arg(long, value_name = "FOLDER", default_value = EXAMPLES)]
     programs: PathBuf,
@@ -91,7 +95,12 @@ impl ProgressArguments {
         program: &StageProgram,
         challenge: &Challenge,
     ) -> Result<Result<(), String>, Error> {
-        let flags: Vec<String> = challenge.flags.split_whitespace().map(str::to_owned).collect();
+        let flags: Vec<String> = challenge
+            .flags
+            .split_whitespace()
+            .chain(self.draw.then_some("--draw"))
+            .map(str::to_owned)
+            .collect();
         let mut failing = None;
         let ended = program.sweep(&flags, self.seeds, |outcome| {
             if outcome.is_valid() {

@@ -47,7 +47,8 @@ impl ShrinkArguments {
             None => first_failing(program, options, &mut ctrl_c)?,
         };
         let limits = format!("at most {MAX_RUNS} runs or {} s", MAX_TIME.as_secs());
-        print_stderr(&format!("{}, seed {seed}: shrinking, {limits}", options.introduction()));
+        let introduction = options.for_seed(seed).introduction();
+        print_stderr(&format!("{introduction}, seed {seed}: shrinking, {limits}"));
         for caveat in caveats(program, options, seed).unwrap_or_default() {
             stdout.print(&format!("{}\n", wrap("", "", &caveat.to_string())))?;
         }

@@ -24,7 +24,7 @@ use crate::record::journal::Journal;
 use crate::report::index::update_index;
 use crate::report::sweep::{EXAMPLE, render_sweep};
 use crate::run::ctrl_c::CtrlC;
-use crate::simulation::caveat::Caveat;
+use crate::simulation::caveat::{Caveat, caveats};
 use crate::simulation::shrink::shrink;
 use crate::simulation::sweep::{Next, OrderedSweep, Sweep};
 use crate::simulation::{judge_run, simulate_with_logs};
@@ -78,8 +78,14 @@ impl SweepArguments {
         let seconds = start.elapsed().as_secs_f64();
         let rate = (valid + other) as f64 * 60.0 / seconds;
         print_stderr(&format!("{runs} in {seconds:.1} s, {rate:.0} a minute"));
-        if let Some(blocked) = Caveat::blocked(tally.slept()) {
-            print_stderr(wrap("", "", &blocked.to_string()).trim_end());
+        // Valid runs say little if a seed does not decide them, as with a node that reads the system's clock.
+        let caveats = match Caveat::blocked(tally.slept()) {
+            Some(blocked) => vec![blocked],
+            None if is_interrupted || other > 0 => vec![],
+            None => caveats(program, options, seeds.start).unwrap_or_default(),
+        };
+        for caveat in caveats {
+            print_stderr(wrap("", "", &caveat.to_string()).trim_end());
         }
 
         if let Some(seed) = tally.first_failing().filter(|_| !is_interrupted) {

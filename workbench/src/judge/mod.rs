@@ -31,6 +31,7 @@ use crate::workload::{self, Input, Results};
 
 /// Judges the run of `options` and `seed` that left `recording`. Gives what it was, and the results.
 pub fn judge(options: &Options, seed: u64, recording: &Recording) -> (RunInfo, Results) {
+    let options = &options.for_seed(seed);
     let results = check(recording, options);
     (RunInfo::new(options, seed, recording, results.verdict.into()), results)
 }

@@ -43,6 +43,7 @@ pub async fn run_and_judge(
     caveats: FindCaveats,
 ) -> u8 {
     let seed = options.seed_or_random();
+    let options = &options.for_seed(seed);
     let status = match conduct(options, seed, console, ctrl_c, watchdog, start, caveats).await {
         Ok(results) => results.verdict.exit_status(),
         Err(error) => no_verdict(&error, seed),

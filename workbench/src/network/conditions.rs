@@ -34,8 +34,12 @@ pub struct Conditions {
 impl Conditions {
     /// Whether what becomes of a message depends on random numbers.
     pub(super) fn are_random(&self) -> bool {
-        let latencies = !self.latency.is_zero() && self.distribution != Distribution::Constant;
-        latencies || self.loss > 0.0 || self.duplicate > 0.0
+        self.draws_latencies() || self.loss > 0.0 || self.duplicate > 0.0
+    }
+
+    /// Whether latencies differ from message to message.
+    pub fn draws_latencies(&self) -> bool {
+        !self.latency.is_zero() && self.distribution != Distribution::Constant
     }
 
     /// The latency that a random number from 0 to 1 gives: whole milliseconds, as under Maelstrom.

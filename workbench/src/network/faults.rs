@@ -49,6 +49,15 @@ impl MessageFaults {
         }
     }
 
+    /// Gives those messages those latencies, and takes those of all others away.
+    pub fn set_latencies(&mut self, latencies: impl Iterator<Item = (MessagePlace, Duration)>) {
+        self.0.values_mut().for_each(|fault| fault.latency = None);
+        self.0.retain(|_, fault| *fault != MessageFault::default());
+        for (place, latency) in latencies {
+            self.0.entry(place).or_default().latency = Some(latency);
+        }
+    }
+
     /// The messages that have a fault, and the fault of each.
     pub fn iter(&self) -> impl Iterator<Item = (MessagePlace, MessageFault)> {
         self.0.iter().map(|(place, fault)| (*place, *fault))

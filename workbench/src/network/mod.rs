@@ -2,11 +2,13 @@
 //! cuts off.
 
 mod conditions;
+pub mod delays;
 mod envelope;
 pub mod faults;
 pub mod partition;
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use rand::RngExt;
 use rand::rngs::StdRng;
@@ -17,6 +19,7 @@ pub use conditions::{Conditions, Distribution};
 pub use envelope::{Disposition, Envelope};
 
 use crate::endpoint::Endpoint;
+use crate::network::delays::{Delay, Departure};
 use crate::network::faults::{MessageFaults, MessagePlace};
 use crate::network::partition::Partition;
 use crate::random;
@@ -30,6 +33,12 @@ pub struct Network {
     faults: MessageFaults,
     /// What has been lost and doubled so far, by chance or not.
     happened: MessageFaults,
+    /// The latencies of single messages that are yet to be sent; none unless the run keeps track of latencies.
+    planned_delays: Option<BTreeMap<Departure, Duration>>,
+    delays: Vec<Delay>,
+    /// When the first message was sent.
+    start: Option<Instant>,
+    latency_end: Option<Instant>,
     next_id: u64,
     partition: Option<Partition>,
 }
@@ -40,6 +49,8 @@ struct Link {
     rng: StdRng,
     /// How many messages it has been given.
     sent: u64,
+    /// The last of them.
+    last: Option<Departure>,
 }
 
 /// The random numbers of one message, each from 0 to 1. All are drawn, so that another `--loss` leaves
@@ -60,7 +71,7 @@ impl Link {
             Endpoint::Service(service) => service.name().to_owned(),
         };
         let purpose = format!("link {} {}", end(src), end(dest));
-        Link { rng: random::generator(seed, &purpose), sent: 0 }
+        Link { rng: random::generator(seed, &purpose), sent: 0, last: None }
     }
 
     fn chance(&mut self) -> Chance {
@@ -84,9 +95,24 @@ impl Network {
             links: BTreeMap::new(),
             faults,
             happened: MessageFaults::default(),
+            planned_delays: None,
+            delays: vec![],
+            start: None,
+            latency_end: None,
             next_id: 0,
             partition: None,
         }
+    }
+
+    /// Delays the messages that are sent when these were, and keeps track of every latency of a single message.
+    pub fn track_delays(&mut self, planned: &[Delay]) {
+        let planned = planned.iter().map(|delay| (delay.departure, delay.latency));
+        self.planned_delays = Some(planned.collect());
+    }
+
+    /// From then on, only messages that a scenario names take time.
+    pub fn end_latency_at(&mut self, end: Instant) {
+        self.latency_end = Some(end);
     }
 
     /// Accepts a message: numbers it and decides when it is due. Also gives its second copy, if the
@@ -101,17 +127,29 @@ impl Network {
     ) -> (Envelope, Option<Envelope>) {
         let id = self.next_id;
         self.next_id += 1;
+        let start = *self.start.get_or_insert(now);
         let disposition = Disposition::Carried;
         let mut envelope = Envelope { id, src, dest, body, sent: now, due: now, disposition };
         if !envelope.is_between_servers() {
             return (envelope, None);
         }
-        if !self.conditions.are_random() && self.faults.is_empty() {
+        if self.latency_end.is_some_and(|end| end <= now) {
+            self.conditions.latency = Duration::ZERO;
+        }
+        if !self.conditions.are_random() && self.faults.is_empty() && self.planned_delays.is_none()
+        {
             envelope.due += self.conditions.latency;
             return (envelope, None);
         }
-        let (place, chance) = self.draw(src, dest);
+        let (place, departure, chance) = self.draw(src, dest, now - start);
         let mut fault = self.faults.take(place);
+        if let Some(planned) = &mut self.planned_delays {
+            fault.latency = planned.remove(&departure).or(fault.latency);
+            let drawn = Some(self.conditions.latency(chance.latency));
+            let drawn = drawn.filter(|drawn| !drawn.is_zero() && self.conditions.draws_latencies());
+            let latency = fault.latency.or(drawn);
+            self.delays.extend(latency.map(|latency| Delay { place, departure, latency }));
+        }
         fault.is_lost |= chance.loss < self.conditions.loss;
         fault.is_duplicated |= !fault.is_lost && chance.duplicate < self.conditions.duplicate;
         self.happened.add(place, fault);
@@ -127,11 +165,23 @@ impl Network {
         (envelope, duplicate)
     }
 
-    /// The place of the next message from one server to another, and its random numbers.
-    fn draw(&mut self, src: Endpoint, dest: Endpoint) -> (MessagePlace, Chance) {
+    /// The place and the departure of the next message from one server to another, and its random numbers.
+    fn draw(
+        &mut self,
+        src: Endpoint,
+        dest: Endpoint,
+        at: Duration,
+    ) -> (MessagePlace, Departure, Chance) {
         let link = self.links.entry((src, dest)).or_insert_with(|| Link::new(self.seed, src, dest));
         link.sent += 1;
-        (MessagePlace { src, dest, nth: link.sent }, link.chance())
+        let rank = link.last.filter(|last| last.at == at).map_or(0, |last| last.rank + 1);
+        let departure = *link.last.insert(Departure { at, link: (src, dest), rank });
+        (MessagePlace { src, dest, nth: link.sent }, departure, link.chance())
+    }
+
+    /// The latencies that it has kept track of, in the order in which the messages were sent.
+    pub fn take_delays(&mut self) -> Vec<Delay> {
+        std::mem::take(&mut self.delays)
     }
 
     /// What has been lost and doubled so far, by chance or not.

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use crate::error::Error;
 use crate::options::settings::given;
-use crate::options::{MAX_WORKERS, Options};
+use crate::options::{Drawing, MAX_WORKERS, Options};
 use crate::text::{counted, listed};
 
 impl Options {
@@ -26,6 +26,11 @@ impl Options {
                 "--min-txn-length {min} is above --max-txn-length, which is {max}: raise that, too"
             )));
         }
+        if self.latency_until.is_some() && !self.may_have_latency() && self.scenario.is_none() {
+            return Err(Error::Asked(
+                "--latency-until has no effect without --latency: add that, or leave it out".into(),
+            ));
+        }
         let about_values = [
             ("--strict", self.strict),
             ("--max-median-latency", self.targets.max_median_latency.is_some()),
@@ -42,6 +47,10 @@ impl Options {
             }
         }
         Ok(())
+    }
+
+    fn may_have_latency(&self) -> bool {
+        !self.latency.is_zero() || self.drawing != Drawing::Off
     }
 
     /// Fails, and says why, if a flag has no effect on a sweep.
@@ -84,7 +93,7 @@ impl Options {
                 notes.push(format!("{flag} has no effect on one node: there is no network"));
             }
         }
-        if self.latency_dist.is_some() && self.latency.is_zero() {
+        if self.latency_dist.is_some() && !self.may_have_latency() {
             notes.push("--latency-dist has no effect without --latency".into());
         }
         if self.nemesis_interval.is_some() && self.nemesis.is_empty() {

@@ -1,5 +1,6 @@
 //! The flags of a run: Maelstrom's, and a few more.
 
+mod draw;
 mod effects;
 mod faults;
 mod maelstrom;
@@ -29,6 +30,7 @@ use crate::text::counted;
 use crate::workload::broadcast::topology::Topology;
 use crate::workload::{Session, SessionOptions, WorkloadKind, WorkloadOptions};
 pub use faults::Fault;
+pub use draw::Drawing;
 use maelstrom::MaelstromFlags;
 pub(crate) use mistyped::check_words;
 use names::Name;
@@ -72,6 +74,11 @@ pub struct Options {
     /// How latencies vary around their mean [default: constant]
     #[arg(long, value_name = "NAME", value_parser = Name::<Distribution>::new())]
     pub latency_dist: Option<Distribution>,
+
+    /// When latency ends, in seconds since the main phase began: later messages take no time (not in Maelstrom)
+    #[arg(long, value_name = "SECONDS", value_parser = seconds)]
+    #[serde(serialize_with = "settings::in_seconds")]
+    pub latency_until: Option<Duration>,
 
     /// Probability that a message between nodes is lost, from 0 to 1 (not in Maelstrom)
     #[arg(long, value_name = "FRACTION", default_value = "0", value_parser = fraction)]
@@ -141,6 +148,11 @@ pub struct Options {
     /// The seed of operations, partitions and latencies [default: random, and printed]
     #[arg(long, value_name = "NUMBER", value_parser = whole(0..=u64::MAX))]
     pub seed: Option<u64>,
+
+    /// Whether the seed draws the conditions, too
+    #[command(flatten)]
+    #[serde(skip)]
+    pub drawing: Drawing,
 
     /// The command to print for reproducing the run; the seed is added [default: this command]
     #[arg(long, alias = "repeat-as", value_name = "COMMAND")]
@@ -261,11 +273,12 @@ impl Options {
         }
         let nemesis = self.faults_in_words();
         format!(
-            "{} on {}: {} s, {} per second{nemesis}",
+            "{} on {}: {} s, {} per second{nemesis}{}",
             self.workload.name(),
             counted(self.nodes.count(), "node"),
             self.time_limit.as_secs_f64(),
             counted(self.rate, "operation"),
+            self.draw_in_words(),
         )
     }
 

@@ -8,7 +8,7 @@ use serde::{Serialize, Serializer};
 use serde_json::Value as Json;
 
 use crate::error::Error;
-use crate::options::Options;
+use crate::options::{Drawing, Options};
 use crate::plan::scenario::{DEFAULT_SEED, Scenario, ScenarioFile, render};
 
 /// Something has to be asked for a command line to be complete.
@@ -48,7 +48,11 @@ impl Options {
 
     /// The file of `scenario` for a run with these flags and that seed.
     pub fn render_scenario(&self, scenario: &Scenario, seed: u64) -> String {
-        render(&self.settings(seed), scenario, &self.nodes)
+        let file = render(&self.settings(seed), scenario, &self.nodes);
+        match self.drawing {
+            Drawing::Done => format!("# {}\n{file}", self.introduction()),
+            Drawing::Off | Drawing::Except(_) => file,
+        }
     }
 
     /// The flags that are not as they would be without them, by name, in the order of the help.
@@ -104,13 +108,21 @@ pub(super) fn in_millis<S: Serializer>(time: &Duration, serializer: S) -> Result
     time.as_millis().serialize(serializer)
 }
 
+/// The same for a flag that takes seconds, and may be missing.
+pub(super) fn in_seconds<S: Serializer>(
+    time: &Option<Duration>,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    time.map(|time| time.as_secs_f64()).serialize(serializer)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn the_flags_of_a_run_are_those_of_its_scenario() {
-        let flags = "-w broadcast --nodes a,b --concurrency 3 --topology line --latency 70 \
+        let flags = "-w broadcast --nodes a,b --concurrency 3 --topology line --latency 70 --latency-until 2.5 \
                      --latency-dist uniform --loss 0.1 --duplicate 0.25 --availability 0.5 --strict \
                      --max-msgs-per-op 9.5 --max-median-latency 100 --max-latency 200 --seed 7 --key-count 3 \
                      --consistency-models read-committed,prefix";

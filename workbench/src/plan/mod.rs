@@ -17,6 +17,7 @@ use self::nemesis::{Nemesis, NemesisAction};
 use self::node_faults::{NodeFault, NodeNemesis};
 use self::scenario::{Action, Scenario, Step};
 use crate::names::NodeNames;
+use crate::network::delays::Delay;
 use crate::network::faults::MessageFaults;
 use crate::random;
 use crate::time::Time;
@@ -43,6 +44,8 @@ pub struct Draw {
 /// The plan of a run.
 #[derive(Debug)]
 pub struct Plan {
+    /// For shrinking: messages that are slow besides those of a scenario. If it is set, the run records latencies.
+    pub(crate) delays: Option<Vec<Delay>>,
     source: Source,
     seed: u64,
     workers: usize,
@@ -81,6 +84,7 @@ impl Plan {
             source: Source::Drawn { operations, nemesis, is_idle: rate == 0.0 },
             seed,
             workers,
+            delays: None,
             end: Time::ZERO + time_limit,
             final_time: None,
             has_partitions,
@@ -118,6 +122,7 @@ impl Plan {
             },
             seed,
             workers,
+            delays: None,
             end: scenario.end(),
             final_time: scenario.final_time,
         }

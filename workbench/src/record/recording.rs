@@ -2,6 +2,7 @@
 
 use std::sync::OnceLock;
 
+use crate::network::delays::Delay;
 use crate::network::faults::MessageFaults;
 use crate::record::history::History;
 use crate::record::invalid_output::InvalidOutput;
@@ -23,6 +24,8 @@ pub struct Recording {
     pub partitions: Vec<PartitionSpan>,
     /// The messages that the network lost or doubled.
     pub faults: MessageFaults,
+    /// The latencies of single messages, if the plan asks for them.
+    pub delays: Vec<Delay>,
     /// How broadcast values spread over the nodes.
     pub propagation: Propagation,
     /// Lines on the nodes' stdout that are not valid messages.

@@ -126,6 +126,7 @@ fn simulate(
     seed: u64,
     journal: Journal,
 ) -> Result<SimulatedRun, Error> {
+    let options = &options.for_seed(seed);
     simulate_plan(program, options, options.plan(seed)?, seed, journal, None)
 }
 
@@ -137,6 +138,7 @@ pub(crate) fn simulate_with_logs(
     journal: Journal,
     logs: PathBuf,
 ) -> Result<(Recording, Result<(), Error>), Error> {
+    let options = &options.for_seed(seed);
     let plan = options.plan(seed)?;
     let simulated = simulate_plan(program, options, plan, seed, journal, Some(logs))?;
     Ok((simulated.recording, simulated.outcome))

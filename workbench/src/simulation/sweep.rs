@@ -103,6 +103,7 @@ fn incomplete(values: &ValuesResults) -> usize {
 
 /// Simulates one seed and judges it.
 pub fn judge_seed(program: &Program, options: &Options, seed: u64) -> SeedOutcome {
+    let options = &options.for_seed(seed);
     let run = simulate(program.clone(), options, seed, Journal::counting());
     SeedOutcome::of(seed, options, run)
 }

@@ -3,7 +3,8 @@
 use std::path::Path;
 
 use crate::challenge::{
-    challenge_of, next_challenge, read_challenges, set_challenge, stages_for, watch_command,
+    challenge_of, flags_with_draw, next_challenge, read_challenges, set_challenge, stages_for,
+    watch_command,
 };
 use crate::error::Error;
 
@@ -16,6 +17,8 @@ pub struct Course {
     pub challenge: Option<String>,
     /// Flags that are added to those of the challenge.
     pub flags: Vec<String>,
+    /// Whether seeds draw the conditions of the challenge.
+    pub draws: bool,
 }
 
 /// What a round is about.
@@ -54,7 +57,9 @@ impl Course {
         // A stage of your own may face another challenge by the time that somebody reproduces a run.
         let lasting = listed.filter(|listed| listed.flags == faced.flags).unwrap_or(faced);
         let more = self.flags.iter().map(|word| self.with_challenge(word, &lasting.name));
-        let flags = faced.flags.split_whitespace().map(str::to_owned).chain(more).collect();
+        let own =
+            if self.draws { flags_with_draw(Path::new(""), name)? } else { faced.flags.clone() };
+        let flags = own.split_whitespace().map(str::to_owned).chain(more).collect();
         let Some(listed) = listed else { return Ok(Leg { flags, ..Leg::default() }) };
         let more = faced.flags[listed.flags.len()..].split_whitespace().chain(self.typed());
         let more: Vec<&str> = more.collect();

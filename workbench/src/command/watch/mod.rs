@@ -49,6 +49,10 @@ pub struct WatchArguments {
     #[arg(long, value_name = "NAME")]
     challenge: Option<String>,
 
+    /// Let each seed draw the conditions of that challenge
+    #[arg(long, requires = "challenge")]
+    draw: bool,
+
     /// The program that cargo builds from its example simulate-STAGE [default: in target/debug/examples]
     #[arg(long, value_name = "PROGRAM")]
     simulate: Option<PathBuf>,
@@ -76,7 +80,8 @@ impl WatchArguments {
     /// Fails if a flag has no effect, the port is taken, or a program cannot be started. A stage that does not
     /// compile is not an error.
     pub fn run(self) -> Result<u8, Error> {
-        let WatchArguments { stage, challenge, simulate, seeds, port, allowed_host, flags } = self;
+        let WatchArguments { stage, challenge, draw, simulate, seeds, port, allowed_host, flags } =
+            self;
         if !Path::new(&stage).is_dir() {
             return Err(Error::Asked(format!(
                 "there is no folder {stage} here: go to the workspace that has it, since watch builds the package \
@@ -90,7 +95,7 @@ impl WatchArguments {
             )));
         }
         let challenge = challenge.or_else(|| (!has_flags).then(|| stage.clone()));
-        let course = Course { stage: stage.clone(), challenge, flags };
+        let course = Course { stage: stage.clone(), challenge, flags, draws: draw };
         let leg = course.leg()?;
         let options = match Options::parse(leg.flags.iter().map(String::as_str)) {
             Ok(options) => options,

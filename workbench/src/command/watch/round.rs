@@ -67,7 +67,7 @@ pub trait Follower {
     /// The round does that now.
     fn doing(&self, what: &str);
 
-    /// The first seed is judged, in a line. Its report is not there yet.
+    /// A seed is judged, in a line: the first one, and the first that fails. Its report follows.
     fn judged(&self, kind: RoundKind, headline: &str);
 
     /// There is a run to look at, while the round goes on.
@@ -98,8 +98,9 @@ impl Round<'_> {
         }
 
         follower.doing(&format!("simulating seed {}", self.first));
-        let first = match self.sweep(1).await? {
-            Ok(swept) => swept.first_failing,
+        let mut swept = Swept::default();
+        let first = match self.sweep(&mut swept, 1, Until::Failure).await? {
+            Ok(()) => swept.first_failing.clone(),
             Err(why) => return Ok(RoundOutcome::broken("The simulation did not end.", why)),
         };
         let headline = judged(self.first, first.as_ref(), building);
@@ -113,15 +114,13 @@ impl Round<'_> {
         follower.found(&outcome);
 
         follower.doing(&format!("sweeping {}", counted(self.seeds, "seed")));
-        let start = Instant::now();
-        let Swept { tally, first_failing } = match self.sweep(self.seeds).await? {
-            Ok(swept) => swept,
-            Err(why) => return Ok(RoundOutcome::broken("The sweep did not end.", why)),
-        };
-        let took = Took { building, sweeping: start.elapsed() };
-        let Some(failing) = first_failing else {
+        if let Err(why) = self.sweep(&mut swept, self.seeds, Until::Failure).await? {
+            return Ok(RoundOutcome::broken("The sweep did not end.", why));
+        }
+        let Some(failing) = swept.first_failing.clone() else {
+            let took = Took { building, sweeping: swept.took };
             outcome.headline = format!("{} {took}", self.success());
-            outcome.text += &tally.costs();
+            outcome.text += &swept.tally.costs();
             let next = self.leg.next.as_ref().filter(|next| next.command.is_none());
             outcome.next = next.map(|next| next.name.clone());
             return Ok(outcome);
@@ -129,27 +128,47 @@ impl Round<'_> {
         if first.is_none() {
             follower.doing(&format!("shrinking the run of seed {}", failing.seed));
             outcome = self.look_at(failing.seed, Some(&failing), &warnings).await?;
+            outcome.headline = judged(failing.seed, Some(&failing), building);
+            follower.judged(outcome.kind, &outcome.headline);
+            follower.found(&outcome);
+            follower.doing("sweeping the other seeds");
         }
-        let (valid, failed) = tally.counts();
+        if let Err(why) = self.sweep(&mut swept, self.seeds, Until::End).await? {
+            return Ok(RoundOutcome::broken("The sweep did not end.", why));
+        }
+        let took = Took { building, sweeping: swept.took };
+        let (valid, failed) = swept.tally.counts();
         outcome.headline = not_valid(failed as usize, valid + failed, failing.seed, took);
         Ok(outcome)
     }
 
-    /// Judges as many seeds. Gives what the simulation said if it did not end well.
-    async fn sweep(&self, seeds: u64) -> Result<Result<Swept, String>, Error> {
-        let mut swept = Swept::default();
-        let ended = self.program.sweep(&self.leg.flags, seeds, |outcome| {
+    /// Goes on with a sweep, up to as many seeds in all. Gives what the simulation said if it did not end well.
+    async fn sweep(
+        &self,
+        swept: &mut Swept,
+        seeds: u64,
+        until: Until,
+    ) -> Result<Result<(), String>, Error> {
+        let is_enough = |swept: &Swept| {
+            swept.tally.says_enough() || until == Until::Failure && swept.first_failing.is_some()
+        };
+        let (valid, failed) = swept.tally.counts();
+        let (done, start) = (valid + failed, Instant::now());
+        if done == seeds || is_enough(swept) {
+            return Ok(Ok(()));
+        }
+        let next = ["--seed".to_owned(), self.first.saturating_add(done).to_string()];
+        let flags = [&self.leg.flags[..], &next].concat();
+        let ended = self.program.sweep(&flags, seeds - done, |outcome| {
             if !outcome.is_valid() && swept.first_failing.is_none() {
                 swept.first_failing = Some(outcome.clone());
             }
             swept.tally.add(outcome);
-            if swept.tally.says_enough() {
-                ControlFlow::Break(())
-            } else {
-                ControlFlow::Continue(())
-            }
+            if is_enough(swept) { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
-        Ok(ended.await?.map(|()| swept))
+        let ended = ended.await;
+        swept.took += start.elapsed();
+        ended
     }
 
     /// Simulates the run of a seed to look at or, if it fails in a way that a smaller one can, the smallest one
@@ -203,11 +222,20 @@ impl Round<'_> {
     }
 }
 
-/// What a sweep came to.
+/// How far a sweep goes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Until {
+    /// To the first run that is not valid, which is shown before the others are counted.
+    Failure,
+    End,
+}
+
+/// What a sweep has come to.
 #[derive(Debug, Default)]
 struct Swept {
     tally: Tally,
     first_failing: Option<SeedOutcome>,
+    took: Duration,
 }
 
 /// How the run of a seed ended: `Seed 1 is invalid: 16 of 110 values lost. Built in 1.2 s.`

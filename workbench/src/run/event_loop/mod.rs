@@ -148,6 +148,10 @@ impl<'a> EventLoop<'a> {
     pub fn new(options: &'a Options, inputs: RunInputs<'a>) -> EventLoop<'a> {
         let RunInputs { seed, mut plan, cluster, journal, console, ctrl_c, watchdog } = inputs;
         let message_limits = MessageLimits::new(options, &plan);
+        let mut network = Network::new(options.conditions(), plan.take_faults(), seed);
+        if let Some(delays) = &plan.delays {
+            network.track_delays(delays);
+        }
         EventLoop {
             options,
             cluster,
@@ -156,7 +160,7 @@ impl<'a> EventLoop<'a> {
             journal,
             console,
             ctrl_c,
-            network: Network::new(options.conditions(), plan.take_faults(), seed),
+            network,
             services: Services::new(seed),
             queue: EventQueue::new(),
             alarm: Box::pin(sleep(Duration::ZERO)),

@@ -85,6 +85,9 @@ impl EventLoop<'_> {
         self.moment = Instant::now();
         self.origin = self.moment;
         self.journal.begin(self.origin);
+        if let Some(until) = self.options.latency_until {
+            self.network.end_latency_at(self.origin + until);
+        }
         self.begin_phase(Phase::Main);
         self.plan_status();
         // At the same moment, the partition comes before the operation.
@@ -183,6 +186,7 @@ impl EventLoop<'_> {
             failed_comparisons: self.services.failed_comparisons,
             partitions: self.partitions,
             faults: self.network.take_what_happened(),
+            delays: self.network.take_delays(),
             propagation: self.propagation,
             invalid_output: self.invalid_output.by_node(&self.options.nodes, self.origin),
             unexpected_replies: self.unexpected_replies.by_node(&self.options.nodes, self.origin),

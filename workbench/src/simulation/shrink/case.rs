@@ -262,6 +262,16 @@ impl Case {
         case
     }
 
+    /// The same with all steps earlier by as many whole `unit`s of nanoseconds as come before the first.
+    pub fn with_earlier_start(&self, unit: i64) -> Case {
+        let mut case = self.clone();
+        let idle = case.scenario.steps.first().map_or(0, |first| first.at.nanos() / unit * unit);
+        for step in &mut case.scenario.steps {
+            step.at = Time::from_nanos(step.at.nanos() - idle);
+        }
+        case
+    }
+
     /// The same with a step at an earlier time that is a whole number of `unit` nanoseconds, but not before
     /// the step before it.
     pub fn with_earlier_step(&self, place: usize, unit: i64) -> Case {
@@ -277,13 +287,15 @@ impl Case {
     pub fn size(&self) -> String {
         let partitions =
             self.scenario.steps.iter().filter(|step| matches!(step.action, Action::Partition(_)));
-        let faults = self.scenario.faults.places().count();
         let of_nodes = |verb: Verb| {
             let is_it =
                 |step: &&Step| matches!(&step.action, Action::Nodes(fault) if fault.verb == verb);
             let count = self.scenario.steps.iter().filter(is_it).count();
             (count > 0).then(|| counted(count, verb.name()))
         };
+        let all = || self.scenario.faults.iter().map(|(_, fault)| fault);
+        let faults = all().filter(|fault| fault.is_lost || fault.is_duplicated).count();
+        let slow = all().count() - faults;
         let parts = [
             Some(counted(self.operations().len() as u64, "operation")),
             Some(counted(self.options.nodes.count() as u64, "node")),
@@ -293,6 +305,7 @@ impl Case {
             of_nodes(Verb::Kill),
             of_nodes(Verb::Pause),
             (faults > 0).then(|| counted(faults as u64, "message fault")),
+            (slow > 0).then(|| counted(slow as u64, "slow message")),
         ];
         joined(parts.into_iter().flatten(), "and")
     }

@@ -5,6 +5,7 @@
 
 mod case;
 mod failure;
+mod latencies;
 mod minimize;
 mod search;
 mod story;
@@ -21,7 +22,7 @@ use self::search::{Attempt, Search, attempt};
 use crate::checker::{Finding, Targets, Verdict};
 use crate::cluster::tasks::Program;
 use crate::error::Error;
-use crate::options::Options;
+use crate::options::{Drawing, Options};
 use crate::output::tally::SmallestRun;
 use crate::plan::scenario::ScenarioFile;
 use crate::simulation::JudgedRun;
@@ -117,9 +118,10 @@ pub fn shrink(
     seed: u64,
     go_on: impl FnMut(&Case, usize) -> bool,
 ) -> Result<Shrunk, Error> {
-    let case = Case { options: options.clone(), seed, scenario: options.whole_plan(seed)? };
-    let (failure, faults) = match attempt(program, &case) {
-        Attempt::Failed(failure, faults) => (failure, faults),
+    let options = Options { drawing: Drawing::Off, ..options.for_seed(seed) };
+    let case = Case { scenario: options.whole_plan(seed)?, options, seed };
+    let (failure, faults, delays) = match attempt(program, &case, &[]) {
+        Attempt::Failed(failure, faults, delays) => (failure, faults, delays),
         Attempt::Passed(verdict) => return Err(Error::Asked(not_failing(verdict))),
         Attempt::NoVerdict(error) => return Err(error),
     };
@@ -129,7 +131,7 @@ pub fn shrink(
     }
     let case = Case { options: demanding_only(failure, case.options), ..case };
     let mut search = Search::new(program, case, failure, Instant::now() + MAX_TIME, go_on);
-    search.run(faults);
+    search.run(faults, delays);
     let Search { best: case, runs, is_cut_short, .. } = search;
     Ok(Shrunk { case, failure, from, runs, is_cut_short })
 }

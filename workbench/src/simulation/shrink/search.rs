@@ -1,7 +1,5 @@
 //! The search for the smallest run: what it leaves out and makes simpler, in which order.
 
-use std::time::Duration;
-
 use tokio::time::Instant;
 
 use super::MAX_RUNS;
@@ -12,6 +10,7 @@ use crate::checker::Verdict;
 use crate::cluster::tasks::Program;
 use crate::error::Error;
 use crate::judge::check;
+use crate::network::delays::Delay;
 use crate::network::faults::{MessageFault, MessageFaults, MessagePlace};
 use crate::options::Options;
 use crate::plan::Plan;
@@ -20,18 +19,19 @@ use crate::simulation::{SimulatedRun, simulate_plan};
 
 /// How an attempt ended.
 pub enum Attempt {
-    /// It failed in that way. Also gives what the network lost and doubled.
-    Failed(FailureKind, MessageFaults),
+    /// It failed in that way. Also gives what the network lost and doubled, and what it delayed.
+    Failed(FailureKind, MessageFaults, Vec<Delay>),
     /// It did not fail.
     Passed(Verdict),
     /// It ended early, for a reason that says nothing about the nodes.
     NoVerdict(Error),
 }
 
-/// Simulates and judges a run.
-pub fn attempt(program: &Program, case: &Case) -> Attempt {
+/// Simulates and judges a run, in which the messages are slow that are sent when those of `delays` were.
+pub fn attempt(program: &Program, case: &Case, delays: &[Delay]) -> Attempt {
     let Case { options, seed, scenario } = case;
-    let plan = Plan::written(scenario, options.workers(), *seed);
+    let mut plan = Plan::written(scenario, options.workers(), *seed);
+    plan.delays = Some(delays.to_vec());
     let run = simulate_plan(program.clone(), options, plan, *seed, Journal::counting(), None);
     let SimulatedRun { recording, outcome, .. } = match run {
         Ok(run) => run,
@@ -45,14 +45,14 @@ pub fn attempt(program: &Program, case: &Case) -> Attempt {
         Err(error) => (FailureKind::of_error(&error), Err(error)),
     };
     match (failure, verdict) {
-        (Some(failure), _) => Attempt::Failed(failure, recording.faults),
+        (Some(failure), _) => Attempt::Failed(failure, recording.faults, recording.delays),
         (None, Ok(verdict)) => Attempt::Passed(verdict),
         (None, Err(error)) => Attempt::NoVerdict(error),
     }
 }
 
 /// The search may not try another run.
-struct Over;
+pub struct Over;
 
 /// A search in progress.
 pub struct Search<'a, G> {
@@ -60,6 +60,8 @@ pub struct Search<'a, G> {
     failure: FailureKind,
     /// The smallest run so far that fails.
     pub best: Case,
+    /// The latencies of its single messages.
+    pub delays: Vec<Delay>,
     /// How many runs have been tried.
     pub runs: usize,
     deadline: Instant,
@@ -77,12 +79,23 @@ impl<'a, G: FnMut(&Case, usize) -> bool> Search<'a, G> {
         deadline: Instant,
         go_on: G,
     ) -> Search<'a, G> {
-        Search { program, failure, best: case, runs: 1, deadline, go_on, is_cut_short: false }
+        let delays = vec![];
+        Search {
+            program,
+            failure,
+            best: case,
+            delays,
+            runs: 1,
+            deadline,
+            go_on,
+            is_cut_short: false,
+        }
     }
 
     /// Searches until there is nothing left to try. `faults` is what the network lost and doubled in the
-    /// first run.
-    pub fn run(&mut self, faults: MessageFaults) {
+    /// first run, `delays` what it delayed.
+    pub fn run(&mut self, faults: MessageFaults, delays: Vec<Delay>) {
+        self.delays = delays;
         self.is_cut_short = self.try_all(faults).is_err();
     }
 
@@ -90,17 +103,22 @@ impl<'a, G: FnMut(&Case, usize) -> bool> Search<'a, G> {
     fn try_all(&mut self, faults: MessageFaults) -> Result<(), Over> {
         const MAX_PASSES: usize = 4;
         self.keep_if_fails(self.best.with_faults_by_name(faults))?;
-        self.keep_if_fails(self.best.with_operations_at_nodes())?;
+        self.cut_the_end()?;
+        self.name_latencies()?;
+        self.keep_if_fails_as_slow(self.best.with_operations_at_nodes())?;
         self.begin_with_few()?;
         for _ in 0..MAX_PASSES {
             let before = self.best.clone();
+            self.drop_delays()?;
             self.drop_operations()?;
+            self.keep_if_fails_as_slow(self.best.with_operations_at_nodes())?;
             self.simplify_operations()?;
             self.drop_spans()?;
             self.drop_nodes()?;
             self.spare_nodes()?;
             self.drop_faults()?;
             self.move_faults()?;
+            self.round_latencies()?;
             self.simplify_conditions()?;
             self.simplify_partitions()?;
             self.simplify_times()?;
@@ -118,6 +136,28 @@ impl<'a, G: FnMut(&Case, usize) -> bool> Search<'a, G> {
     /// Tries a run, and keeps it if it fails in the same way. Says whether it did. The best run so far is
     /// not tried again, and one without operations has nothing to show what a check found.
     fn keep_if_fails(&mut self, case: Case) -> Result<bool, Over> {
+        self.try_run(case, &[])
+    }
+
+    /// The same where the slow messages are those that are sent when those of `delays` were.
+    pub fn keep_if_fails_with(&mut self, case: Case, delays: &[Delay]) -> Result<bool, Over> {
+        self.try_run(case.with_delays(&[]), delays)
+    }
+
+    /// The same with the slow messages of the best run so far: by their departures and, if few operations are left, by
+    /// their places.
+    fn keep_if_fails_as_slow(&mut self, case: Case) -> Result<bool, Over> {
+        const FEW: usize = 12;
+        let delays = self.named_delays();
+        if delays.is_empty() || case == self.best {
+            return self.keep_if_fails(case);
+        }
+        let is_small = self.best.scenario.steps.len() <= FEW;
+        Ok(self.keep_if_fails_with(case.clone(), &delays)?
+            || is_small && self.keep_if_fails(case)?)
+    }
+
+    fn try_run(&mut self, case: Case, planned: &[Delay]) -> Result<bool, Over> {
         let is_found = matches!(self.failure, FailureKind::Found(_));
         if case == self.best || (is_found && case.operations().is_empty()) {
             return Ok(false);
@@ -127,17 +167,22 @@ impl<'a, G: FnMut(&Case, usize) -> bool> Search<'a, G> {
             return Err(Over);
         }
         self.runs += 1;
-        let attempt = attempt(self.program, &case);
-        let fails = matches!(attempt, Attempt::Failed(failure, _) if failure == self.failure);
-        if fails {
-            self.best = case;
+        match attempt(self.program, &case, planned) {
+            Attempt::Failed(failure, _, delays) if failure == self.failure => {
+                self.best = if planned.is_empty() { case } else { case.with_delays(&delays) };
+                self.delays = delays;
+                Ok(true)
+            }
+            _ => Ok(false),
         }
-        Ok(fails)
     }
 
     /// Tries runs, the simplest first, until one fails in the same way, and keeps that. Tries none after the
     /// best run so far: they are less simple.
-    fn keep_first_that_fails(&mut self, cases: impl IntoIterator<Item = Case>) -> Result<(), Over> {
+    pub fn keep_first_that_fails(
+        &mut self,
+        cases: impl IntoIterator<Item = Case>,
+    ) -> Result<(), Over> {
         for case in cases {
             if case == self.best || self.keep_if_fails(case)? {
                 break;
@@ -166,9 +211,25 @@ impl<'a, G: FnMut(&Case, usize) -> bool> Search<'a, G> {
         Ok(())
     }
 
+    /// Of many operations with drawn latencies, leaves out the later half, again and again: up to there, the run
+    /// stays as it was.
+    fn cut_the_end(&mut self) -> Result<(), Over> {
+        const MANY: usize = 1_000;
+        let mut operations = self.best.operations();
+        while operations.len() > MANY && !self.delays.is_empty() {
+            operations.truncate(operations.len() / 2);
+            if !self.keep_if_fails(self.best.with(&operations, &self.best.spans()))? {
+                break;
+            }
+        }
+        Ok(())
+    }
+
     fn drop_operations(&mut self) -> Result<(), Over> {
-        let (case, spans) = (self.best.clone(), self.best.spans());
-        minimize(self.best.operations(), |left| self.keep_if_fails(case.with(left, &spans)))?;
+        let spans = self.best.spans();
+        minimize(self.best.operations(), |left| {
+            self.keep_if_fails_as_slow(self.best.with(left, &spans))
+        })?;
         Ok(())
     }
 
@@ -179,9 +240,11 @@ impl<'a, G: FnMut(&Case, usize) -> bool> Search<'a, G> {
             loop {
                 let case = self.best.clone();
                 let Some(request) = case.request(place) else { break };
-                let smaller = session.smaller(&request).into_iter();
-                let smaller = smaller.map(|value| case.with_value(place, value));
-                self.keep_first_that_fails(smaller)?;
+                for value in session.smaller(&request) {
+                    if self.keep_if_fails_as_slow(case.with_value(place, value))? {
+                        break;
+                    }
+                }
                 if self.best == case {
                     break;
                 }
@@ -261,8 +324,9 @@ impl<'a, G: FnMut(&Case, usize) -> bool> Search<'a, G> {
 
     /// Tries without latencies, with constant ones, and with the default topology.
     fn simplify_conditions(&mut self) -> Result<(), Over> {
+        self.keep_if_fails(self.best.without_latency())?;
         let simpler: [fn(&mut Options); 3] = [
-            |options| (options.latency, options.latency_dist) = (Duration::ZERO, None),
+            |options| options.latency_until = None,
             |options| options.latency_dist = None,
             |options| options.topology = None,
         ];
@@ -292,11 +356,16 @@ impl<'a, G: FnMut(&Case, usize) -> bool> Search<'a, G> {
 
     /// Tries earlier and rounder times: of all steps at once, then of each by itself.
     fn simplify_times(&mut self) -> Result<(), Over> {
-        const SPACINGS: [i64; 3] = [0, 100, 1000];
+        const SPACINGS: [i64; 4] = [0, 100, 1000, 10];
         const UNITS: [i64; 5] = [i64::MAX, 1_000_000_000, 100_000_000, 10_000_000, 1_000_000];
         self.keep_if_fails(self.best.with_default_ends())?;
         let case = self.best.clone();
-        self.keep_first_that_fails(SPACINGS.map(|millis| case.with_spacing(millis)))?;
+        let spaced = SPACINGS.map(|millis| case.with_spacing(millis));
+        let earlier = UNITS.map(|unit| case.with_earlier_start(unit));
+        self.keep_first_that_fails(spaced)?;
+        if self.best == case {
+            self.keep_first_that_fails(earlier.into_iter().rev())?;
+        }
         for place in 0..self.best.scenario.steps.len() {
             let case = self.best.clone();
             self.keep_first_that_fails(UNITS.map(|unit| case.with_earlier_step(place, unit)))?;

@@ -19,7 +19,7 @@ use crate::text::{counted, truncate};
 use crate::time::Time;
 
 /// How many messages between servers are told one by one: all of them, or those before the final phase. If even
-/// these are more, only those are told that did not arrive once.
+/// these are more, only those are told that did not arrive once, and the slow ones if they are few.
 const MAX_MESSAGES: usize = 12;
 
 /// How many lines there are at most.
@@ -52,9 +52,13 @@ pub fn story(message_window: &MessageWindow, history: &History) -> String {
     let sent_before = |end| messages.iter().filter(|message| message.sent < end).count();
     let told_until =
         [Time::MAX, final_phase].into_iter().find(|end| sent_before(*end) <= MAX_MESSAGES);
+    let is_slow =
+        |message: &Message| matches!(message.fate, Fate::Delivered { at } if at > message.sent);
+    let has_few_slow = messages.iter().filter(|message| is_slow(message)).count() <= MAX_MESSAGES;
     let (told, untold): (Vec<_>, Vec<_>) = messages.into_iter().partition(|message| {
         told_until.is_some_and(|end| message.sent < end)
             || message.duplicate
+            || has_few_slow && is_slow(message)
             || !matches!(message.fate, Fate::Delivered { .. })
     });
     lines.extend(told.into_iter().map(|message| (message.sent, in_words(message, nodes))));

@@ -150,6 +150,13 @@ impl Session for LogSession {
         }
     }
 
+    /// An assignment of one key alone.
+    fn smaller(&self, request: &Request) -> Vec<Json> {
+        let keys = request.value.as_ref().and_then(Json::as_array);
+        let keys = keys.filter(|keys| request.f == "assign" && keys.len() > 1);
+        keys.into_iter().flatten().map(|key| json!([key])).collect()
+    }
+
     fn client(&self) -> Box<dyn Client> {
         Box::new(LogClient::new(match self.is_final.get() {
             true => Beginning::StartUnasked,

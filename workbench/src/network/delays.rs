@@ -1,0 +1,31 @@
+//! The latencies of single messages, by when they were sent.
+//!
+//! A scenario names a message by its place on its link, which changes when an earlier operation is left out. The
+//! moment at which it is sent does not. So this is how shrinking finds a slow message again in a smaller run.
+
+use std::time::Duration;
+
+use super::faults::MessagePlace;
+use crate::endpoint::Endpoint;
+
+/// A message by when it is sent.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Departure {
+    /// The time since the first message of the run.
+    pub at: Duration,
+    /// Its sender and its receiver.
+    pub link: (Endpoint, Endpoint),
+    /// How many messages were sent on that link before it at the same moment.
+    pub rank: u32,
+}
+
+/// A message whose latency was drawn, or named in a scenario.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Delay {
+    /// Its place on its link.
+    pub place: MessagePlace,
+    /// When it was sent.
+    pub departure: Departure,
+    /// How long it took.
+    pub latency: Duration,
+}
