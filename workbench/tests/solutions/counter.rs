@@ -1,0 +1,191 @@
+//! Solutions of the counter. The first twist of each says where it keeps the sum.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
+use serde::{Deserialize, Serialize};
+
+use super::Table;
+use super::design::{Store, Twists, deliver, pause, twisted};
+use Twist::*;
+
+pub fn add(table: &mut Table) {
+    let node = twisted::<Counter, Twist>;
+    table.challenge("counter");
+    table.right("compare-and-set, and reads behind a write", node(&[OneKey]));
+    table.right("a key for each node, written under a lock", node(&[OwnKey]));
+    table.right("adds what it has collected, every 200 ms", node(&[Flushes]));
+    table.right("gossips each node's count", node(&[Gossips]));
+    table.wrong("reads, adds and writes", node(&[OneKey, Writes]));
+    table.wrong("gives up after three conflicts", node(&[OneKey, ThreeTries]));
+    table.wrong("plain reads", node(&[OneKey, PlainReads]));
+    table.wrong("reads by compare-and-set to the same value", node(&[OneKey, ReadsByCas]));
+    table.wrong("a key for each node, plain reads", node(&[OwnKey, PlainReads]));
+    table.wrong("a key for each node, without a lock", node(&[OwnKey, NoLock]));
+    table.wrong("adds what it has collected, then sets it to zero", node(&[Flushes, ZeroesLate]));
+    table.wrong("sends each delta once", node(&[Deltas(1)]));
+    table.wrong("sends each delta until it is acknowledged", node(&[Deltas(usize::MAX)]));
+    table.wrong("gossips the sum, and the higher one wins", node(&[Gossips, OneCount]));
+    table
+        .wrong("sends its count until acknowledged; the last to arrive wins", node(&[SendsCounts]));
+    table.unseen("adds again after any error", node(&[OneKey, RetriesAll]));
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Twist {
+    OneKey,
+    OwnKey,
+    Flushes,
+    Gossips,
+    SendsCounts,
+    /// With that many tries.
+    Deltas(usize),
+    // The rest.
+    Writes,
+    ThreeTries,
+    RetriesAll,
+    PlainReads,
+    ReadsByCas,
+    NoLock,
+    ZeroesLate,
+    OneCount,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+enum Request {
+    Add { delta: u64 },
+    Read,
+    Delta { delta: u64 },
+    Count { of: String, count: u64 },
+}
+
+#[derive(Serialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+enum Response {
+    AddOk,
+    ReadOk { value: u64 },
+}
+
+#[derive(Clone)]
+struct Counter {
+    node: Node,
+    store: Store,
+    twists: Twists<Twist>,
+    counts: Arc<Mutex<BTreeMap<String, u64>>>,
+    writing: Arc<tokio::sync::Mutex<()>>,
+}
+
+impl Handler for Counter {
+    type Request = Request;
+    type Response = Response;
+
+    fn init(node: Node) -> Self {
+        let (store, twists) = (Store(node.clone(), "seq-kv"), Twists::of_this_node());
+        let this = Counter { node, store, twists, counts: Arc::default(), writing: Arc::default() };
+        match twists.first() {
+            Flushes => this.node.spawn(this.clone().flush()),
+            Gossips => this.node.spawn(this.clone().gossip()),
+            _ => {}
+        }
+        this
+    }
+
+    async fn handle(&self, request: Request) -> Result<Response> {
+        match request {
+            Request::Read => return Ok(Response::ReadOk { value: self.read().await? }),
+            Request::Add { delta } => self.add(delta).await?,
+            Request::Delta { delta } => drop(self.count(delta)),
+            Request::Count { of, count } => {
+                let mut counts = self.counts.lock();
+                let known = counts.entry(of).or_default();
+                *known = if self.twists.has(SendsCounts) { count } else { count.max(*known) };
+            }
+        }
+        Ok(Response::AddOk)
+    }
+}
+
+impl Counter {
+    fn name(&self) -> String {
+        if self.twists.has(OneCount) { "all" } else { self.node.id() }.to_owned()
+    }
+
+    /// Adds to this node's count, and gives it.
+    fn count(&self, delta: u64) -> u64 {
+        *self.counts.lock().entry(self.name()).and_modify(|count| *count += delta).or_insert(delta)
+    }
+
+    async fn add(&self, delta: u64) -> Result<()> {
+        let count = self.count(delta);
+        let (request, tries) = match self.twists.first() {
+            OneKey => return self.add_to_the_sum(delta).await,
+            OwnKey if self.twists.has(NoLock) => {
+                return self.store.write(self.node.id(), count).await;
+            }
+            OwnKey => {
+                let _alone = self.writing.lock().await;
+                return self.store.write(self.node.id(), self.count(0)).await;
+            }
+            Deltas(tries) => (Request::Delta { delta }, tries),
+            SendsCounts => (Request::Count { of: self.name(), count }, usize::MAX),
+            _ => return Ok(()),
+        };
+        for peer in self.node.peers() {
+            self.node.spawn(deliver(self.node.clone(), peer.clone(), request.clone(), tries));
+        }
+        Ok(())
+    }
+
+    async fn add_to_the_sum(&self, delta: u64) -> Result<()> {
+        for _ in 0..if self.twists.has(ThreeTries) { 3 } else { usize::MAX } {
+            let sum = self.store.read("sum").await?.unwrap_or(0);
+            if self.twists.has(Writes) {
+                return self.store.write("sum", sum + delta).await;
+            }
+            match self.store.cas("sum", sum, sum + delta).await {
+                Ok(false) => {}
+                Err(_) if self.twists.has(RetriesAll) => {}
+                ended => return ended.map(drop),
+            }
+        }
+        Err(Error::new(ErrorCode::TemporarilyUnavailable, "too many conflicts"))
+    }
+
+    async fn read(&self) -> Result<u64> {
+        let keys = match self.twists.first() {
+            _ if self.twists.has(ReadsByCas) => return self.store.add("sum", 0).await,
+            OneKey | Flushes => vec!["sum".to_owned()],
+            OwnKey => [self.node.peers(), &[self.name()]].concat(),
+            _ => return Ok(self.counts.lock().values().sum()),
+        };
+        if !self.twists.has(PlainReads) {
+            self.store.write("fresh", self.node.random_range(0..i64::MAX)).await?;
+        }
+        let mut sum = 0;
+        for key in keys {
+            sum += self.store.read(&key).await?.unwrap_or(0);
+        }
+        Ok(sum)
+    }
+
+    async fn flush(self) {
+        let mut flushed = 0;
+        loop {
+            pause(200).await;
+            let count = self.count(0);
+            if count > flushed && self.store.add("sum", count - flushed).await.is_ok() {
+                flushed = if self.twists.has(ZeroesLate) { self.count(0) } else { count };
+            }
+        }
+    }
+
+    async fn gossip(self) {
+        loop {
+            pause(500).await;
+            let count = Request::Count { of: self.name(), count: self.count(0) };
+            self.node.peers().iter().for_each(|peer| self.node.send(peer, &count));
+        }
+    }
+}

@@ -1,0 +1,109 @@
+//! A design is a right server with twists: each is a mistake, or just another way to write it.
+
+use std::any::Any;
+use std::time::Duration;
+
+use common::{ErrorCode, Handler, Node, Result, serve};
+use serde::de::{DeserializeOwned, IgnoredAny};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use workbench::cluster::tasks::Program;
+
+/// How long a request to a node or a service may take.
+pub const RPC_LIMIT: Duration = Duration::from_secs(1);
+
+tokio::task_local! {
+    static TWISTS: Box<dyn Any + Send>;
+}
+
+/// The twists of a server.
+#[derive(Clone, Copy)]
+pub struct Twists<T: 'static>(&'static [T]);
+
+impl<T: Copy + PartialEq> Twists<T> {
+    /// Those of the server that is being initialised.
+    pub fn of_this_node() -> Twists<T> {
+        TWISTS.with(|twists| *twists.downcast_ref().expect("twists of this design"))
+    }
+
+    pub fn first(self) -> T {
+        self.0[0]
+    }
+
+    pub fn has(self, twist: T) -> bool {
+        self.0.contains(&twist)
+    }
+}
+
+/// Servers of type `H` with those twists.
+pub fn twisted<H: Handler, T: Sync>(twists: &'static [T]) -> Program {
+    Program::new(move |inbox, outbox, seed| {
+        TWISTS.scope(Box::new(Twists(twists)), serve::<H>(inbox, outbox, seed))
+    })
+}
+
+/// 3 for `n3`.
+pub fn number(node: &Node) -> usize {
+    node.id()[1..].parse().expect("a name like n3")
+}
+
+pub async fn pause(millis: u64) {
+    tokio::time::sleep(Duration::from_millis(millis)).await;
+}
+
+/// Sends a request once, and says whether it was acknowledged.
+pub async fn is_acknowledged(node: &Node, peer: &str, request: &(impl Serialize + Sync)) -> bool {
+    node.rpc::<IgnoredAny>(peer, request, RPC_LIMIT).await.is_ok()
+}
+
+/// Sends a request until it is acknowledged, at most that many times.
+pub async fn deliver(node: Node, peer: String, request: impl Serialize + Sync, tries: usize) {
+    for _ in 0..tries {
+        if is_acknowledged(&node, &peer, &request).await {
+            return;
+        }
+        pause(node.random_range(1..=200)).await;
+    }
+}
+
+/// A node's client of a key-value service.
+#[derive(Clone)]
+pub struct Store(pub Node, pub &'static str);
+
+impl Store {
+    pub async fn read<T: DeserializeOwned>(&self, key: &str) -> Result<Option<T>> {
+        #[derive(Deserialize)]
+        struct ReadOk<T> {
+            value: T,
+        }
+        match self.0.rpc(self.1, &json!({"type": "read", "key": key}), RPC_LIMIT).await {
+            Ok(ReadOk { value }) => Ok(Some(value)),
+            Err(error) if error.code == ErrorCode::KeyDoesNotExist => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    pub async fn write(&self, key: &str, value: impl Serialize) -> Result<()> {
+        let write = json!({"type": "write", "key": key, "value": value});
+        self.0.rpc::<IgnoredAny>(self.1, &write, RPC_LIMIT).await.map(drop)
+    }
+
+    /// Replaces `from` by `to`. False if the key has another value.
+    pub async fn cas<T: Serialize>(&self, key: &str, from: T, to: T) -> Result<bool> {
+        let cas = json!({"type": "cas", "key": key, "from": from, "to": to, "create_if_not_exists": true});
+        match self.0.rpc::<IgnoredAny>(self.1, &cas, RPC_LIMIT).await {
+            Err(error) if error.code == ErrorCode::PreconditionFailed => Ok(false),
+            answer => answer.map(|_| true),
+        }
+    }
+
+    /// Adds to a number by compare-and-set. Gives what it was before.
+    pub async fn add(&self, key: &str, delta: u64) -> Result<u64> {
+        loop {
+            let before = self.read(key).await?.unwrap_or(0);
+            if self.cas(key, before, before + delta).await? {
+                return Ok(before);
+            }
+        }
+    }
+}

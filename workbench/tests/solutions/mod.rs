@@ -1,0 +1,178 @@
+//! Solutions of every challenge as learners write them, right and wrong, judged as `make watch` judges them.
+//!
+//! `make soak` prints the table of all, and sweeps the right ones for longer. `SOLUTIONS=kafka-5b` chooses some.
+
+mod broadcast;
+mod counter;
+mod design;
+mod echo;
+mod ids;
+mod logs;
+mod transactions;
+
+use std::ops::RangeInclusive;
+
+use tokio::time::Instant;
+use workbench::Stage;
+use workbench::cluster::tasks::Program;
+use workbench::options::Options;
+use workbench::output::seed_outcome::SeedOutcome;
+use workbench::simulation::judge_run;
+use workbench::simulation::shrink::{FailureKind, shrink};
+use workbench::simulation::sweep::judge_seed;
+
+/// The seeds of `make watch`.
+const WATCHED: RangeInclusive<u64> = 1..=100;
+
+/// The most operations of a smallest run.
+const SMALL: usize = 10;
+
+struct Solution {
+    challenge: &'static str,
+    does: &'static str,
+    program: Program,
+    is: Is,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Is {
+    Right,
+    Wrong,
+    /// Wrong in a way that only a large run shows: it misses a target, or runs out of something.
+    Large,
+    /// Wrong in a way that no run shows. Its page says so, under "What this check can't see".
+    Unseen,
+}
+
+#[derive(Default)]
+struct Table {
+    challenge: &'static str,
+    solutions: Vec<Solution>,
+}
+
+impl Table {
+    /// The solutions that follow are for that challenge.
+    fn challenge(&mut self, name: &'static str) {
+        self.challenge = name;
+    }
+
+    fn right(&mut self, does: &'static str, program: Program) {
+        self.add(does, program, Is::Right);
+    }
+
+    fn wrong(&mut self, does: &'static str, program: Program) {
+        self.add(does, program, Is::Wrong);
+    }
+
+    fn large(&mut self, does: &'static str, program: Program) {
+        self.add(does, program, Is::Large);
+    }
+
+    fn unseen(&mut self, does: &'static str, program: Program) {
+        self.add(does, program, Is::Unseen);
+    }
+
+    fn add(&mut self, does: &'static str, program: Program, is: Is) {
+        self.solutions.push(Solution { challenge: self.challenge, does, program, is });
+    }
+}
+
+/// The solutions of those kinds.
+fn solutions(kinds: &[Is]) -> Vec<Solution> {
+    let mut table = Table::default();
+    for add in [echo::add, ids::add, broadcast::add, counter::add, logs::add, transactions::add] {
+        add(&mut table);
+    }
+    let chosen = std::env::var("SOLUTIONS").unwrap_or_default();
+    table.solutions.retain(|one| kinds.contains(&one.is) && one.name().contains(&chosen));
+    table.solutions
+}
+
+impl Solution {
+    fn name(&self) -> String {
+        format!("{}: {}", self.challenge, self.does)
+    }
+
+    fn options(&self) -> Options {
+        format!("{} --draw", Stage::named(self.challenge).flags).parse().unwrap()
+    }
+
+    fn first_failing(&self, seeds: RangeInclusive<u64>) -> Option<SeedOutcome> {
+        let options = self.options();
+        seeds.map(|seed| judge_seed(&self.program, &options, seed)).find(|run| !run.is_valid())
+    }
+
+    /// What it is blamed for with one of those seeds, in a line.
+    fn blame(&self, seeds: RangeInclusive<u64>) -> Option<String> {
+        let run = self.first_failing(seeds)?;
+        Some(format!("{}: seed {}: {}\n", self.name(), run.seed, run.reason()))
+    }
+
+    /// The operations of the smallest run that fails like that of `seed`. Asserts that its file fails like that, too.
+    fn smallest(&self, seed: u64) -> usize {
+        let shrunk = shrink(&self.program, &self.options(), seed, |_, _| true).unwrap();
+        let written = shrunk.options(&self.options(), seed).unwrap();
+        let run = judge_run(self.program.clone(), &written, shrunk.case.seed).unwrap();
+        assert_eq!(FailureKind::of(&run.results), Some(shrunk.failure), "{}", self.name());
+        if std::env::var("SHOW").is_ok() {
+            eprintln!("{}", shrunk.in_words(0.0, Some(&run)));
+        } //DEBUG
+        shrunk.case.operations().len()
+    }
+}
+
+#[test]
+fn wrong_solutions_are_found_and_their_smallest_runs_are_small() {
+    let missed = solutions(&[Is::Wrong]).into_iter().filter_map(|wrong| {
+        let operations = wrong.first_failing(WATCHED).map(|run| wrong.smallest(run.seed));
+        let is_missed = operations.is_none_or(|operations| operations > SMALL);
+        is_missed.then(|| format!("{}: {operations:?} operations\n", wrong.name()))
+    });
+    assert_eq!(missed.collect::<String>(), "");
+}
+
+#[test]
+fn mistakes_about_size_are_found() {
+    for wrong in solutions(&[Is::Large]) {
+        assert!(wrong.first_failing(WATCHED).is_some(), "{}", wrong.name());
+    }
+}
+
+#[test]
+fn right_solutions_are_valid() {
+    let blamed = solutions(&[Is::Right]).into_iter().filter_map(|right| right.blame(11..=20));
+    assert_eq!(blamed.collect::<String>(), "");
+}
+
+#[test]
+#[ignore = "takes half an hour: for whoever changes a check or the draw"]
+fn right_solutions_are_valid_with_a_thousand_seeds() {
+    let blamed = solutions(&[Is::Right]).into_iter().filter_map(|right| {
+        let blame = right.blame(1..=1_000);
+        eprintln!("{}: {}", right.name(), if blame.is_none() { "1000 valid" } else { "blamed" });
+        blame
+    });
+    assert_eq!(blamed.collect::<String>(), "");
+}
+
+#[test]
+#[ignore = "measures: prints book/performance/solutions.txt"]
+fn only_the_wrong_solutions_that_pages_name_pass() {
+    eprintln!("seeds  found, s  shrunk, s  operations  solution");
+    let surprises = solutions(&[Is::Wrong, Is::Large, Is::Unseen]).into_iter().filter(|wrong| {
+        let (start, name) = (Instant::now(), wrong.name());
+        let Some(SeedOutcome { seed, .. }) = wrong.first_failing(WATCHED) else {
+            eprintln!("{:38}  {name}", "not found");
+            return wrong.is != Is::Unseen;
+        };
+        let found = start.elapsed().as_secs_f64();
+        if wrong.is == Is::Large {
+            eprintln!("{seed:5}  {found:8.2}  {:>21}  {name}", "about size");
+            return false;
+        }
+        let (operations, shrunk) = (wrong.smallest(seed), start.elapsed().as_secs_f64());
+        eprintln!("{seed:5}  {found:8.2}  {shrunk:9.2}  {operations:10}  {name}");
+        wrong.is == Is::Unseen
+    });
+    assert_eq!(surprises.map(|wrong| wrong.name()).collect::<Vec<_>>(), [""; 0]);
+}
