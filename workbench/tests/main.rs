@@ -6,6 +6,7 @@ mod checks;
 mod command;
 mod comparison;
 mod determinism;
+mod draw;
 mod earlier_stages;
 mod explain;
 mod known_bad;

@@ -16,6 +16,8 @@ pub enum Distribution {
     Uniform,
     /// Mostly short, sometimes very long.
     Exponential,
+    /// One message in ten takes ten times the mean, the others no time (not in Maelstrom).
+    Spiky,
 }
 
 /// The conditions between nodes, and between nodes and services, apart from partitions.
@@ -49,6 +51,7 @@ impl Conditions {
             // As a float, 1001 ms would be a little less.
             Distribution::Constant => return self.latency,
             Distribution::Uniform => random * 2.0 * mean,
+            Distribution::Spiky => return self.latency * if random < 0.1 { 10 } else { 0 },
             // libm's logarithm is the same on every platform; the system's may differ.
             Distribution::Exponential => -libm::log(1.0 - random) * mean,
         };

@@ -13,7 +13,7 @@ use rand::rngs::StdRng;
 
 use super::{Concurrency, MAX_WORKERS, Options};
 use crate::checker::Availability;
-use crate::network::Distribution::{self, Exponential, Uniform};
+use crate::network::Distribution::{self, Exponential, Spiky, Uniform};
 use crate::random;
 use crate::text::{counted, joined};
 use crate::workload::WorkloadKind;
@@ -67,8 +67,8 @@ const HEAVY: f64 = 12.0;
 type ShortRun = (f64, u64, Distribution);
 
 /// Where a request may take many round trips. No client times out within 2 s, and no write gets too stale.
-const OF_REQUESTS: [ShortRun; 4] =
-    [(0.5, 5, Uniform), (0.5, 2, Exponential), (1.0, 2, Exponential), (2.0, 2, Uniform)];
+const OF_REQUESTS: [ShortRun; 5] =
+    [(0.5, 5, Uniform), (1.0, 2, Exponential), (0.5, 2, Spiky), (1.0, 2, Spiky), (2.0, 2, Spiky)];
 
 /// Where nodes forward values. Without faults, a node may wait for a whole cluster to acknowledge, one by one.
 const OF_VALUES: [ShortRun; 3] = [(1.0, 20, Uniform), (2.0, 10, Exponential), (4.0, 20, Uniform)];
@@ -104,9 +104,13 @@ impl Options {
             (0, _) => "no latency".to_owned(),
             (mean, Some(Uniform)) => format!("0 to {} ms latency", 2 * mean),
             (mean, Some(Exponential)) => format!("{mean} ms exponential latency"),
+            (mean, Some(Spiky)) => format!("latency spikes of {} ms", 10 * mean),
             (mean, _) => format!("{mean} ms latency"),
         };
-        let parts = gaps.into_iter().chain([counted(self.workers(), "client"), latency]);
+        let writes = self.workload_options.max_writes_per_key;
+        let writes = writes.map(|writes| format!("{} per key", counted(writes, "write")));
+        let parts =
+            gaps.into_iter().chain(writes).chain([counted(self.workers(), "client"), latency]);
         format!(", {}, as drawn", joined(parts, "and"))
     }
 
@@ -135,6 +139,7 @@ impl Options {
                 let (short, mean, distribution) = pick(self.short_runs(), rng);
                 self.resize(short.min(length), few * pick(&[0.5, 1.0], rng));
                 self.draw_clients_and_gaps(rng);
+                self.draw_writes_per_key(rng);
                 if kind == RunKind::Delayed {
                     self.delay(short.min(length), mean, distribution);
                 }
@@ -170,6 +175,14 @@ impl Options {
         if self.may_draw("nemesis_interval") && !self.nemesis.is_empty() {
             let gap = (self.time_limit / gaps).max(Duration::from_millis(1));
             self.nemesis_interval = Some(gap.min(self.nemesis_interval()));
+        }
+    }
+
+    /// Final reads see only the last write to each key. With fewer writes to a key, more of them are the last.
+    fn draw_writes_per_key(&mut self, rng: &mut StdRng) {
+        if self.workload_options.final_reads && self.may_draw("max_writes_per_key") && rng.random()
+        {
+            self.workload_options.max_writes_per_key = Some(2);
         }
     }
 

@@ -262,6 +262,15 @@ impl Case {
         case
     }
 
+    /// The same with each step at the millisecond at which its timer fires.
+    pub fn in_whole_millis(&self) -> Case {
+        let mut case = self.clone();
+        for step in &mut case.scenario.steps {
+            step.at = Time::from_millis((step.at.nanos() + 999_999) / 1_000_000);
+        }
+        case
+    }
+
     /// The same with all steps earlier by as many whole `unit`s of nanoseconds as come before the first.
     pub fn with_earlier_start(&self, unit: i64) -> Case {
         let mut case = self.clone();

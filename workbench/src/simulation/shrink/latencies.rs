@@ -3,18 +3,15 @@
 use std::time::Duration;
 
 use super::case::Case;
+use super::failure::FailureKind;
 use super::minimize::minimize;
 use super::search::{Over, Search};
+use crate::checker::Finding;
 use crate::network::delays::Delay;
 use crate::network::faults::{MessageFault, MessagePlace};
 
-/// Round latencies, the most readable first. Few nodes give up on a message within the first two.
-const ROUND: [Duration; 4] = [
-    Duration::from_millis(100),
-    Duration::from_millis(10),
-    Duration::from_millis(500),
-    Duration::from_secs(1),
-];
+/// A latency that is easy to read, and long enough for other operations to happen meanwhile.
+const SLOW: Duration = Duration::from_millis(100);
 
 impl Case {
     /// The same where messages take no time, except for those that the scenario names.
@@ -52,25 +49,54 @@ impl<G: FnMut(&Case, usize) -> bool> Search<'_, G> {
         }
         let (case, drawn) = (self.best.without_latency(), self.delays.clone());
         let longest = drawn.iter().map(|delay| delay.latency).max().unwrap_or_default();
+        let longest = if self.may_slow_down() { longest.max(SLOW / 2) } else { longest };
         let samples =
             ONE_IN.into_iter().flat_map(|step| (0..TRIES).map(move |first| (first, step)));
         let few = samples.map(|(first, step)| {
             let sample = drawn.iter().skip(first).step_by(step);
-            sample.map(|delay| Delay { latency: longest.max(ROUND[0] / 2), ..*delay }).collect()
+            sample.map(|delay| Delay { latency: longest, ..*delay }).collect()
         });
         let all: Vec<Vec<Delay>> = [vec![]].into_iter().chain(few).chain([drawn.clone()]).collect();
         self.keep_first_that_fails(all.iter().map(|delays| case.with_delays(delays)))
     }
 
     /// The latencies that the scenario names. None while others are drawn, which go by place in any case.
-    pub(super) fn named_delays(&self) -> Vec<Delay> {
+    fn named_delays(&self) -> Vec<Delay> {
         if self.best.options.conditions().draws_latencies() { vec![] } else { self.delays.clone() }
+    }
+
+    /// Whether messages may take longer than they did. If requests failed, a timeout could take the place of the cause.
+    fn may_slow_down(&self) -> bool {
+        ![Finding::FAILURES, Finding::NEVER_OK].map(FailureKind::Found).contains(&self.failure)
+    }
+
+    /// Tries a run with the slow messages of the best one so far, and keeps it if it fails in the same way. These are
+    /// found by their departures. In a small run, it also tries those that leave just before, and those in their places.
+    pub(super) fn keep_if_fails_as_slow(&mut self, case: Case) -> Result<bool, Over> {
+        let mut delays = self.named_delays();
+        if delays.is_empty() || case == self.best {
+            return self.keep_if_fails(case);
+        }
+        let is_small = self.is_small();
+        while !self.keep_if_fails_with(&case, &delays)? {
+            if !is_small || delays.iter().all(|delay| delay.departure.rank == 0) {
+                return Ok(is_small && self.keep_if_fails(case)?);
+            }
+            for Delay { departure, .. } in &mut delays {
+                departure.rank = departure.rank.saturating_sub(1);
+            }
+        }
+        Ok(true)
+    }
+
+    fn keep_if_fails_with(&mut self, case: &Case, delays: &[Delay]) -> Result<bool, Over> {
+        self.try_run(case.with_delays(&[]), delays)
     }
 
     /// Leaves out as many latencies as it can.
     pub(super) fn drop_delays(&mut self) -> Result<(), Over> {
         let case = self.best.clone();
-        minimize(self.named_delays(), |left| self.keep_if_fails_with(case.clone(), left))?;
+        minimize(self.named_delays(), |left| self.keep_if_fails_with(&case, left))?;
         Ok(())
     }
 
@@ -79,7 +105,9 @@ impl<G: FnMut(&Case, usize) -> bool> Search<'_, G> {
         for Delay { place, latency, .. } in self.named_delays() {
             let case = self.best.clone();
             let near = [100, 10].map(|unit| (latency.as_millis() as u64).next_multiple_of(unit));
-            let round = ROUND.into_iter().chain(near.map(Duration::from_millis));
+            let round = [SLOW, SLOW / 10].into_iter().chain(near.map(Duration::from_millis));
+            let may_slow_down = self.may_slow_down();
+            let round = round.filter(|round| may_slow_down || *round <= latency);
             self.keep_first_that_fails(round.map(|latency| case.with_latency_of(place, latency)))?;
         }
         Ok(())

@@ -57,7 +57,8 @@ pub struct Over;
 /// A search in progress.
 pub struct Search<'a, G> {
     program: &'a Program,
-    failure: FailureKind,
+    /// How a run has to fail.
+    pub failure: FailureKind,
     /// The smallest run so far that fails.
     pub best: Case,
     /// The latencies of its single messages.
@@ -102,15 +103,19 @@ impl<'a, G: FnMut(&Case, usize) -> bool> Search<'a, G> {
     /// Stops at once when it is over: with many operations, even to list what could be tried takes minutes.
     fn try_all(&mut self, faults: MessageFaults) -> Result<(), Over> {
         const MAX_PASSES: usize = 4;
+        const PATIENCE: usize = 200;
         self.keep_if_fails(self.best.with_faults_by_name(faults))?;
         self.cut_the_end()?;
+        let drawn = self.best.clone();
         self.name_latencies()?;
         self.keep_if_fails_as_slow(self.best.with_operations_at_nodes())?;
         self.begin_with_few()?;
+        if !self.drop_operations_within(PATIENCE)? && !self.is_small() {
+            self.begin_with_a_part_of(&drawn)?;
+        }
         for _ in 0..MAX_PASSES {
             let before = self.best.clone();
-            self.drop_delays()?;
-            self.drop_operations()?;
+            self.drop_operations_within(MAX_RUNS)?;
             self.keep_if_fails_as_slow(self.best.with_operations_at_nodes())?;
             self.simplify_operations()?;
             self.drop_spans()?;
@@ -135,29 +140,12 @@ impl<'a, G: FnMut(&Case, usize) -> bool> Search<'a, G> {
 
     /// Tries a run, and keeps it if it fails in the same way. Says whether it did. The best run so far is
     /// not tried again, and one without operations has nothing to show what a check found.
-    fn keep_if_fails(&mut self, case: Case) -> Result<bool, Over> {
+    pub fn keep_if_fails(&mut self, case: Case) -> Result<bool, Over> {
         self.try_run(case, &[])
     }
 
-    /// The same where the slow messages are those that are sent when those of `delays` were.
-    pub fn keep_if_fails_with(&mut self, case: Case, delays: &[Delay]) -> Result<bool, Over> {
-        self.try_run(case.with_delays(&[]), delays)
-    }
-
-    /// The same with the slow messages of the best run so far: by their departures and, if few operations are left, by
-    /// their places.
-    fn keep_if_fails_as_slow(&mut self, case: Case) -> Result<bool, Over> {
-        const FEW: usize = 12;
-        let delays = self.named_delays();
-        if delays.is_empty() || case == self.best {
-            return self.keep_if_fails(case);
-        }
-        let is_small = self.best.scenario.steps.len() <= FEW;
-        Ok(self.keep_if_fails_with(case.clone(), &delays)?
-            || is_small && self.keep_if_fails(case)?)
-    }
-
-    fn try_run(&mut self, case: Case, planned: &[Delay]) -> Result<bool, Over> {
+    /// The same where the messages are slow that are sent when the `planned` ones were.
+    pub fn try_run(&mut self, case: Case, planned: &[Delay]) -> Result<bool, Over> {
         let is_found = matches!(self.failure, FailureKind::Found(_));
         if case == self.best || (is_found && case.operations().is_empty()) {
             return Ok(false);
@@ -225,12 +213,40 @@ impl<'a, G: FnMut(&Case, usize) -> bool> Search<'a, G> {
         Ok(())
     }
 
-    fn drop_operations(&mut self) -> Result<(), Over> {
-        let spans = self.best.spans();
-        minimize(self.best.operations(), |left| {
-            self.keep_if_fails_as_slow(self.best.with(left, &spans))
-        })?;
-        Ok(())
+    /// Whether the best run so far has few operations.
+    pub fn is_small(&self) -> bool {
+        const FEW: usize = 12;
+        self.best.operations().len() <= FEW
+    }
+
+    /// Where each operation moves the dice of all later ones, hardly any can be left out. Then it is easier to find
+    /// the failure anew in short parts of the run: with other seeds, or with all operations of a part at once.
+    fn begin_with_a_part_of(&mut self, whole: &Case) -> Result<(), Over> {
+        const LENGTH: usize = 24;
+        const TRIES: u64 = 60;
+        let operations = whole.operations();
+        let parts = operations.chunks(LENGTH).cycle().zip(1..=TRIES).flat_map(|(part, seed)| {
+            let part = Case { seed, ..whole.with(part, &[]).with_earlier_start(1) };
+            [part.without_latency().with_operations_at_nodes().with_spacing(0), part]
+        });
+        if self.best.operations().len() > 2 * LENGTH {
+            self.keep_first_that_fails(parts)?;
+        }
+        self.name_latencies()
+    }
+
+    /// Leaves out latencies and then operations, in at most that many runs. Says whether these were enough.
+    fn drop_operations_within(&mut self, runs: usize) -> Result<bool, Over> {
+        self.drop_delays()?;
+        let (spans, last) = (self.best.spans(), self.runs + runs);
+        let ended = minimize(self.best.operations(), |left| match self.runs < last {
+            true => self.keep_if_fails_as_slow(self.best.with(left, &spans)).map_err(Some),
+            false => Err(None),
+        });
+        match ended {
+            Err(Some(over)) => Err(over),
+            ended => Ok(ended.is_ok()),
+        }
     }
 
     /// Tries operations that ask for less, as long as there is less to ask for.
@@ -359,12 +375,13 @@ impl<'a, G: FnMut(&Case, usize) -> bool> Search<'a, G> {
         const SPACINGS: [i64; 4] = [0, 100, 1000, 10];
         const UNITS: [i64; 5] = [i64::MAX, 1_000_000_000, 100_000_000, 10_000_000, 1_000_000];
         self.keep_if_fails(self.best.with_default_ends())?;
+        self.keep_if_fails(self.best.in_whole_millis())?;
         let case = self.best.clone();
         let spaced = SPACINGS.map(|millis| case.with_spacing(millis));
-        let earlier = UNITS.map(|unit| case.with_earlier_start(unit));
+        let earlier = UNITS.into_iter().rev().map(|unit| case.with_earlier_start(unit));
         self.keep_first_that_fails(spaced)?;
         if self.best == case {
-            self.keep_first_that_fails(earlier.into_iter().rev())?;
+            self.keep_first_that_fails(earlier)?;
         }
         for place in 0..self.best.scenario.steps.len() {
             let case = self.best.clone();

@@ -55,12 +55,13 @@ pub fn story(message_window: &MessageWindow, history: &History) -> String {
     let is_slow =
         |message: &Message| matches!(message.fate, Fate::Delivered { at } if at > message.sent);
     let has_few_slow = messages.iter().filter(|message| is_slow(message)).count() <= MAX_MESSAGES;
-    let (told, untold): (Vec<_>, Vec<_>) = messages.into_iter().partition(|message| {
+    let (mut told, untold): (Vec<_>, Vec<_>) = messages.into_iter().partition(|message| {
         told_until.is_some_and(|end| message.sent < end)
             || message.duplicate
             || has_few_slow && is_slow(message)
             || !matches!(message.fate, Fate::Delivered { .. })
     });
+    told.sort_by_key(|message| message.id);
     lines.extend(told.into_iter().map(|message| (message.sent, in_words(message, nodes))));
     // What happens at one moment stays in the order in which it is above.
     lines.sort_by_key(|(time, _)| *time);
@@ -171,7 +172,6 @@ fn take_request<'a>(
 fn in_words(message: &Message, nodes: &NodeNames) -> String {
     const MAX_BODY: usize = 40;
     let [src, dest] = [message.src, message.dest].map(|end| nodes.of_endpoint(end));
-    let body = truncate(&excerpt(&*without_ids(message.body.get())), MAX_BODY);
     let fate = match message.fate {
         Fate::Delivered { at: time } if time == message.sent => String::new(),
         Fate::Delivered { at: time } => format!(", arrives at {time}"),
@@ -181,6 +181,9 @@ fn in_words(message: &Message, nodes: &NodeNames) -> String {
         Fate::UnderWay => ", under way at the end".into(),
     };
     let copy = if message.duplicate { ", the second copy" } else { "" };
+    // What became of it matters more than the end of its body.
+    let room = MAX_CHARS.saturating_sub(format!("{src} -> {dest} …{copy}{fate}").chars().count());
+    let body = truncate(&excerpt(&*without_ids(message.body.get())), room.min(MAX_BODY));
     format!("{src} -> {dest} {body}{copy}{fate}")
 }
 

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use super::analysis::Objects;
 use super::anomaly::Anomaly;
 use super::evidence::Evidence;
 use super::transaction::{Access, MicroOperation, StepId, Transaction, Transactions};
@@ -35,6 +36,7 @@ pub struct Replication {
 pub fn check(
     history: &History,
     transactions: &Transactions,
+    objects: Objects,
     max_staleness: Option<Duration>,
 ) -> Replication {
     let known = &transactions.known;
@@ -67,16 +69,40 @@ pub fn check(
     let evidence = evidence.map(|&(read, writer, since)| Evidence::Missing { read, writer, since });
     let silent = never_shown.iter().filter(|_| max_staleness.is_some());
     let silent = silent.map(|&(writer, reader)| Evidence::NeverShown { writer, reader });
+    let own = own_writes_missed(transactions, objects).filter(|_| max_staleness.is_some());
     let altered = transactions.ok().filter(|(_, ok)| is_altered(ok));
     Replication {
         anomalies: vec![
             (Anomaly::AlteredReply, altered.map(|(place, _)| Evidence::Altered(place)).collect()),
             (Anomaly::UnwrittenValue, unwritten),
-            (Anomaly::MissingWrite, evidence.chain(silent).collect()),
+            (Anomaly::MissingWrite, evidence.chain(silent).chain(own).collect()),
         ],
         staleness: missing.iter().map(lag).max().unwrap_or_default(),
         never_shown,
     }
+}
+
+/// The reads that returned null after their own transaction had written the key. Another one may have overwritten that
+/// meanwhile, but none writes null.
+fn own_writes_missed(
+    transactions: &Transactions,
+    objects: Objects,
+) -> impl Iterator<Item = Evidence> {
+    let known = &transactions.known;
+    let nulls =
+        transactions.reads().filter(|(_, key, shown)| known.is_initial(known.version(*key, shown)));
+    nulls.filter_map(move |(read, key, _)| {
+        let mut before = transactions.all[read.transaction].steps()[..read.step].iter().rev();
+        let written = before.find_map(|step| match step.access {
+            Access::Write(value) if step.key == key && !known.is_initial(value) => Some(value),
+            _ => None,
+        })?;
+        Some(Evidence::Unexpected {
+            read,
+            expected: vec![written],
+            is_end: objects == Objects::Lists,
+        })
+    })
 }
 
 /// Whether a reply has other keys than its request, or other writes.

@@ -48,7 +48,7 @@ pub fn check(objects: Objects, input: &Input) -> TransactionResults {
     let mut analysis = analyse(input.history, objects, order(&models));
     let max_staleness = input.options.max_staleness.map(Duration::from_millis);
     let Replication { anomalies, staleness, never_shown } =
-        replication::check(input.history, &analysis.transactions, max_staleness);
+        replication::check(input.history, &analysis.transactions, objects, max_staleness);
     let endings =
         endings::check(input.history, &analysis.transactions, objects, input.nodes.count());
     let final_reads = (endings.read + endings.unread > 0).then(|| endings.to_string());

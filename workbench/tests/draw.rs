@@ -1,0 +1,130 @@
+//! `--draw`: what a seed draws, what stays as it is, and that a drawn run can be given back.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::time::Duration;
+
+use workbench::Stage;
+use workbench::challenge::{challenges_file, flags_with_draw};
+use workbench::cluster::tasks::Program;
+use workbench::options::{Drawing, Options};
+use workbench::plan::scenario::ScenarioFile;
+use workbench::record::journal::Fate;
+use workbench::simulation::judge_run;
+use workbench::time::Time;
+
+fn options(challenge: &str, more: &str) -> Options {
+    format!("{} {more}", Stage::named(challenge).flags).parse().unwrap()
+}
+
+/// What a hundred seeds make of those flags.
+fn drawn(challenge: &str, more: &str) -> Vec<Options> {
+    let options = options(challenge, more);
+    (1..=100).map(|seed| Options { drawing: Drawing::Off, ..options.for_seed(seed) }).collect()
+}
+
+/// The conditions that differ between them.
+fn varied(challenge: &str, more: &str) -> Vec<&'static str> {
+    let runs = drawn(challenge, more);
+    let varies =
+        |of: fn(&Options) -> String| runs.iter().map(of).collect::<BTreeSet<_>>().len() > 1;
+    let all = [
+        ("latency", varies(|run| format!("{:?}", run.latency))),
+        ("rate", varies(|run| run.rate.to_string())),
+        ("time-limit", varies(|run| format!("{:?}", run.time_limit))),
+        ("concurrency", varies(|run| run.concurrency.to_string())),
+        ("nemesis-interval", varies(|run| format!("{:?}", run.nemesis_interval))),
+        ("nodes or faults", varies(|run| format!("{:?}", (&run.nodes, &run.nemesis, run.loss)))),
+    ];
+    all.into_iter().filter_map(|(name, varies)| varies.then_some(name)).collect()
+}
+
+#[test]
+fn seeds_draw_all_conditions_but_those_that_follow_the_flag() {
+    let all = ["latency", "rate", "time-limit", "concurrency", "nemesis-interval"];
+    assert_eq!(varied("broadcast-3c", "--draw"), all);
+    // These are the values that the challenge has anyway.
+    for (flag, value) in all.into_iter().zip(["0", "10", "20", "1n", "10"]) {
+        let varied = varied("broadcast-3c", &format!("--draw --{flag} {value}"));
+        assert!(!varied.contains(&flag) && varied.len() >= 2, "{flag}: {varied:?}");
+    }
+}
+
+#[test]
+fn nothing_is_drawn_without_the_flag_or_where_a_target_depends_on_it() {
+    for (challenge, more) in [
+        ("broadcast-3c", ""),
+        ("broadcast-3d", "--draw"),
+        ("broadcast-3e", "--draw"),
+        ("broadcast-3b", "--draw --max-msgs-per-op 9"),
+    ] {
+        let asked = Options { drawing: Drawing::Off, ..options(challenge, more) };
+        assert!(drawn(challenge, more).iter().all(|run| *run == asked), "{challenge} {more}");
+    }
+}
+
+#[test]
+fn a_limit_on_messages_counts_in_the_runs_that_are_the_challenge_itself() {
+    let mut limited = drawn("kafka-5c", "--draw");
+    limited.retain(|run| run.targets.max_msgs_per_op.is_some());
+    assert_eq!(limited, vec![options("kafka-5c", ""); 5]);
+}
+
+#[test]
+fn a_node_that_may_refuse_requests_keeps_its_time() {
+    assert_eq!(varied("lin-kv", "--draw"), ["latency"]);
+}
+
+#[test]
+fn the_scenario_of_a_drawn_run_gives_the_same_run() {
+    let (program, asked) =
+        (Program::of::<broadcast_3c::Server>(), options("broadcast-3c", "--draw"));
+    for seed in 1..=6 {
+        let run = judge_run(program.clone(), &asked, seed).unwrap();
+        let drawn = asked.for_seed(seed);
+        let file = drawn.render_scenario(&drawn.whole_plan(seed).unwrap(), seed);
+        assert!(file.starts_with(&format!("# {}\n", run.info.introduction)), "{file}");
+        let written = Options::of_scenario(ScenarioFile::new("file", file)).unwrap();
+        assert!(
+            judge_run(program.clone(), &written, seed).unwrap().journal == run.journal,
+            "seed {seed}"
+        );
+    }
+}
+
+#[test]
+fn one_message_in_ten_is_slow_until_latency_ends() {
+    let options = options("broadcast-3b", "--latency 3 --latency-dist spiky --latency-until 10");
+    let run = judge_run(Program::of::<broadcast_3b::Server>(), &options, 1).unwrap();
+    let (mut early, mut slow) = (0, 0);
+    for message in run.whole_window().messages.iter().filter(|one| one.is_between_servers()) {
+        let Fate::Delivered { at } = message.fate else { panic!("{message:?}") };
+        let (is_early, took) = (message.sent < Time::from_millis(10_000), at.since(message.sent));
+        assert!(took.is_zero() || is_early && took == Duration::from_millis(30), "{message:?}");
+        early += u32::from(is_early);
+        slow += u32::from(!took.is_zero());
+    }
+    assert!((8..=12).contains(&(100 * slow / early)), "{slow} of {early}");
+}
+
+#[test]
+fn what_a_stage_adds_to_its_challenge_follows_the_flag() {
+    let root = tempfile::tempdir().unwrap();
+    let root = root.path();
+    fs::create_dir(root.join("workbench")).unwrap();
+    let lines = "a = -w echo\na_targets = --strict\nline = $(a) --rate 1\n";
+    fs::write(challenges_file(root), lines).unwrap();
+    for (name, flags) in [("adds", "$(line) --latency 2"), ("own", "-w echo --rate 3")] {
+        fs::create_dir(root.join(name)).unwrap();
+        let manifest = format!("[package.metadata.stage]\nflags = \"{flags}\"\n");
+        fs::write(root.join(name).join("Cargo.toml"), manifest).unwrap();
+    }
+    for (name, flags) in [
+        ("a", "-w echo --strict --draw"),
+        ("line", "-w echo --strict --draw --rate 1"),
+        ("adds", "-w echo --strict --draw --rate 1 --latency 2"),
+        ("own", "--draw -w echo --rate 3"),
+    ] {
+        assert_eq!(flags_with_draw(root, name).unwrap(), flags);
+    }
+}
