@@ -56,7 +56,7 @@ impl ShrinkArguments {
         let start = Instant::now();
         let shrunk = shrink(program, options, seed, |case, runs| {
             bar.set_message(format!("{}; {}", case.size(), counted(runs as u64, "run")));
-            !ctrl_c.is_pressed()
+            !ctrl_c.is_pressed() && start.elapsed() < MAX_TIME
         });
         bar.finish_and_clear();
         let (shrunk, seconds) = (shrunk?, start.elapsed().as_secs_f64());

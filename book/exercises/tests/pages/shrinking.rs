@@ -20,7 +20,7 @@ fn every_failing_mutation_shrinks_to_at_most_four_operations() {
     for mutation in ALL.iter().filter(|mutation| !NEED_MANY.contains(&mutation.name)) {
         let make = make(mutation.run);
         let program = (mutation.program)();
-        // Fewer of the ids to ask for: a search has a time limit, and test machines are slow.
+        // Fewer operations show the same, and sooner.
         let mut options = make.options(mutation.stage);
         options.rate = options.rate.min(100.0);
         // A run without a verdict takes long, and with another seed it does as well.

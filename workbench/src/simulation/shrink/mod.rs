@@ -12,8 +12,6 @@ mod story;
 
 use std::time::Duration;
 
-use tokio::time::Instant;
-
 pub use case::Case;
 pub use failure::FailureKind;
 pub use story::story;
@@ -33,7 +31,11 @@ pub const MAX_RUNS: usize = 2_000;
 
 const MISSED_TARGETS: FailureKind = FailureKind::Found(Finding::MISSED_TARGETS);
 
-/// How long it may take.
+/// The most messages that all of them may have together. The search counts work, not time, so that it finds the same
+/// run on a busy machine.
+pub const MAX_MESSAGES: u64 = 10_000_000;
+
+/// How long `make shrink` lets a person wait.
 pub const MAX_TIME: Duration = Duration::from_secs(30);
 
 /// The smallest run that was found.
@@ -47,7 +49,7 @@ pub struct Shrunk {
     pub from: String,
     /// How many runs were tried.
     pub runs: usize,
-    /// Whether it may not be the smallest, because of [`MAX_RUNS`], [`MAX_TIME`] or Ctrl-C.
+    /// Whether it may not be the smallest, because of [`MAX_RUNS`], [`MAX_MESSAGES`] or its caller.
     pub is_cut_short: bool,
 }
 
@@ -120,7 +122,7 @@ pub fn shrink(
 ) -> Result<Shrunk, Error> {
     let options = Options { drawing: Drawing::Off, ..options.for_seed(seed) };
     let case = Case { scenario: options.whole_plan(seed)?, options, seed };
-    let (failure, faults, delays) = match attempt(program, &case, &[]) {
+    let (failure, faults, delays) = match attempt(program, &case, &[], &mut 0) {
         Attempt::Failed(failure, faults, delays) => (failure, faults, delays),
         Attempt::Passed(verdict) => return Err(Error::Asked(not_failing(verdict))),
         Attempt::NoVerdict(error) => return Err(error),
@@ -130,7 +132,7 @@ pub fn shrink(
         return Ok(Shrunk { case, failure, from, runs: 1, is_cut_short: false });
     }
     let case = Case { options: demanding_only(failure, case.options), ..case };
-    let mut search = Search::new(program, case, failure, Instant::now() + MAX_TIME, go_on);
+    let mut search = Search::new(program, case, failure, go_on);
     search.run(faults, delays);
     let Search { best: case, runs, is_cut_short, .. } = search;
     Ok(Shrunk { case, failure, from, runs, is_cut_short })

@@ -1,11 +1,9 @@
 //! The search for the smallest run: what it leaves out and makes simpler, in which order.
 
-use tokio::time::Instant;
-
-use super::MAX_RUNS;
 use super::case::{Case, Span};
 use super::failure::FailureKind;
 use super::minimize::minimize;
+use super::{MAX_MESSAGES, MAX_RUNS};
 use crate::checker::Verdict;
 use crate::cluster::tasks::Program;
 use crate::error::Error;
@@ -27,8 +25,9 @@ pub enum Attempt {
     NoVerdict(Error),
 }
 
-/// Simulates and judges a run, in which the messages are slow that are sent when those of `delays` were.
-pub fn attempt(program: &Program, case: &Case, delays: &[Delay]) -> Attempt {
+/// Simulates and judges a run, in which the messages are slow that are sent when those of `delays` were. Adds the
+/// number of its messages to `messages`.
+pub fn attempt(program: &Program, case: &Case, delays: &[Delay], messages: &mut u64) -> Attempt {
     let Case { options, seed, scenario } = case;
     let mut plan = Plan::written(scenario, options.workers(), *seed);
     plan.delays = Some(delays.to_vec());
@@ -37,6 +36,7 @@ pub fn attempt(program: &Program, case: &Case, delays: &[Delay]) -> Attempt {
         Ok(run) => run,
         Err(error) => return Attempt::NoVerdict(error),
     };
+    *messages += recording.traffic.all.messages;
     let (failure, verdict) = match outcome {
         Ok(()) => {
             let results = check(&recording, options);
@@ -65,7 +65,8 @@ pub struct Search<'a, G> {
     pub delays: Vec<Delay>,
     /// How many runs have been tried.
     pub runs: usize,
-    deadline: Instant,
+    /// How many messages they had.
+    messages: u64,
     go_on: G,
     /// Whether it was ended before there was nothing left to try.
     pub is_cut_short: bool,
@@ -73,13 +74,7 @@ pub struct Search<'a, G> {
 
 impl<'a, G: FnMut(&Case, usize) -> bool> Search<'a, G> {
     /// A search that begins with `case`, which has been tried and fails like that.
-    pub fn new(
-        program: &'a Program,
-        case: Case,
-        failure: FailureKind,
-        deadline: Instant,
-        go_on: G,
-    ) -> Search<'a, G> {
+    pub fn new(program: &'a Program, case: Case, failure: FailureKind, go_on: G) -> Search<'a, G> {
         let delays = vec![];
         Search {
             program,
@@ -87,7 +82,7 @@ impl<'a, G: FnMut(&Case, usize) -> bool> Search<'a, G> {
             best: case,
             delays,
             runs: 1,
-            deadline,
+            messages: 0,
             go_on,
             is_cut_short: false,
         }
@@ -150,17 +145,19 @@ impl<'a, G: FnMut(&Case, usize) -> bool> Search<'a, G> {
         if case == self.best || (is_found && case.operations().is_empty()) {
             return Ok(false);
         }
-        let is_over = self.runs >= MAX_RUNS || Instant::now() >= self.deadline;
+        let is_over = self.runs >= MAX_RUNS || self.messages >= MAX_MESSAGES;
         if is_over || !(self.go_on)(&self.best, self.runs) {
             return Err(Over);
         }
         self.runs += 1;
-        match attempt(self.program, &case, planned) {
+        match attempt(self.program, &case, planned, &mut self.messages) {
             Attempt::Failed(failure, _, delays) if failure == self.failure => {
                 self.best = if planned.is_empty() { case } else { case.with_delays(&delays) };
                 self.delays = delays;
                 Ok(true)
             }
+            // Each takes seconds, and leaves a thread behind.
+            Attempt::NoVerdict(Error::Stalled { .. }) => Err(Over),
             _ => Ok(false),
         }
     }
