@@ -31,6 +31,7 @@ pub struct Make {
     seed: Option<u64>,
     seeds: Option<u64>,
     from: Option<String>,
+    draws: bool,
 }
 
 /// Parses a command. Fails, with the reason, if it is none of these, or sets a variable that they do not
@@ -46,6 +47,7 @@ impl FromStr for Make {
             return Err(wrong("it does not begin with `make`"));
         }
         make.goal = words.next().unwrap_or_default();
+        make.draws = make.goal == "sweep";
         for word in words {
             let (name, value) = word.split_once('=').ok_or_else(|| wrong(&word))?;
             let number = || value.parse().map_err(|_| wrong("SEED= and SEEDS= take a number"));
@@ -54,6 +56,7 @@ impl FromStr for Make {
                 "WORKLOAD" => make.workload = Some(value.to_owned()),
                 "FLAGS" => make.flags = Some(value.to_owned()),
                 "FROM" if make.goal == "compare" => make.from = Some(value.to_owned()),
+                "DRAW" => make.draws = value == "yes",
                 "SEED" => make.seed = Some(number()?),
                 "SEEDS" => make.seeds = Some(number()?),
                 _ => return Err(wrong(&format!("{name}= has no effect"))),
@@ -177,9 +180,10 @@ impl Make {
     pub fn options(&self, stage: &str) -> Options {
         let workload = self.workload.as_deref().unwrap_or(stage);
         let flags = Stage::named(workload).flags;
+        let draw = if self.draws { "--draw" } else { "" };
         let own = if self.workload.is_none() { self.own_flags } else { "" };
         let more = self.flags.as_deref().unwrap_or_default();
-        let options: Result<Options, _> = format!("{flags} {own} {more}").parse();
+        let options: Result<Options, _> = format!("{flags} {draw} {own} {more}").parse();
         let mut options = options.unwrap_or_else(|error| panic!("{self:?}: {error}"));
         options.reproduce_with = Some(self.reproduce());
         options
@@ -193,6 +197,9 @@ impl Make {
         }
         if let Some(flags) = &self.flags {
             command += &format!(" FLAGS=\"{flags}\"");
+        }
+        if self.draws {
+            command += " DRAW=yes";
         }
         command
     }

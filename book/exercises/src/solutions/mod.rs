@@ -58,13 +58,13 @@ solutions! {
         "neighbours" "make simulate MODULE=neighbours SEED=1"
         "neighbours-line" "make simulate MODULE=neighbours FLAGS=\"--topology line\" SEED=1";
     anti_entropy, "anti-entropy" from "broadcast-3b":
-        "anti-entropy" "make sweep MODULE=anti-entropy WORKLOAD=broadcast-3c SEEDS=100";
+        "anti-entropy" "make sweep MODULE=anti-entropy WORKLOAD=broadcast-3c SEEDS=100 DRAW=no";
     patient, "patient" from "broadcast-3c":
         "patient-slow" "make simulate MODULE=patient WORKLOAD=broadcast-3b FLAGS=\"--latency 600\" SEED=1"
-        "patient" "make sweep MODULE=patient SEEDS=20";
+        "patient" "make sweep MODULE=patient SEEDS=20 DRAW=no";
     batches, "batches" from "broadcast-3c":
         "batches" "make simulate MODULE=batches SEED=1"
-        "batches-sweep" "make sweep MODULE=batches SEEDS=20"
+        "batches-sweep" "make sweep MODULE=batches SEEDS=20 DRAW=no"
         "batches-rate-100" "make simulate MODULE=batches FLAGS=\"--rate 100\" SEED=1";
     acknowledged, "acknowledged" from "broadcast-3b":
         "acknowledged" "make simulate MODULE=acknowledged SEED=1";
@@ -74,11 +74,11 @@ solutions! {
     my_broadcast_3d, "my-broadcast-3d" from "broadcast-3d":
         "3d" "make simulate MODULE=my-broadcast-3d SEED=1"
         "3d-sweep" "make sweep MODULE=my-broadcast-3d SEEDS=20"
-        "3d-partitioned" "make sweep MODULE=my-broadcast-3d WORKLOAD=broadcast-3c SEEDS=20 FLAGS=\"--node-count 25 --rate 100 --latency 100 --strict\"";
+        "3d-partitioned" "make sweep MODULE=my-broadcast-3d WORKLOAD=broadcast-3c SEEDS=20 DRAW=no FLAGS=\"--node-count 25 --rate 100 --latency 100 --strict\"";
     my_broadcast_3e, "my-broadcast-3e" from "broadcast-3e":
         "3e" "make simulate MODULE=my-broadcast-3e SEED=1"
         "3e-sweep" "make sweep MODULE=my-broadcast-3e SEEDS=20"
-        "3e-partitioned" "make sweep MODULE=my-broadcast-3e WORKLOAD=broadcast-3c SEEDS=20 FLAGS=\"--node-count 25 --rate 100 --latency 100 --strict\"";
+        "3e-partitioned" "make sweep MODULE=my-broadcast-3e WORKLOAD=broadcast-3c SEEDS=20 DRAW=no FLAGS=\"--node-count 25 --rate 100 --latency 100 --strict\"";
     lossy_counter, "lossy-counter" from "counter":
         "lossy-counter" "make simulate MODULE=lossy-counter SEED=1";
     stale_counter, "stale-counter" from "counter":
@@ -91,12 +91,12 @@ solutions! {
         "gossip-counter-sweep" "make sweep MODULE=gossip-counter SEEDS=100";
     my_log_5a, "my-log-5a" from "kafka-5a":
         "log-5a" "make simulate MODULE=my-log-5a SEED=1"
-        "log-5a-sweep" "make sweep MODULE=my-log-5a SEEDS=20 FLAGS=\"--rate 100\"";
+        "log-5a-sweep" "make sweep MODULE=my-log-5a SEEDS=20";
     lossy_log, "lossy-log" from "kafka-5b":
-        "lossy-log" "make sweep MODULE=lossy-log SEEDS=100 FLAGS=\"--rate 10\"";
+        "lossy-log" "make sweep MODULE=lossy-log SEEDS=10";
     my_log_5b, "my-log-5b" from "kafka-5b":
         "log-5b" "make simulate MODULE=my-log-5b SEED=1"
-        "log-5b-sweep" "make sweep MODULE=my-log-5b SEEDS=20 FLAGS=\"--rate 100\"";
+        "log-5b-sweep" "make sweep MODULE=my-log-5b SEEDS=20";
     remembering_log, "remembering-log" from "kafka-5b":
         "remembering-log" "make simulate MODULE=remembering-log SEED=1";
     leaderless_log, "leaderless-log" from "kafka-5c":
@@ -105,7 +105,7 @@ solutions! {
     my_log_5c, "my-log-5c" from "kafka-5c":
         "log-5c" "make simulate MODULE=my-log-5c SEED=1"
         "log-5c-cut-off" "make simulate MODULE=my-log-5c SEED=1 FLAGS=\"--nemesis partition\""
-        "log-5c-sweep" "make sweep MODULE=my-log-5c SEEDS=20 FLAGS=\"--rate 100\"";
+        "log-5c-sweep" "make sweep MODULE=my-log-5c SEEDS=20";
     copied_log, "copied-log" from "kafka-5c":
         "copied-log" "make simulate MODULE=copied-log SEED=1";
     my_txn_6a, "my-txn-6a" from "txn-6a":
@@ -113,11 +113,11 @@ solutions! {
         "txn-6a-strict" "make simulate MODULE=my-txn-6a SEED=1 FLAGS=\"--consistency-models strict-serializable\"";
     my_txn_6b, "my-txn-6b" from "txn-6b":
         "txn-6b" "make simulate MODULE=my-txn-6b SEED=2"
-        "txn-6b-sweep" "make sweep MODULE=my-txn-6b SEEDS=50 FLAGS=\"--rate 10\""
-        "txn-6b-valid" "make simulate MODULE=my-txn-6b WORKLOAD=txn-6c SEED=1 FLAGS=\"--rate 100 --latency 10 --latency-dist uniform\""
-        "txn-6b-invalid" "make sweep MODULE=my-txn-6b WORKLOAD=txn-6c SEEDS=10 FLAGS=\"--rate 100 --latency 10 --latency-dist uniform\"";
+        "txn-6b-sweep" "make sweep MODULE=my-txn-6b SEEDS=20"
+        "txn-6b-valid" "make simulate MODULE=my-txn-6b WORKLOAD=txn-6c SEED=1"
+        "txn-6b-invalid" "make sweep MODULE=my-txn-6b WORKLOAD=txn-6c SEEDS=10";
     my_txn_6c, "my-txn-6c" from "txn-6c":
         "txn-6c" "make simulate MODULE=my-txn-6c SEED=2"
-        "txn-6c-sweep" "make sweep MODULE=my-txn-6c SEEDS=10 FLAGS=\"--rate 100 --latency 10 --latency-dist uniform\""
+        "txn-6c-sweep" "make sweep MODULE=my-txn-6c SEEDS=10"
         "txn-6c-snapshot" "make simulate MODULE=my-txn-6c SEED=2 FLAGS=\"--consistency-models snapshot-isolation\"";
 }

@@ -17,7 +17,7 @@ const NOT_RUN: [&str; 4] = [
     "make simulate MODULE=echo FLAGS=--help",
     "make simulate MODULE=my-stage SEED=1",
     "make simulate MODULE=my-txn-6b SCENARIO=same-key.toml",
-    "make sweep MODULE=broadcast-3c SEEDS=100000 FLAGS=\"--loss 0.2 --duplicate 0.2 --latency 50 \
+    "make sweep MODULE=broadcast-3c SEEDS=100000 DRAW=no FLAGS=\"--loss 0.2 --duplicate 0.2 --latency 50 \
      --latency-dist exponential\"",
 ];
 

@@ -13,11 +13,12 @@ pub const RUNS: &[(&str, &str)] = &[
     ("run-3b", "make simulate MODULE=broadcast-3b SEED=1"),
     ("run-3b-partitioned", "make simulate MODULE=broadcast-3b WORKLOAD=broadcast-3c SEED=1"),
     ("run-3b-ring", "make simulate MODULE=broadcast-3b WORKLOAD=broadcast-3c SEED=6"),
-    ("sweep-3b-partitioned", "make sweep MODULE=broadcast-3b WORKLOAD=broadcast-3c SEEDS=100"),
+    ("sweep-3b-partitioned", "make sweep MODULE=broadcast-3b WORKLOAD=broadcast-3c SEEDS=100 DRAW=no"),
+    ("sweep-3b-drawn", "make sweep MODULE=broadcast-3b WORKLOAD=broadcast-3c SEEDS=100"),
     ("sweep-3b", "make sweep MODULE=broadcast-3b SEEDS=100"),
     (
         "sweep-3b-loss",
-        "make sweep MODULE=broadcast-3b FLAGS=\"--loss 0.2 --strict=false\" SEEDS=100",
+        "make sweep MODULE=broadcast-3b FLAGS=\"--loss 0.2 --strict=false\" SEEDS=100 DRAW=no",
     ),
     (
         "run-3c-one-value",
@@ -29,10 +30,10 @@ pub const RUNS: &[(&str, &str)] = &[
         "run-3c-too-slow",
         "make simulate MODULE=broadcast-3c WORKLOAD=broadcast-3b FLAGS=\"--latency 600\" SEED=1",
     ),
-    ("sweep-3c", "make sweep MODULE=broadcast-3c SEEDS=100"),
+    ("sweep-3c", "make sweep MODULE=broadcast-3c SEEDS=100 DRAW=no"),
     (
         "sweep-3c-all-faults",
-        "make sweep MODULE=broadcast-3c FLAGS=\"--loss 0.2 --duplicate 0.2\" SEEDS=20",
+        "make sweep MODULE=broadcast-3c FLAGS=\"--loss 0.2 --duplicate 0.2\" SEEDS=20 DRAW=no",
     ),
 ];
 

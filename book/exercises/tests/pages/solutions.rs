@@ -25,7 +25,7 @@ pub const COMPARISONS: [(&str, &str); 4] = [
     ("compare-5c", "make compare MODULE=my-log-5c FROM=my-log-5b WORKLOAD=kafka-5c SEEDS=2"),
     (
         "compare-6c",
-        "make compare MODULE=my-txn-6c FROM=my-txn-6b WORKLOAD=txn-6c SEEDS=20 FLAGS=\"--rate 10\"",
+        "make compare MODULE=my-txn-6c FROM=my-txn-6b WORKLOAD=txn-6c SEEDS=10 DRAW=yes",
     ),
 ];
 

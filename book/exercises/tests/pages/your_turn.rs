@@ -76,8 +76,7 @@ fn logs_fail_as_their_chapters_show() {
 fn transactions_fail_as_their_chapters_show() {
     let command = "make shrink MODULE=my-stage WORKLOAD=txn-6b SEED=7 FLAGS=\"--rate 10\"";
     keep("turn-6b.txt", &shrunk(&mutations::named("txn-one-try"), command).2);
-    let command = "make shrink MODULE=my-stage WORKLOAD=txn-6c SEED=2 \
-                   FLAGS=\"--rate 100 --latency 10 --latency-dist uniform\"";
+    let command = "make shrink MODULE=my-stage WORKLOAD=txn-6c SEED=2 DRAW=yes";
     keep("turn-6c.txt", &shrunk(&solutions::named("my-txn-6b"), command).2);
 }
 

@@ -109,7 +109,7 @@ fn shrinking_finds_what_the_pages_show() {
 #[test]
 fn watching_says_how_many_runs_fail() {
     let (program, options) = (stage("broadcast-3b"), Stage::named("broadcast-3c").flags);
-    let options: Options = options.parse().expect("flags");
+    let options: Options = format!("{options} --draw").parse().expect("flags");
     let is_invalid = |seed: &u64| !judge_seed(&program, &options, *seed).is_valid();
     let failed: Vec<u64> = (1..=100).filter(is_invalid).collect();
     let [building, sweeping] = [1_900, 400].map(Duration::from_millis);
