@@ -118,7 +118,9 @@ fn a_story_tells_what_nodes_sent_before_the_final_phase_though_they_send_more_in
     let (seed, shrunk) = (1..=100)
         .find_map(|seed| Some((seed, shrink(&program, &options, seed, |_, _| true).ok()?)))
         .unwrap();
-    let options = shrunk.options(&options, seed).unwrap();
+    // With all clients, each of which polls in the end.
+    let options =
+        Options { concurrency: options.concurrency, ..shrunk.options(&options, seed).unwrap() };
     let run = judge_run(program, &options, shrunk.case.seed).unwrap();
     let story = story(&run.whole_window(), &run.recording.history);
     let sends = story.matches("{\"type\":\"send\",\"key\":").count();

@@ -246,7 +246,7 @@ impl Args for Drawing {
         let help = "Let each seed draw its latency, rate, length, clients and gaps between faults. The flags \
                     before this one are where the draw begins, those after it stay as they are (not in Maelstrom)";
         let flag = Arg::new(FLAG).long(FLAG).action(ArgAction::SetTrue).help(help);
-        command.arg(flag.conflicts_with("scenario"))
+        command.arg(flag.conflicts_with("scenario").display_order(100))
     }
 
     fn augment_args_for_update(command: Command) -> Command {

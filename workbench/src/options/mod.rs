@@ -43,6 +43,12 @@ pub(crate) use reproduce::with_seed;
 #[derive(Debug, Clone, PartialEq, Args, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Options {
+    // This comes first: it looks at the order of the other flags, which clap forgets as it reads them.
+    /// Whether the seed draws the conditions, too
+    #[command(flatten)]
+    #[serde(skip)]
+    pub drawing: Drawing,
+
     /// What clients ask the nodes, and how replies are judged
     #[arg(short, long, value_name = "NAME", value_parser = Name::<WorkloadKind>::new())]
     pub workload: WorkloadKind,
@@ -148,11 +154,6 @@ pub struct Options {
     /// The seed of operations, partitions and latencies [default: random, and printed]
     #[arg(long, value_name = "NUMBER", value_parser = whole(0..=u64::MAX))]
     pub seed: Option<u64>,
-
-    /// Whether the seed draws the conditions, too
-    #[command(flatten)]
-    #[serde(skip)]
-    pub drawing: Drawing,
 
     /// The command to print for reproducing the run; the seed is added [default: this command]
     #[arg(long, alias = "repeat-as", value_name = "COMMAND")]

@@ -1,6 +1,6 @@
 //! Simulated runs of small servers that lose values, and how the losses are explained.
 
-mod chance;
+pub mod chance;
 mod servers;
 mod simulated;
 mod truth;

@@ -16,12 +16,18 @@ fn a_variable_of_the_environment_counts_and_is_named() {
     workspace.program(SIMULATION, RECORDER);
     for (exported, typed, program, call) in [
         ("KEEP=100", "prune", WORKBENCH, "prune --keep 100"),
-        ("SEEDS=5", "progress", WORKBENCH, "progress --seeds 5 --programs target/debug/examples"),
+        (
+            "SEEDS=5",
+            "progress",
+            WORKBENCH,
+            "progress --draw --seeds 5 --programs target/debug/examples",
+        ),
         (
             "MODULE=echo SEEDS=5",
             "sweep",
             SIMULATION,
-            "sweep --seeds 5 -w echo --node-count 1 --reproduce-with make simulate MODULE=echo",
+            "sweep --seeds 5 -w echo --node-count 1 --draw \
+             --reproduce-with make simulate MODULE=echo DRAW=yes",
         ),
         (
             "FLAGS=--strict SEED=7 WORKLOAD=second-stage",
@@ -41,8 +47,8 @@ fn a_variable_of_the_environment_counts_and_is_named() {
             "PORT=80 SEEDS=5",
             "watch MODULE=echo",
             WORKBENCH,
-            "watch echo --challenge echo --seeds 5 --port 80 --simulate \
-             target/debug/examples/simulate-echo -- --reproduce-with make simulate MODULE=echo",
+            "watch echo --challenge echo --draw --seeds 5 --port 80 --simulate \
+             target/debug/examples/simulate-echo -- --reproduce-with make simulate MODULE=echo DRAW=yes",
         ),
     ] {
         let arguments: Vec<&str> = typed.split(' ').collect();
@@ -144,5 +150,5 @@ fn the_lab_only_begins_with_its_scenario() {
     workspace.make(&["lab", "MODULE=echo", "SCENARIO=my run.toml"]).succeeds();
     let lab = workspace.called(WORKBENCH).expect("a call");
     assert_contains(&lab, " --lab --open my run.toml --simulate ");
-    assert!(lab.ends_with(" -- --reproduce-with make simulate MODULE=echo"), "{lab}");
+    assert!(lab.ends_with(" -- --reproduce-with make simulate MODULE=echo DRAW=yes"), "{lab}");
 }

@@ -127,10 +127,11 @@ fn watch_is_told_where_cargo_puts_the_simulation() {
     let called = workspace.called("bin/cargo");
     assert_eq!(called.as_deref(), Some(BUILD_WORKBENCH), "watch builds the stage");
     let simulate = "--simulate target/debug/examples/simulate-echo -- \
-                    --reproduce-with make simulate MODULE=echo --seed 7";
-    let watch = format!("watch echo --challenge second-stage --seeds 100 --port 3001 {simulate}");
+                    --reproduce-with make simulate MODULE=echo DRAW=yes --seed 7";
+    let watch =
+        format!("watch echo --challenge second-stage --draw --seeds 100 --port 3001 {simulate}");
     assert_eq!(workspace.called("target/debug/workbench"), Some(watch));
-    workspace.make(&["watch", "MODULE=echo", "SEEDS=5", "PORT=80"]).succeeds();
+    workspace.make(&["watch", "MODULE=echo", "SEEDS=5", "PORT=80", "DRAW=no"]).succeeds();
     let watch = workspace.called("target/debug/workbench").expect("a call");
     assert!(watch.starts_with("watch echo --challenge echo --seeds 5 --port 80 "), "{watch}");
 }
@@ -166,8 +167,23 @@ fn each_target_calls_its_command_with_what_was_typed() {
             "shrink --scenario cut.toml \
              --reproduce-with make simulate MODULE=echo SCENARIO=cut.toml",
         ),
-        ("progress", WORKBENCH, "progress --seeds 100 --programs target/debug/examples"),
-        ("progress SEEDS=5", WORKBENCH, "progress --seeds 5 --programs target/debug/examples"),
+        ("progress", WORKBENCH, "progress --draw --seeds 100 --programs target/debug/examples"),
+        (
+            "shrink MODULE=echo",
+            SIMULATION,
+            "shrink -w echo --node-count 1 --draw --reproduce-with make simulate MODULE=echo DRAW=yes",
+        ),
+        (
+            "sweep MODULE=echo SCENARIO=cut.toml",
+            SIMULATION,
+            "sweep --seeds 1000 --scenario cut.toml \
+             --reproduce-with make simulate MODULE=echo SCENARIO=cut.toml",
+        ),
+        (
+            "progress SEEDS=5 DRAW=no",
+            WORKBENCH,
+            "progress --seeds 5 --programs target/debug/examples",
+        ),
         ("prune", WORKBENCH, "prune --keep 20"),
         ("prune KEEP=3", WORKBENCH, "prune --keep 3"),
         ("report", WORKBENCH, "report --open"),

@@ -1,6 +1,6 @@
 //! The `Cargo.toml` of a reader's own stage: make and the workbench read it alike, however it is written.
 
-use workbench::challenge::{read_challenges, set_challenge};
+use workbench::challenge::{flags_with_draw, read_challenges, set_challenge};
 
 use crate::makefile::workspace::{Workspace, assert_contains};
 
@@ -39,6 +39,27 @@ fn make_and_the_workbench_read_the_same_flags() {
         assert!(mine.flags.ends_with(" --rate 5"), "{manifest}: {}", mine.flags);
         let compared = workspace.make(&["diff", "MODULE=mine"]).succeeds();
         assert_eq!(compared, "second-stage -> mine: no difference\n", "{manifest}");
+    }
+}
+
+/// Otherwise the command that `make watch` prints would give another run.
+#[test]
+fn make_and_the_workbench_draw_the_same_conditions() {
+    let workspace = Workspace::new();
+    workspace.stage("adds", "$(second-stage) --rate 5");
+    workspace.write("own/Cargo.toml", "[package.metadata.stage]\nflags = \"-w echo --rate 5\"\n");
+    for stage in ["second-stage", "adds", "own"] {
+        workspace.make(&["run", &format!("MODULE={stage}"), "DRAW=yes"]).succeeds();
+        let test = workspace.called("target/debug/workbench").expect("a run");
+        let flags = flags_with_draw(&workspace.path(""), stage).expect("a challenge");
+        assert!(test.starts_with(&format!("test {flags} --bin ")), "{flags}\n{test}");
+    }
+    for (typed, why) in [
+        ("DRAW=maybe", "say yes or no"),
+        ("SCENARIO=cut.toml", "DRAW= has no effect with SCENARIO="),
+        ("BENCH=maelstrom", "DRAW= has no effect with BENCH=maelstrom"),
+    ] {
+        assert_contains(&workspace.make(&["run", "MODULE=echo", "DRAW=yes", typed]).fails(), why);
     }
 }
 

@@ -5,6 +5,7 @@
 
 mod damaged;
 mod other_forms;
+mod seeds;
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -13,7 +13,10 @@ pub const RUNS: &[(&str, &str)] = &[
     ("run-3b", "make simulate MODULE=broadcast-3b SEED=1"),
     ("run-3b-partitioned", "make simulate MODULE=broadcast-3b WORKLOAD=broadcast-3c SEED=1"),
     ("run-3b-ring", "make simulate MODULE=broadcast-3b WORKLOAD=broadcast-3c SEED=6"),
-    ("sweep-3b-partitioned", "make sweep MODULE=broadcast-3b WORKLOAD=broadcast-3c SEEDS=100 DRAW=no"),
+    (
+        "sweep-3b-partitioned",
+        "make sweep MODULE=broadcast-3b WORKLOAD=broadcast-3c SEEDS=100 DRAW=no",
+    ),
     ("sweep-3b-drawn", "make sweep MODULE=broadcast-3b WORKLOAD=broadcast-3c SEEDS=100"),
     ("sweep-3b", "make sweep MODULE=broadcast-3b SEEDS=100"),
     (

@@ -269,12 +269,22 @@ impl Teller<'_> {
                 };
                 format!("{after} {}, over the {} of {before}{stays}", next(), written(link.before))
             }
-            (Relation::WriteWrite, Objects::Lists) if !self.is_shown(link.after) => {
+            (Relation::WriteWrite, Objects::Lists) if !self.is_shown(&[link.after]) => {
                 let operation = self.transactions().micro_operation(link.after);
                 let (element, key) = (written(link.after), self.key(operation.key));
                 let last = written(link.before);
                 format!(
                     "No read shows the {element} that {after} appended to {key}, so it counts as later than the {last} of {before}"
+                )
+            }
+            // Where lists disagree, the longest decides.
+            (Relation::WriteWrite, Objects::Lists)
+                if !self.is_shown(&[link.before, link.after]) =>
+            {
+                let last = written(link.before);
+                format!(
+                    "{after} {}; by the longest list that was read, that is later than the {last} of {before}",
+                    next()
                 )
             }
             (Relation::WriteWrite, Objects::Lists) => {
@@ -285,6 +295,13 @@ impl Teller<'_> {
                     "{before} {}, which {after} overwrote with {}",
                     first(),
                     written(link.after)
+                )
+            }
+            (Relation::ReadWrite, Objects::Lists) if self.shows(link.before, &[link.after]) => {
+                let element = written(link.after);
+                format!(
+                    "{before} {}; by the longest list that was read, the {element} of {after} is later than its end",
+                    first()
                 )
             }
             (Relation::ReadWrite, Objects::Lists) => {
@@ -301,12 +318,19 @@ impl Teller<'_> {
         }
     }
 
-    /// Whether any list that was read has the element that was appended there.
-    fn is_shown(&self, appended: StepId) -> bool {
-        let transactions = self.transactions();
-        let MicroOperation { key, access } = transactions.micro_operation(appended);
-        let Access::Write(element) = access else { return false };
-        transactions.reads().any(|(_, of, shown)| of == *key && shown.contains(element))
+    /// Whether any list that was read has the elements that were appended there, in that order.
+    fn is_shown(&self, appended: &[StepId]) -> bool {
+        self.transactions().reads().any(|(read, ..)| self.shows(read, appended))
+    }
+
+    /// Whether that one has.
+    fn shows(&self, read: StepId, appended: &[StepId]) -> bool {
+        let read = self.transactions().micro_operation(read);
+        let Access::Read(shown) = &read.access else { return false };
+        let mut rest = shown.iter();
+        appended.iter().map(|step| self.transactions().micro_operation(*step)).all(|write| {
+            write.key == read.key && rest.any(|element| write.access == Access::Write(*element))
+        })
     }
 
     fn transactions(&self) -> &Transactions {

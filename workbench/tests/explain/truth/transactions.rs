@@ -79,8 +79,8 @@ impl Story<'_> {
             return Some(true);
         }
         self.of_the_end(line)
-            .or_else(|| self.of_a_read(line))
             .or_else(|| self.of_an_order(line))
+            .or_else(|| self.of_a_read(line))
             .or_else(|| self.of_several(line))
     }
 
@@ -189,17 +189,32 @@ impl Story<'_> {
             });
             return Some(is_shown && self.wrote(next, key, new)? && self.wrote(first, key, old)?);
         }
-        if let Some([new, next, key, old, first]) = scan(
-            "The longest list that was read lacks the {} that {} appended to key {}, so it counts as later than the {} of {}",
+        let is_later = |key, old: &str, new: &str| {
+            let lists = lists(key);
+            let longest = lists.iter().map(|list| elements(list).len()).max();
+            let mut lists =
+                lists.iter().map(|list| elements(list)).filter(|list| Some(list.len()) == longest);
+            lists.any(|list| {
+                !list.contains(&new)
+                    || list.iter().skip_while(|one| **one != old).any(|one| *one == new)
+            })
+        };
+        if let Some([next, new, key, old, first]) = scan(
+            "{} appended {} to key {}; by the longest list that was read, that is later than the {} of {}",
             line,
         ) {
-            let lists = lists(key);
-            let longest = lists.iter().map(|list| elements(list).len()).max()?;
-            let lacks = lists
-                .iter()
-                .map(|list| elements(list))
-                .any(|list| list.len() == longest && !list.contains(&new));
-            return Some(lacks && self.wrote(next, key, new)? && self.wrote(first, key, old)?);
+            return Some(
+                is_later(key, old, new)
+                    && self.wrote(next, key, new)?
+                    && self.wrote(first, key, old)?,
+            );
+        }
+        if let Some([first, key, list, new, next]) = scan(
+            "{} read key {} = {}; by the longest list that was read, the {} of {} is later than its end",
+            line,
+        ) {
+            let is_done = has_read(self.get(first)?, key, list) && self.wrote(next, key, new)?;
+            return Some(is_done && is_later(key, elements(list).last()?, new));
         }
         let (line, end) = split(line, "; in the end, it is ");
         let [next, key, new, old, first] = scan("{} wrote key {} = {}, over the {} of {}", line)?;
