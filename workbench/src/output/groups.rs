@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::seed_outcome::SeedOutcome;
-use crate::text::{counted, plural};
+use crate::text::{counted, joined, plural};
 
 /// The runs of a sweep, in groups.
 #[derive(Debug, Default)]
@@ -28,11 +28,13 @@ pub struct FailedRuns {
 
 const NO_PARTITION: &str = "no partition";
 
-/// Valid runs with partitions of the same shapes.
+/// Valid runs with partitions of the same shapes or, if they had outages, with the same faults.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PassedRuns {
-    /// The shapes: `majority and one`, or `no partition`.
+    /// The shapes: `majority and one`, or `no partition`. Or the faults: `partitions and kills`.
     pub with: String,
+    /// Whether nodes were killed or paused.
+    pub has_outages: bool,
     /// How many there are.
     pub runs: u64,
     /// The seed of the first.
@@ -68,9 +70,18 @@ impl RunGroups {
             outcome.partitions.iter().map(|partition| partition.shape.name()).collect();
         shapes.sort_unstable();
         shapes.dedup();
-        let with = if shapes.is_empty() { NO_PARTITION.into() } else { shapes.join(" and ") };
+        let has_outages = outcome.kills + outcome.pauses > 0;
+        let faults =
+            [("partitions", shapes.len()), ("kills", outcome.kills), ("pauses", outcome.pauses)];
+        let faults = faults.into_iter().filter(|(_, count)| *count > 0).map(|(name, _)| name);
+        let with = match shapes[..] {
+            _ if has_outages => joined(faults, "and"),
+            [] => NO_PARTITION.into(),
+            _ => shapes.join(" and "),
+        };
         let group = self.passed.entry(with.clone()).or_insert_with(|| PassedRuns {
             with,
+            has_outages,
             first: outcome.seed,
             ..PassedRuns::default()
         });
@@ -98,11 +109,11 @@ impl RunGroups {
 }
 
 impl PassedRuns {
-    /// What partitions they had, as in `runs with the partition shape one`.
+    /// What faults they had, as in `runs with the partition shape one`.
     pub fn partitions(&self) -> String {
         let shapes = if self.with.contains(" and ") { "shapes" } else { "shape" };
         match self.with.as_str() {
-            NO_PARTITION => NO_PARTITION.to_owned(),
+            with if self.has_outages || with == NO_PARTITION => with.to_owned(),
             with => format!("the partition {shapes} {with}"),
         }
     }

@@ -59,6 +59,12 @@ pub struct SeedOutcome {
     pub stable_max_millis: Option<u64>,
     /// The partitions.
     pub partitions: Vec<PartitionOutcome>,
+    /// How often a node was killed.
+    #[serde(default)]
+    pub kills: usize,
+    /// How often a node was paused.
+    #[serde(default)]
+    pub pauses: usize,
     /// How long nodes kept the simulation waiting in real time, if it did hardly anything else.
     #[serde(skip)]
     pub slept: Duration,

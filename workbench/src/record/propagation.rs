@@ -39,12 +39,17 @@ impl Propagation {
 
     /// A client's broadcast of value number `value` is delivered to a node.
     pub fn broadcast(&mut self, value: usize, node: usize, time: Time) {
+        self.issue(value, time);
+        self.reached(value, node, time);
+    }
+
+    /// A client broadcasts value number `value`, whether or not that arrives.
+    pub fn issue(&mut self, value: usize, time: Time) {
         // Values are issued in order, so this adds at most one.
         while self.values.len() <= value {
             let nodes = FixedBitSet::with_capacity(self.known.len());
             self.values.push(Coverage { started: time, nodes, complete: None });
         }
-        self.reached(value, node, time);
     }
 
     /// A message from another node or from a service is delivered to `node`.
@@ -100,11 +105,13 @@ impl Propagation {
     /// The longest time that a value took to get to the last node, counted from `heal` or, if that
     /// is later, from its broadcast; none if some node lacks a value still.
     pub fn converged_after(&self, heal: Time) -> Option<Duration> {
-        let times = self.values.iter().map(|reach| {
-            let complete = reach.complete?;
-            Some(complete.since(reach.started.max(heal)))
-        });
-        times.collect::<Option<Vec<_>>>().map(|times| times.into_iter().max().unwrap_or_default())
+        self.values.iter().all(|reach| reach.complete.is_some()).then(|| self.slowest_after(heal))
+    }
+
+    /// The same of those values that did get to the last node.
+    pub fn slowest_after(&self, heal: Time) -> Duration {
+        let took = |reach: &Coverage| Some(reach.complete?.since(reach.started.max(heal)));
+        self.values.iter().filter_map(took).max().unwrap_or_default()
     }
 
     /// How many values that partition dropped a copy of, and how many of these reached every node before

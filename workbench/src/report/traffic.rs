@@ -105,7 +105,13 @@ impl Traffic {
                 self.dropped.add(place(at));
                 self.dropped_by.get_mut(partition).into_iter().for_each(|count| *count += 1);
             }
-            Fate::Lost { at } | Fate::Missed { at } => self.dropped.add(place(at)),
+            Fate::Lost { at } => self.dropped.add(place(at)),
+            Fate::Missed { at } => {
+                self.dropped.add(place(at));
+                if let Some(value) = self.handed_over(line) {
+                    self.propagation.issue(value, at);
+                }
+            }
             Fate::UnderWay => self.under_way += 1,
         }
     }
@@ -123,14 +129,18 @@ impl Traffic {
             .map_or(at, |first| Time::from_millis((first as f64 * self.stretch * 1e3) as i64))
     }
 
+    /// The value that a client hands over in that message, if it is such a one.
+    fn handed_over(&self, line: &JournalLine) -> Option<usize> {
+        let Endpoint::Client(_) = self.nodes.endpoint(&line.src)? else { return None };
+        self.workload.values()?.value_in(line.body)
+    }
+
     /// Notes which values a delivered message brought. The journal has messages in the order of
     /// their ends, as [`Propagation`] requires.
     fn propagation(&mut self, line: &JournalLine, at: Time) {
         match (self.nodes.endpoint(&line.src), self.nodes.endpoint(&line.dest)) {
             (Some(Endpoint::Client(_)), Some(Endpoint::Node(node))) => {
-                if let Some(value) =
-                    self.workload.values().and_then(|values| values.value_in(line.body))
-                {
+                if let Some(value) = self.handed_over(line) {
                     self.propagation.broadcast(value, node, at);
                 }
             }

@@ -16,6 +16,7 @@ use crate::judge::check;
 use crate::options::Options;
 use crate::output::seed_outcome::{PartitionOutcome, SeedOutcome};
 use crate::record::journal::Journal;
+use crate::record::outages::{Outage, OutageKind, outages};
 use crate::record::partitions::PartitionSpan;
 use crate::record::recording::Recording;
 use crate::simulation::shrink::FailureKind;
@@ -35,10 +36,9 @@ impl SeedOutcome {
         let missed = results.targets.iter().filter(|target| target.verdict() != Verdict::Valid);
         let values = results.workload.values();
         let latencies = values.and_then(|values| values.set_full.stable_latencies);
-        let last_heal = recording.partitions.last().map_or(Some(Time::ZERO), |cut| cut.until);
-        let converged = last_heal
-            .filter(|_| recording.propagation.values() > 0)
-            .and_then(|heal| recording.propagation.converged_after(heal));
+        let outages = outages(&recording.history);
+        let count = |kind| outages.iter().filter(|outage| outage.kind == kind).count();
+        let converged = values.and_then(|values| converged(&recording, &outages, values));
         let (messages, logs) = (&results.net.traffic, results.workload.logs());
         SeedOutcome {
             seed,
@@ -64,6 +64,8 @@ impl SeedOutcome {
                 .iter()
                 .map(|cut| PartitionOutcome::of(cut, &recording))
                 .collect(),
+            kills: count(OutageKind::Killed),
+            pauses: count(OutageKind::Paused),
             slept,
         }
     }
@@ -91,6 +93,23 @@ impl PartitionOutcome {
             until: *until,
             dropped,
             delivered_before_heal,
+        }
+    }
+}
+
+/// How long values took to reach every node after the last partition or outage; none if some never did.
+fn converged(
+    recording: &Recording,
+    outages: &[Outage],
+    values: &ValuesResults,
+) -> Option<Duration> {
+    let propagation = Some(&recording.propagation).filter(|all| all.values() > 0)?;
+    let heal = recording.partitions.last().map_or(Some(Time::ZERO), |cut| cut.until)?;
+    match outages.iter().filter_map(|outage| outage.until).max() {
+        None => propagation.converged_after(heal),
+        // A value that was never acknowledged may die with its node, and one that had arrived may be lost again.
+        Some(back) => {
+            values.incomplete.is_empty().then(|| propagation.slowest_after(heal.max(back)))
         }
     }
 }

@@ -11,6 +11,7 @@ use crate::record::journal::Fate;
 use crate::report::message_window::{MessageWindow, Subject, Window};
 use crate::time::Time;
 use crate::workload::explanation::{Explanation, Focus, FocusMessages};
+use crate::workload::values::MissingValue;
 
 /// About this many messages are enough.
 const MIN_MESSAGES: usize = 40;
@@ -45,7 +46,17 @@ pub fn busiest_window(
         .or_else(|| messages.first())
         .map_or(message_window.window.from, |message| message.sent);
     let messages: Vec<_> = messages.iter().filter(|message| message.sent >= first).collect();
-    (Window { from: first, to: end(&messages, first) }, subject)
+    let mut to = end(&messages, first);
+    if let Some(kill) = fatal_kill(explanation).filter(|_| messages.len() <= MAX_MESSAGES) {
+        to = to.max(kill + kill.since(first) / 4);
+    }
+    (Window { from: first, to }, subject)
+}
+
+/// When the value that is explained first was first lost with a node, if it was. No message shows that.
+fn fatal_kill(explanation: &Explanation) -> Option<Time> {
+    let missing = *explanation.of::<MissingValue>().first()?;
+    missing.lacking.iter().filter_map(|lacking| Some(lacking.kill.as_ref()?.from)).min()
 }
 
 /// The value, id or echo that is explained first, unless its messages are not among these.

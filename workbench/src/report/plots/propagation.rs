@@ -7,6 +7,7 @@ use super::frame::{Across, Frame, Item, duration, end};
 use super::marks::{Mark, MarkShape, colour, thinned};
 use super::ticks::{Tick, ticks};
 use crate::output::run_info::RunInfo;
+use crate::record::outages::OutageKind;
 use crate::record::propagation::Propagation;
 
 const REACHED: Mark = Mark { shape: MarkShape::Dot, colour: colour::BLUE };
@@ -53,7 +54,7 @@ pub fn plot(info: &RunInfo, propagation: &Propagation) -> io::Result<Plot> {
     let drawn = marks.len() + missed.len();
     let content = marks.into_iter().map(|place| Item::Mark(REACHED, place));
     let content = content.chain(missed.into_iter().map(|place| Item::Mark(MISSED, place)));
-    let note = match reached.len() + all_missed {
+    let mut note = match reached.len() + all_missed {
         all if all == drawn => {
             "A mark for each value, above the moment it was broadcast.".to_owned()
         }
@@ -62,6 +63,9 @@ pub fn plot(info: &RunInfo, propagation: &Propagation) -> io::Result<Plot> {
              values in one place share a mark."
         ),
     };
+    if info.outages.iter().any(|outage| outage.kind == OutageKind::Killed) {
+        note += " A node that was killed may have lost it again.";
+    }
     let frame = Frame {
         across: Across::Time(info),
         title: "How long each value took to reach every node",

@@ -94,6 +94,16 @@ impl Reason for MissingValue {
         paragraph
     }
 
+    /// If no copy was sent, an earlier outage of either end may be why.
+    fn suspects(&self) -> Vec<(String, Time)> {
+        let unsent = self
+            .lacking
+            .iter()
+            .filter(|lacking| !self.unsent && !lacking.had_it() && lacking.sent == 0);
+        let ends = unsent.flat_map(|lacking| [&self.asked.node, &lacking.node]);
+        ends.map(|node| (node.clone(), self.asked.time)).collect()
+    }
+
     fn focus(&self) -> Focus {
         let words = format!("what became of value {}", self.value);
         Focus { words, messages: FocusMessages::Value(self.value) }
