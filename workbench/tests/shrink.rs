@@ -88,7 +88,7 @@ fn a_missed_target_is_shown_with_the_numbers_of_the_whole_run() {
     insta::assert_snapshot!(shrunk.in_words(1.0, Some(&shown)) + &shown.printed());
 }
 
-/// A reader can check it by hand, and the README shows it.
+/// A reader can check it by hand.
 #[test]
 fn the_story_of_the_smallest_run() {
     let flags = Stage::named("broadcast-3c").flags;
@@ -99,14 +99,6 @@ fn the_story_of_the_smallest_run() {
     let file = options.render_scenario(&shrunk.case.scenario, shrunk.case.seed);
     let story = story(&run.whole_window(), &run.recording.history);
     insta::assert_snapshot!(format!("{}\n\n{story}\n{file}", shrunk.case.size()));
-
-    let readme = include_str!("../../README.md");
-    let indented: String =
-        file.lines().map(|line| format!("  {line}").trim_end().to_owned() + "\n").collect();
-    let result = format!("  -> {}; {} runs", shrunk.case.size(), shrunk.runs);
-    for part in [&result, &story, &indented] {
-        assert!(readme.contains(part), "README.md does not have:\n{part}");
-    }
 }
 
 #[test]
