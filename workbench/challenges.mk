@@ -39,5 +39,10 @@ txn-6b       = -w txn-rw-register --time-limit 20 --rate 1000 --concurrency 2n -
 txn-6b_targets = --strict --max-staleness 2000 --final-reads --max-writes-per-key 4
 txn-6c       = -w txn-rw-register --time-limit 20 --rate 1000 --concurrency 2n --node-count 2 --consistency-models read-committed --availability total --nemesis partition
 txn-6c_targets = --strict --max-staleness 2000 --final-reads --max-writes-per-key 4
+# Nodes that crash. A client of a dead node waits for 5 s, so it takes many to keep the others busy.
+ids-restart  = -w unique-ids --node-count 3 --concurrency 100n --time-limit 20 --rate 100 --nemesis partition,kill,pause --nemesis-interval 0.5
+ids-restart_targets = --availability total --excuse-outages
+broadcast-restart = -w broadcast --node-count 5 --concurrency 6n --time-limit 20 --rate 10 --nemesis partition,kill,pause --nemesis-interval 1
+broadcast-restart_targets = --strict --availability total --excuse-outages
 # For those who go on: a store of their own. Maelstrom needs a number of clients that it can divide among keys.
 lin-kv       = -w lin-kv --node-count 3 --concurrency 2n --time-limit 20 --rate 50 --nemesis partition

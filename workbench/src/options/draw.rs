@@ -78,9 +78,10 @@ const OF_VALUES_WITH_FAULTS: [ShortRun; 4] =
     [(2.0, 20, Uniform), (2.0, 100, Exponential), (5.0, 100, Uniform), (10.0, 100, Exponential)];
 
 impl Options {
-    /// The options of the run of that seed: with `--draw`, they have the conditions that it draws.
+    /// The options of the run of that seed: with `--draw`, they have the conditions that it draws, and with
+    /// `--faults` its faults.
     pub fn for_seed(&self, seed: u64) -> Options {
-        let mut drawn = self.clone();
+        let mut drawn = self.clone().with_faults_of(seed);
         if self.is_drawing() {
             drawn.draw(RunKind::of(seed), &mut random::generator(seed, "conditions"));
             if drawn != *self {
@@ -208,7 +209,8 @@ impl Options {
     fn must_answer_all(&self) -> bool {
         let is_asked =
             self.availability == Some(Availability::Total) || self.targets.max_failures == Some(0);
-        is_asked || (self.nemesis.is_empty() && self.loss == 0.0)
+        (is_asked && self.outage_kinds().is_empty())
+            || (self.nemesis.is_empty() && self.loss == 0.0)
     }
 
     /// Whether an operation needs no message between nodes, and little time to check.
@@ -218,7 +220,7 @@ impl Options {
     }
 }
 
-fn pick<T: Copy>(choices: &[T], rng: &mut StdRng) -> T {
+pub(super) fn pick<T: Copy>(choices: &[T], rng: &mut StdRng) -> T {
     choices[rng.random_range(0..choices.len())]
 }
 

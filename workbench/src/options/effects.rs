@@ -96,8 +96,15 @@ impl Options {
         if self.latency_dist.is_some() && !self.may_have_latency() {
             notes.push("--latency-dist has no effect without --latency".into());
         }
-        if self.nemesis_interval.is_some() && self.nemesis.is_empty() {
+        if self.nemesis_interval.is_some() && self.nemesis.is_empty() && self.faults.is_empty() {
             notes.push("--nemesis-interval has no effect without --nemesis".into());
+        }
+        if self.targets.excuse_outages
+            && self.faults.is_empty()
+            && self.scenario.is_none()
+            && !self.has_node_faults()
+        {
+            notes.push("--excuse-outages has no effect without kills or pauses".into());
         }
         if self.topology.is_some() && !self.workload.has_topology() {
             notes.push(format!(

@@ -1,10 +1,17 @@
-//! Which faults a run has.
+//! Which faults a run has: those of `--nemesis`, or those that `--faults` names or lets each seed draw.
+
+use std::time::Duration;
 
 use clap::ValueEnum;
+use rand::RngExt;
 
 use super::Options;
+use super::draw::pick;
+use crate::plan::node_faults::NodeNemesis;
 use crate::plan::scenario::Action;
+use crate::random;
 use crate::record::outages::OutageKind;
+use crate::time::Time;
 
 /// A fault that the nemesis can inject (`--nemesis`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -17,11 +24,93 @@ pub enum Fault {
     Pause,
 }
 
+/// What `--faults` takes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum FaultChoice {
+    /// Each seed draws which of the others it has, and how much of each.
+    Any,
+    /// A tenth of the messages are lost, or as many as --loss says.
+    Loss,
+    /// A tenth of the messages arrive twice, or as many as --duplicate says.
+    Duplicate,
+    /// Partitions.
+    Partition,
+    /// Kills.
+    Kill,
+    /// Pauses.
+    Pause,
+}
+
+impl FaultChoice {
+    /// All but `Any`. The first two need no network.
+    const EACH: [FaultChoice; 5] =
+        [Self::Kill, Self::Pause, Self::Partition, Self::Loss, Self::Duplicate];
+
+    fn of_nemesis(self) -> Option<Fault> {
+        match self {
+            FaultChoice::Partition => Some(Fault::Partition),
+            FaultChoice::Kill => Some(Fault::Kill),
+            FaultChoice::Pause => Some(Fault::Pause),
+            FaultChoice::Any | FaultChoice::Loss | FaultChoice::Duplicate => None,
+        }
+    }
+}
+
 impl Options {
+    /// The same with the flags that `--faults` stands for in the run of that seed. A second call changes nothing.
+    pub(super) fn with_faults_of(mut self, seed: u64) -> Options {
+        if self.faults.is_empty() {
+            return self;
+        }
+        let mut interval = self.nemesis_interval.unwrap_or(self.time_limit / 10);
+        let (mut loss, mut duplicate) = (0.1, 0.1);
+        if self.faults.contains(&FaultChoice::Any) {
+            let rng = &mut random::generator(seed, "faults");
+            let possible = &FaultChoice::EACH[..if self.nodes.count() == 1 { 2 } else { 5 }];
+            // One fault can hide what another would show, so every mix is as likely as any other.
+            let mix: u32 = rng.random_range(1..1 << possible.len());
+            let drawn = possible.iter().enumerate().filter(|(bit, _)| mix >> bit & 1 == 1);
+            self.faults.retain(|fault| *fault != FaultChoice::Any);
+            self.faults.extend(drawn.map(|(_, fault)| fault));
+            interval = interval * pick(&[1, 5, 10, 20], rng) / 10;
+            [loss, duplicate] = [(); 2].map(|()| pick(&[0.01, 0.05, 0.2], rng));
+        }
+        if self.faults.contains(&FaultChoice::Loss) && self.loss == 0.0 {
+            self.loss = loss;
+        }
+        if self.faults.contains(&FaultChoice::Duplicate) && self.duplicate == 0.0 {
+            self.duplicate = duplicate;
+        }
+        self.nemesis = self.faults.iter().filter_map(|fault| fault.of_nemesis()).collect();
+        self.nemesis_interval =
+            (!self.nemesis.is_empty()).then_some(interval.max(Duration::from_millis(1)));
+        // No server can answer while it is down, or keep limits that were set for a calm cluster.
+        self.targets.excuse_outages |= !self.outage_kinds().is_empty();
+        self.targets.max_msgs_per_op = None;
+        (self.targets.max_median_latency, self.targets.max_latency) = (None, None);
+        self
+    }
+
+    /// What kills and pauses nodes in the run of that seed. With `--faults`, it first gives them something to lose.
+    pub(super) fn node_nemesis(&self, seed: u64) -> NodeNemesis {
+        let calm = if self.faults.is_empty() { 0 } else { self.time_limit.as_millis() as i64 / 5 };
+        let nemesis = NodeNemesis::new(
+            &self.outage_kinds(),
+            self.nodes.count(),
+            self.nemesis_interval(),
+            seed,
+        );
+        nemesis.beginning_at(Time::from_millis(calm))
+    }
+
     /// Whether nodes may be killed or paused, by the nemesis or by the scenario.
     pub fn has_node_faults(&self) -> bool {
         let mut steps = self.scenario().into_iter().flatten().flat_map(|scenario| scenario.steps);
-        !self.outage_kinds().is_empty() || steps.any(|step| matches!(step.action, Action::Nodes(_)))
+        let hits_nodes =
+            |fault: &_| matches!(fault, FaultChoice::Any | FaultChoice::Kill | FaultChoice::Pause);
+        self.faults.iter().any(hits_nodes)
+            || !self.outage_kinds().is_empty()
+            || steps.any(|step| matches!(step.action, Action::Nodes(_)))
     }
 
     /// The outages that the nemesis causes, in whichever order they were asked for.
@@ -31,14 +120,19 @@ impl Options {
         asked.map(|(_, kind)| kind).collect()
     }
 
-    /// `, partitions, kills`
+    /// `, partitions, kills, 5% loss`
     pub(super) fn faults_in_words(&self) -> String {
-        let all = [
-            (Fault::Partition, ", partitions"),
-            (Fault::Kill, ", kills"),
-            (Fault::Pause, ", pauses"),
-        ];
-        let asked = all.into_iter().filter(|(fault, _)| self.nemesis.contains(fault));
-        asked.map(|(_, words)| words).collect()
+        if self.faults.contains(&FaultChoice::Any) {
+            return ", any faults".into();
+        }
+        // Without `any`, the seed makes no difference.
+        let Options { nemesis, faults, loss, duplicate, .. } = self.clone().with_faults_of(0);
+        let all =
+            [(Fault::Partition, "partitions"), (Fault::Kill, "kills"), (Fault::Pause, "pauses")];
+        let lasting = all.into_iter().filter(|(fault, _)| nemesis.contains(fault));
+        let shares = [(loss, "loss"), (duplicate, "duplicates")].into_iter();
+        let shares = shares.filter(|(share, _)| *share > 0.0 && !faults.is_empty());
+        let shares = shares.map(|(share, what)| format!(", {}% {what}", (share * 100.0) as f32));
+        lasting.map(|(_, what)| format!(", {what}")).chain(shares).collect()
     }
 }

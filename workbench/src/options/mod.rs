@@ -23,14 +23,13 @@ use crate::error::Error;
 use crate::names::NodeNames;
 use crate::network::{Conditions, Distribution};
 use crate::numbers::{fraction, give, interval, millis, rate, seconds, whole};
-use crate::plan::node_faults::NodeNemesis;
 use crate::plan::scenario::{Scenario, ScenarioFile, Setting};
 use crate::plan::{Draw, Plan};
 use crate::text::counted;
 use crate::workload::broadcast::topology::Topology;
 use crate::workload::{Session, SessionOptions, WorkloadKind, WorkloadOptions};
 pub use draw::Drawing;
-pub use faults::Fault;
+pub use faults::{Fault, FaultChoice};
 use maelstrom::MaelstromFlags;
 pub(crate) use mistyped::check_words;
 use names::Name;
@@ -103,6 +102,13 @@ pub struct Options {
     #[arg(long, value_name = "SECONDS", value_parser = interval)]
     #[serde(skip)]
     pub nemesis_interval: Option<Duration>,
+
+    /// Faults for any challenge, in the place of its --nemesis, separated by commas. They come and go about ten times
+    /// a run, outages are excused, and limits on messages and latency don't apply (not in Maelstrom)
+    #[arg(long, value_name = "FAULTS", value_delimiter = ',', value_parser = Name::<FaultChoice>::new(),
+        conflicts_with = "scenario")]
+    #[serde(skip)]
+    pub faults: Vec<FaultChoice>,
 
     /// The topology that the workload broadcast sends to each node [default: grid]
     #[arg(long, value_name = "NAME", value_parser = Name::<Topology>::new())]
@@ -247,13 +253,7 @@ impl Options {
             time_limit: self.time_limit,
             nemesis_interval: self.has_partitions().then(|| self.nemesis_interval()),
         };
-        let nemesis = NodeNemesis::new(
-            &self.outage_kinds(),
-            self.nodes.count(),
-            self.nemesis_interval(),
-            seed,
-        );
-        Ok(Plan::drawn(draw, seed).with_node_faults(nemesis))
+        Ok(Plan::drawn(draw, seed).with_node_faults(self.node_nemesis(seed)))
     }
 
     /// What the scenario says, if there is one.

@@ -43,6 +43,11 @@ impl NodeNemesis {
         NodeNemesis { rng, nodes, interval, time: Time::ZERO, series: series.collect() }
     }
 
+    /// The same with its first step at that time.
+    pub fn beginning_at(self, time: Time) -> NodeNemesis {
+        NodeNemesis { time, ..self }
+    }
+
     /// Any number of nodes, one, fewer than a third, a minority, a majority, or all. In a small cluster, that may be
     /// none.
     fn victims(&mut self) -> Vec<usize> {

@@ -56,7 +56,7 @@ impl fmt::Display for Caveat {
                     f,
                     "This seed gives another run each time. The first difference: {once}, and then {then}. \
                      Most often this is the order of a HashMap or HashSet, a select! without `biased;`, a clock \
-                     that is not tokio's, a thread, or a random number that is not from node.random_range."
+                     that is not tokio's, a thread, a static, or a random number that is not from node.random_range."
                 )
             }
             Caveat::Thread => f.write_str(

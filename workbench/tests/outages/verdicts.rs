@@ -1,6 +1,11 @@
 //! What the workbench finds in runs with kills and pauses, and how it says so.
 
+use std::collections::BTreeSet;
+
 use workbench::options::Options;
+use workbench::report::diagram::{busiest_window, diagram};
+use workbench::report::plots::plots;
+use workbench::report::traffic::Traffic;
 use workbench::simulation::judge_run;
 use workbench::simulation::shrink::shrink;
 use workbench::simulation::sweep::judge_seed;
@@ -125,4 +130,36 @@ fn shrinking_leaves_out_the_faults_that_are_not_needed() {
     let shrunk = shrink(&server(name), &options, seed, |_, _| true).unwrap();
     assert!(shrunk.from.contains("pause") && shrunk.from.contains("partition"), "{}", shrunk.from);
     assert_eq!(shrunk.case.size(), "2 operations, 1 node and 1 kill");
+}
+
+#[test]
+fn with_any_faults_each_seed_draws_a_mix_and_its_scenario_has_it() {
+    let name = "values::RIGHT";
+    let any = options(name, "--faults any");
+    let mix = |seed| {
+        let drawn = any.for_seed(seed);
+        assert_eq!(drawn.for_seed(seed), drawn);
+        format!("{:?}", (drawn.nemesis, drawn.loss > 0.0, drawn.duplicate > 0.0))
+    };
+    assert_eq!((1..=300).map(mix).collect::<BTreeSet<_>>().len(), 31);
+    for seed in 1..=10 {
+        let drawn = any.for_seed(seed);
+        let scenario = drawn.render_scenario(&drawn.whole_plan(seed).unwrap(), seed);
+        let journal = judge_run(server(name), &any, seed).unwrap().journal;
+        assert!(journal == run(server(name), &scenario).journal, "seed {seed}");
+    }
+}
+
+#[test]
+fn pictures_show_the_kill_that_lost_a_value() {
+    let run = run(server("values::KEEPS_ALL_IN_MEMORY"), include_str!("wrong/all-down.toml"));
+    let (window, subject) = busiest_window(&run.whole_window(), &run.explanation());
+    let svg = diagram(&run.window(window).about(subject), &[]);
+    for words in
+        ["<title>n0 was killed at 0.900 s and restarted at 1.000 s", "its receiver is down"]
+    {
+        assert!(svg.contains(words), "{words}");
+    }
+    let traffic = Traffic::read(&run.info, run.journal.as_bytes()).unwrap();
+    assert!(plots(&run.info, &[], &traffic).unwrap()[0].svg.contains("nodes down"));
 }

@@ -37,6 +37,10 @@ fn every_mistake_is_named_with_its_line() {
         "{ at = 1, partition = [\"n0 -> n9\"] }",
         "{ at = 1, partition = \"n0 -> \" }",
         "{ at = 1, partition = [] }",
+        "{ at = 1, kill = 'n9' }",
+        "{ at = 1, start = true }",
+        "{ at = 1, pause = '' }",
+        "{ at = 1, kill = 'n0', pause = 'n1' }",
         "{ at = 2, heal = true }, { at = 1, heal = true }",
         "{ at = 1, node = \"n0\", op = \"broadcast\", value = 0 }, \
          { at = 2, node = \"n1\", op = \"broadcast\", value = 0 }",
