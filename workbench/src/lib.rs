@@ -17,6 +17,7 @@ pub mod error;
 mod fields;
 pub mod json_key;
 pub mod judge;
+pub mod lab;
 pub mod local_server;
 pub mod names;
 pub mod network;

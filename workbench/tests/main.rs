@@ -10,6 +10,7 @@ mod draw;
 mod earlier_stages;
 mod explain;
 mod known_bad;
+mod lab;
 mod makefile;
 mod outages;
 mod page;

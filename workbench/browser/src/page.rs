@@ -4,10 +4,11 @@ use std::cell::Cell;
 use std::path::Path;
 
 use chromiumoxide::cdp::browser_protocol::emulation::{
-    MediaFeature, SetDeviceMetricsOverrideParams,
+    MediaFeature, SetDeviceMetricsOverrideParams, SetTouchEmulationEnabledParams,
 };
 use chromiumoxide::cdp::browser_protocol::input::{
-    DispatchKeyEventParams, DispatchKeyEventType as KeyType,
+    DispatchKeyEventParams, DispatchKeyEventType as KeyType, DispatchTouchEventParams,
+    DispatchTouchEventType as TouchType, TouchPoint,
 };
 use chromiumoxide::cdp::browser_protocol::log::{EventEntryAdded, LogEntryLevel};
 use chromiumoxide::cdp::browser_protocol::network::{EnableParams, EventRequestWillBeSent};
@@ -149,12 +150,28 @@ impl Page {
 
     /// Clicks the first element that `selector` finds, where it is on the screen.
     pub async fn click(&self, selector: &str) -> Result<()> {
+        self.in_view(selector).await?.click().await?;
+        Ok(())
+    }
+
+    /// Taps it with a finger. From then on, the page is on a touch screen.
+    pub async fn tap(&self, selector: &str) -> Result<()> {
+        self.page.execute(SetTouchEmulationEnabledParams::new(true)).await?;
+        self.wait_for(&format!("document.querySelector({selector:?})?.checkVisibility()")).await?;
+        let point = self.in_view(selector).await?.clickable_point().await?;
+        let finger = vec![TouchPoint::new(point.x, point.y)];
+        for kind in [TouchType::TouchStart, TouchType::TouchEnd] {
+            self.page.execute(DispatchTouchEventParams::new(kind, finger.clone())).await?;
+        }
+        Ok(())
+    }
+
+    async fn in_view(&self, selector: &str) -> Result<chromiumoxide::Element> {
         let element = self.page.find_element(selector).await?;
         // A page may scroll smoothly, and then the element would not yet be where it is clicked.
         let scroll = "function() { this.scrollIntoView({ block: 'center', behavior: 'instant' }) }";
         element.call_js_fn(scroll, false).await?;
-        element.click().await?;
-        Ok(())
+        Ok(element)
     }
 
     /// Presses and releases a key, named as in a `KeyboardEvent`: `Tab`, `ArrowRight`, `l`, ` `.

@@ -1,7 +1,7 @@
 //! Opens a page in the browser of whoever sits at this machine.
 
 use std::env;
-use std::path::Path;
+use std::ffi::OsStr;
 use std::process::Stdio;
 use std::time::Duration;
 
@@ -25,14 +25,14 @@ pub fn has_display() -> bool {
 
 /// Opens a page in the browser that `BROWSER` names, as `cargo doc --open` does, or in the user's own. False if there is
 /// none.
-pub fn open(page: &Path) -> bool {
+pub fn open(page: impl AsRef<OsStr>) -> bool {
     let chosen = env::var("BROWSER").unwrap_or_default();
     // Several may be named, with colons between them.
     let chosen = chosen.split(':').filter(|browser| !browser.trim().is_empty());
     let all = chosen.chain(OPENERS);
     block_on(async {
         for browser in all {
-            if opens(browser, page).await {
+            if opens(browser, page.as_ref()).await {
                 return Ok(true);
             }
         }
@@ -42,7 +42,7 @@ pub fn open(page: &Path) -> bool {
 }
 
 /// Starts a browser, and lets it run. False if it cannot be started or fails at once.
-async fn opens(browser: &str, page: &Path) -> bool {
+async fn opens(browser: &str, page: &OsStr) -> bool {
     let mut words = browser.split_whitespace();
     let mut command = Command::new(words.next().unwrap_or_default());
     // As in `firefox --new-window %s`.

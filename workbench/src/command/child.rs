@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use std::process::{ExitStatus, Stdio};
 
 use rustix::process::{Pid, Signal, kill_process_group};
-use tokio::io::{AsyncBufReadExt, AsyncReadExt, BufReader};
+use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::Command;
 
 use crate::error::Error;
@@ -30,8 +30,13 @@ const MAX_STDERR: usize = 1_000_000;
 ///
 /// Fails if it cannot be started.
 pub async fn run(command: &mut Command) -> Result<Finished, Error> {
+    run_with_input(command, &[]).await
+}
+
+/// The same for a program that reads `input` from its stdin.
+pub async fn run_with_input(command: &mut Command, input: &[u8]) -> Result<Finished, Error> {
     let mut stdout = String::new();
-    let finished = run_by_line(command, |line| {
+    let finished = run_by_line(command, input, |line| {
         stdout.extend([line, "\n"]);
         ControlFlow::Continue(())
     });
@@ -42,13 +47,22 @@ pub async fn run(command: &mut Command) -> Result<Finished, Error> {
 /// The same, and hands over each line of its stdout at once. The program is killed when it has said enough.
 pub async fn run_by_line(
     command: &mut Command,
+    input: &[u8],
     mut each: impl FnMut(&str) -> ControlFlow<()>,
 ) -> Result<Finished, Error> {
-    command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let program = command.as_std().get_program().display().to_string();
     let mut child = command.process_group(0).spawn().map_err(Error::path("run", &program))?;
     let mut group = KilledGroup(child.id().and_then(|id| Pid::from_raw(id as i32)));
     let (stdout, stderr) = (child.stdout.take(), child.stderr.take());
+    let stdin = child.stdin.take();
+    let feed = async {
+        if let Some(mut stdin) = stdin {
+            // A program that ends before it has read everything says why itself.
+            let _ = stdin.write_all(input).await;
+        }
+        Ok(())
+    };
     let listen = async {
         let Some(stdout) = stdout else { return Ok(()) };
         let (mut stdout, mut line) = (BufReader::new(stdout), vec![]);
@@ -72,7 +86,7 @@ pub async fn run_by_line(
         }
         io::Result::Ok(())
     };
-    tokio::try_join!(listen, complain).map_err(Error::path("listen to", &program))?;
+    tokio::try_join!(feed, listen, complain).map_err(Error::path("listen to", &program))?;
     let status = child.wait().await.map_err(Error::path("wait for", &program))?;
     // Its number may soon be another's.
     group.0 = None;

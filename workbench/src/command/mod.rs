@@ -7,6 +7,7 @@ mod child;
 pub mod compare;
 pub mod diagram;
 pub mod exit;
+mod lab;
 mod maelstrom;
 mod name;
 pub mod new;

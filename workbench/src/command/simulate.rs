@@ -8,6 +8,7 @@ use common::Handler;
 
 use super::arguments::parse;
 use super::exit::{HELP_WIDTH, exit};
+use super::lab;
 use super::outcomes::OutcomesArguments;
 use super::own_stdout::OwnStdout;
 use super::prune::print_hint;
@@ -35,6 +36,8 @@ enum SimulateCommand {
     Shrink(Box<ShrinkArguments>),
     #[command(hide = true)]
     Outcomes(Box<OutcomesArguments>),
+    #[command(hide = true)]
+    Lab,
 }
 
 /// Simulates one run, and judges it
@@ -60,12 +63,21 @@ fn simulate_program(program: Program) -> ExitCode {
     match parse() {
         Ok(SimulateCommand::Test(arguments)) => exit(test(program, arguments.options)),
         Ok(SimulateCommand::Sweep(arguments)) => exit(arguments.run(&program)),
-        Ok(SimulateCommand::Shrink(arguments)) => {
-            exit(arguments.run(&program).and_then(|smallest| test(program, smallest)))
-        }
+        Ok(SimulateCommand::Shrink(arguments)) => exit(shrink(program, &arguments)),
         Ok(SimulateCommand::Outcomes(arguments)) => exit(arguments.run(&program)),
+        Ok(SimulateCommand::Lab) => exit(lab::answer(&program)),
         Err(status) => status,
     }
+}
+
+fn shrink(program: Program, arguments: &ShrinkArguments) -> Result<u8, Error> {
+    let smallest = arguments.run(&program)?;
+    let lab = lab::command_for(&smallest);
+    let status = test(program, smallest)?;
+    if let Some(lab) = lab.filter(|_| status == Verdict::Invalid.exit_status()) {
+        print_stderr(&format!("\nPlay with it: {lab}"));
+    }
+    Ok(status)
 }
 
 fn test(program: Program, mut options: Options) -> Result<u8, Error> {

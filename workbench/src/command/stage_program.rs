@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use tokio::process::Command;
 
 use super::child::{self, Finished};
-use crate::error::Error;
+use crate::error::{Error, WRONG_ARGUMENTS};
 use crate::output::seed_outcome::SeedOutcome;
 
 /// The folder in which cargo puts examples, unless its settings name another.
@@ -44,6 +44,30 @@ impl StageProgram {
         child::run(&mut self.command(name, arguments)).await
     }
 
+    /// Has a [`Question`](crate::lab::Question) of the lab answered. Both are JSON.
+    ///
+    /// Fails with [`Error::Asked`] if the question is wrong, and with another error if the run does not end.
+    pub async fn ask(&self, question: &[u8]) -> Result<String, Error> {
+        const LAST_LINES: usize = 5;
+        let Finished { status, stdout, stderr } =
+            child::run_with_input(Command::new(&self.simulate).arg("lab"), question).await?;
+        let why = match stdout.trim() {
+            "" => {
+                let lines: Vec<&str> = stderr.lines().collect();
+                format!(
+                    "{status}\n\n{}",
+                    lines[lines.len().saturating_sub(LAST_LINES)..].join("\n")
+                )
+            }
+            _ if status.success() => return Ok(stdout),
+            why if status.code() == Some(WRONG_ARGUMENTS.into()) => {
+                return Err(Error::Asked(why.into()));
+            }
+            why => why.to_owned(),
+        };
+        Err(Error::System { doing: "finish the run".into(), source: io::Error::other(why) })
+    }
+
     /// Simulates as many seeds, and hands over how each ended, in their order, until `each` has seen enough.
     /// Gives why the program ended if it did so before.
     pub async fn sweep(
@@ -55,7 +79,7 @@ impl StageProgram {
         let arguments = [flags, &["--seeds".to_owned(), seeds.to_string()]].concat();
         let mut command = self.command("outcomes", &arguments);
         let (mut left, mut is_enough) = (seeds, false);
-        let finished = child::run_by_line(&mut command, |line| {
+        let finished = child::run_by_line(&mut command, &[], |line| {
             let Ok(outcome) = SeedOutcome::read(line) else { return ControlFlow::Continue(()) };
             left = left.saturating_sub(1);
             let goes_on = each(outcome);

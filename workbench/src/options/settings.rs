@@ -31,8 +31,12 @@ impl Options {
     ///
     /// Fails if the scenario is wrong. The error names the line.
     pub fn of_scenario(file: ScenarioFile) -> Result<Options, Error> {
-        let flags = Options::flags_of_scenario(&file)?;
-        let options = Options::parse(flags.iter().map(String::as_str));
+        let parse = |flags: Vec<String>| Options::parse(flags.iter().map(String::as_str));
+        let options = match file.flags(&keys(), |_| Ok(())).map(parse) {
+            Ok(Ok(options)) => Ok(options),
+            // Checking the flags one by one is slower, and finds the line.
+            _ => parse(Options::flags_of_scenario(&file)?),
+        };
         let options = options.map_err(|error| Error::Asked(error.to_string()))?;
         let options = Options { scenario: Some(file), ..options };
         options.check()?;
@@ -56,7 +60,7 @@ impl Options {
     }
 
     /// The flags that are not as they would be without them, by name, in the order of the help.
-    fn settings(&self, seed: u64) -> Vec<(String, String)> {
+    pub(crate) fn settings(&self, seed: u64) -> Vec<(String, String)> {
         let seed = (seed != DEFAULT_SEED).then_some(seed);
         let mut given = given(&Options { seed, ..self.clone() });
         let settings = keys().into_iter().filter_map(|flag| {

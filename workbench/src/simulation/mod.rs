@@ -254,7 +254,7 @@ impl JudgedRun {
 }
 
 /// The text of a journal that another thread writes.
-struct InMemory(Arc<Mutex<Vec<u8>>>);
+pub(crate) struct InMemory(pub Arc<Mutex<Vec<u8>>>);
 
 impl Write for InMemory {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {

@@ -13,6 +13,7 @@ mod files;
 mod flags;
 mod floods;
 mod good_runs;
+mod lab;
 mod lines;
 mod logs;
 mod nodes;
@@ -73,6 +74,7 @@ fn main() -> ExitCode {
         simulated::tests(),
         watch::tests(),
         outages::tests(),
+        lab::tests(),
         ends::tests(),
         replies::tests(),
         report::tests(),

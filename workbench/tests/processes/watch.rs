@@ -46,9 +46,9 @@ echo $source >built
 const FLAGS: &str = "-- -w broadcast --node-count 2 --time-limit 2";
 
 /// A `workbench watch` in a folder of its own, and its page.
-struct Watch {
+pub struct Watch {
     running: Running,
-    folder: PathBuf,
+    pub folder: PathBuf,
     address: String,
 }
 
@@ -97,7 +97,7 @@ fn in_workspace(source: &str, arguments: &str) -> Bench {
 
 impl Watch {
     /// Starts it on a stage with that source.
-    fn start(source: &str) -> Watch {
+    pub fn start(source: &str) -> Watch {
         Watch::start_with(source, FLAGS)
     }
 
@@ -114,25 +114,47 @@ impl Watch {
         Watch { running, folder, address }
     }
 
-    fn save(&self, source: &str) {
+    pub fn save(&self, source: &str) {
         fs::write(self.folder.join("my-stage/src/lib.rs"), source).expect("a file");
     }
 
     /// What the server says to a request for that path, without its head.
     fn get(&self, path: &str) -> String {
-        self.send("GET", path, "")
+        let (status, body) = self.send("GET", path, &[&format!("Host: {}", self.address)], "");
+        assert_eq!(status, 200, "{path}: {body}");
+        body
     }
 
-    /// The same for any method, with more headers.
-    fn send(&self, method: &str, path: &str, headers: &str) -> String {
+    /// Sends what the page would. Gives the status and the body of the answer.
+    pub fn post(&self, path: &str, body: &Json) -> (u16, String) {
+        let [host, origin, token] = self.headers_of_page();
+        self.send("POST", path, &[&host, &origin, &token], &body.to_string())
+    }
+
+    pub fn headers_of_page(&self) -> [String; 3] {
+        let (address, state) = (&self.address, self.state());
+        let token = state["token"].as_str().expect("a token");
+        [
+            format!("Host: {address}"),
+            format!("Origin: http://{address}"),
+            format!("X-Token: {token}"),
+        ]
+    }
+
+    /// Sends any request. Gives the status and the body of the answer.
+    pub fn send(&self, method: &str, path: &str, headers: &[&str], body: &str) -> (u16, String) {
         let mut stream = TcpStream::connect(&self.address).expect("a connection");
-        write!(stream, "{method} {path} HTTP/1.1\r\nHost: {}\r\n{headers}\r\n", self.address)
-            .expect("a request");
+        let (headers, length) = (headers.join("\r\n"), body.len());
+        write!(
+            stream,
+            "{method} {path} HTTP/1.1\r\n{headers}\r\nContent-Length: {length}\r\n\r\n{body}"
+        )
+        .expect("a request");
         let mut answer = String::new();
         stream.read_to_string(&mut answer).expect("an answer");
         let (head, body) = answer.split_once("\r\n\r\n").expect("a head");
-        assert!(head.starts_with("HTTP/1.1 200 "), "{path}: {head}");
-        body.to_owned()
+        let status = head.split(' ').nth(1).and_then(|status| status.parse().ok());
+        (status.expect("a status"), body.to_owned())
     }
 
     /// What the page knows now.
@@ -141,7 +163,7 @@ impl Watch {
     }
 
     /// Waits for the end of a round of that kind, and gives what the page knows then.
-    fn wait_for(&self, kind: &str) -> Json {
+    pub fn wait_for(&self, kind: &str) -> Json {
         wait_until(kind, || {
             let state = self.state();
             (state["doing"].is_null() && state["kind"] == kind).then_some(state)
@@ -160,7 +182,7 @@ impl Watch {
     }
 
     /// Presses Ctrl-C.
-    fn end(self) -> Finished {
+    pub fn end(self) -> Finished {
         self.running.signal(Signal::INT);
         let finished = self.running.finish();
         assert_eq!(finished.code, Some(0), "{}", finished.stderr);
@@ -215,9 +237,7 @@ fn a_stage_that_meets_its_challenge_can_go_on_to_the_next() {
     let state = watch.wait_for("valid");
     assert_eq!(state["title"], "my-stage under small");
     assert_eq!(state["next"], "large");
-    let token = state["token"].as_str().expect("a token");
-    let headers = format!("Origin: http://{}\r\nX-Token: {token}\r\n", watch.address);
-    watch.send("POST", "/next", &headers);
+    assert_eq!(watch.post("/next", &Json::Null).0, 200);
     let is_next = || (watch.state()["title"] == "my-stage under large").then_some(());
     wait_until("the next challenge", is_next);
     assert_eq!(watch.wait_for("valid")["next"], Json::Null, "it was the last");

@@ -6,6 +6,7 @@ mod book;
 mod checks;
 mod diagram;
 mod index;
+mod lab;
 mod looks;
 mod replay;
 mod report;
@@ -50,6 +51,7 @@ fn main() -> Result<ExitCode> {
         replay::tests,
         report::tests,
         watch::tests,
+        lab::tests,
         book::tests,
     ];
     let tests = modules.iter().flat_map(|tests| tests(runtime.handle(), &browser)).collect();

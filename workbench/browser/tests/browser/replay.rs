@@ -2,7 +2,7 @@
 
 use browser_tests::{Browser, Page, Result, View};
 
-use crate::runs::{INVALID, Run, VALID};
+use crate::runs::{INVALID, KILLED, Run, VALID};
 
 crate::tests![
     the_player_plays_steps_and_scrubs,
@@ -10,6 +10,7 @@ crate::tests![
     keys_do_what_buttons_do_and_do_not_reach_the_page,
     reduced_motion_is_respected,
     a_link_points_at_a_moment,
+    a_killed_node_is_down_and_its_values_are_in_doubt,
 ];
 
 /// The player's time, in seconds.
@@ -126,5 +127,19 @@ async fn reduced_motion_is_respected(browser: &Browser) -> Result<()> {
 async fn a_link_points_at_a_moment(browser: &Browser) -> Result<()> {
     let page = open(browser, INVALID, View::DESK, "#t=4.06").await?;
     assert!((page.evaluate::<f64>(TIME).await? - 4.06).abs() < 0.001);
+    page.close().await
+}
+
+async fn a_killed_node_is_down_and_its_values_are_in_doubt(browser: &Browser) -> Result<()> {
+    let page = open(browser, KILLED, View::DESK, "#t=2").await?;
+    let is_in_doubt = "document.querySelector('.replay-values').ariaLabel.includes('≥')";
+    assert!(!shown(&page).await?.contains("Down: ") && !page.evaluate::<bool>(is_in_doubt).await?);
+    page.run(&format!("{TIME} = document.querySelector('run-replay').trace.kills.at(-1).from"))
+        .await?;
+    page.click(".replay-lost").await?;
+    let words = shown(&page).await?;
+    assert!(words.contains("Down: n") && words.contains(" is lost, because n"));
+    assert!(page.evaluate::<bool>(is_in_doubt).await?);
+    page.screenshot("replay-killed").await?;
     page.close().await
 }

@@ -42,6 +42,15 @@ pub const VALID: Run = Run {
     status: 0,
 };
 
+/// 3c while nodes are killed, which makes them forget.
+pub const KILLED: Run = Run {
+    name: "killed",
+    flags: "-w broadcast --node-count 3 --time-limit 10 --strict --nemesis kill,pause --nemesis-interval 2",
+    seed: 2,
+    status: 1,
+    ..VALID
+};
+
 /// Many seeds of 3b in them, of which some fail.
 pub const SWEEP: Run = Run { name: "sweep", seeds: Some(40), seed: 1, ..INVALID };
 

@@ -40,19 +40,19 @@ const MANIFEST: &str =
     "[package]\nname = \"my-stage\"\n\n[package.metadata.stage]\nflags = \"$(small)\"\n";
 
 /// A `workbench watch` on a stage in a temporary folder; ended with this.
-struct Watch {
+pub struct Watch {
     workbench: Child,
-    folder: TempDir,
-    address: String,
+    pub folder: TempDir,
+    pub address: String,
 }
 
 impl Watch {
     /// Starts it on a stage that is the same as that one.
-    fn start(stage: &str) -> Result<Watch> {
+    pub fn start(stage: &str) -> Result<Watch> {
         Watch::start_with(stage, &format!("-- {FLAGS}"))
     }
 
-    fn start_with(stage: &str, flags: &str) -> Result<Watch> {
+    pub fn start_with(stage: &str, flags: &str) -> Result<Watch> {
         let (folder, built) = (tempfile::tempdir()?, built()?);
         let path = folder.path();
         for folder in ["my-stage/src", "common", "workbench"] {
@@ -91,7 +91,7 @@ impl Watch {
         Ok(Watch { workbench, folder, address })
     }
 
-    fn save(&self, source: &str) -> Result<()> {
+    pub fn save(&self, source: &str) -> Result<()> {
         Ok(fs::write(self.folder.path().join("my-stage/src/lib.rs"), source)?)
     }
 

@@ -3,6 +3,7 @@
 mod changes;
 mod course;
 mod enter;
+mod lab;
 mod page;
 mod round;
 
@@ -10,6 +11,7 @@ use std::convert::Infallible;
 use std::future::pending;
 use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use chrono::Local;
 use clap::Args;
@@ -18,18 +20,22 @@ use indicatif::ProgressBar;
 use self::changes::FileChanges;
 use self::course::Course;
 use self::enter::on_enter;
+use self::lab::Lab;
 use self::page::WatchPage;
 use self::round::{Follower, Round, RoundKind, RoundOutcome};
 pub use self::round::{Took, not_valid};
+use super::browser;
 use super::exit::{print, usage_status};
 use super::runtime::block_on;
 use super::stage_program::StageProgram;
 use crate::challenge::challenges_file;
 use crate::console::{print_stderr, progress_bar};
 use crate::error::Error;
+use crate::lab::Experiment;
 use crate::local_server::{HostName, LocalServer};
 use crate::numbers::whole;
 use crate::options::Options;
+use crate::plan::scenario::ScenarioFile;
 use crate::run::ctrl_c::CtrlC;
 
 /// The folder that every stage of the tutorial is built from, besides its own.
@@ -69,6 +75,14 @@ pub struct WatchArguments {
     #[arg(long, value_name = "NAME")]
     allowed_host: Option<HostName>,
 
+    /// Open the page in a browser, and begin in its lab
+    #[arg(long)]
+    lab: bool,
+
+    /// The scenario that the lab begins with [default: a single operation]
+    #[arg(long, value_name = "FILE", requires = "lab")]
+    open: Option<PathBuf>,
+
     /// The flags of the runs, as for `workbench test`
     #[arg(last = true)]
     flags: Vec<String>,
@@ -80,8 +94,18 @@ impl WatchArguments {
     /// Fails if a flag has no effect, the port is taken, or a program cannot be started. A stage that does not
     /// compile is not an error.
     pub fn run(self) -> Result<u8, Error> {
-        let WatchArguments { stage, challenge, draw, simulate, seeds, port, allowed_host, flags } =
-            self;
+        let WatchArguments {
+            stage,
+            challenge,
+            draw,
+            simulate,
+            seeds,
+            port,
+            allowed_host,
+            lab: begins_in_lab,
+            open,
+            flags,
+        } = self;
         if !Path::new(&stage).is_dir() {
             return Err(Error::Asked(format!(
                 "there is no folder {stage} here: go to the workspace that has it, since watch builds the package \
@@ -110,10 +134,16 @@ impl WatchArguments {
                 store.display()
             )));
         }
+        let opened = open.map(|path| Experiment::read(ScenarioFile::open(&path)?)).transpose()?;
         let server = LocalServer::listen(port)?.allow(allowed_host)?;
         let first = options.seed.unwrap_or(1);
         let program = StageProgram::of(stage, simulate);
-        let watch = Watch { program, seeds, first, store };
+        let lab = Lab::new(program.clone(), opened);
+        if begins_in_lab && io::stdin().is_terminal() && browser::has_display() {
+            // Without a browser, the address is still printed.
+            browser::open(format!("http://{}", server.address()));
+        }
+        let watch = Watch { program, seeds, first, store, lab, begins_in_lab };
         block_on(watch.run(&options, course, server))
     }
 }
@@ -124,6 +154,8 @@ struct Watch {
     seeds: u64,
     first: u64,
     store: PathBuf,
+    lab: Arc<Lab>,
+    begins_in_lab: bool,
 }
 
 impl Watch {
@@ -138,7 +170,7 @@ impl Watch {
         let folders: Vec<&str> = folders.collect();
         let mut ctrl_c = CtrlC::of_process()?;
         let address = server.address();
-        let (page, mut asked) = WatchPage::serve(server)?;
+        let (page, mut asked) = WatchPage::serve(self.lab.attach(server), self.begins_in_lab)?;
         let followed = page.clone();
         on_enter(move || followed.go_on())?;
         let mut changes = FileChanges::of(&folders);
@@ -167,13 +199,13 @@ impl Watch {
 
     /// Goes through a round and shows how it ended, in the terminal and on the page. Then waits forever.
     async fn round(&self, course: &Course, page: &WatchPage) -> Result<Infallible, Error> {
-        let Watch { program, seeds, first, store } = self;
+        let Watch { program, seeds, first, store, lab, .. } = self;
         let progress = progress_bar(None, "{wide_msg}");
         let outcome = match course.leg() {
             Ok(leg) => {
                 page.begin(&program.stage, leg.challenge.as_deref());
                 let round = Round { program, leg: &leg, seeds: *seeds, first: *first, store };
-                round.run(&Audience { page, progress: &progress }).await?
+                round.run(&Audience { page, lab, progress: &progress }).await?
             }
             Err(error) => RoundOutcome::broken("There is nothing to run.", format!("{error}\n")),
         };
@@ -192,9 +224,10 @@ impl Watch {
     }
 }
 
-/// Who follows a round: the page and the terminal.
+/// Who follows a round: the page, its lab and the terminal.
 struct Audience<'a> {
     page: &'a WatchPage,
+    lab: &'a Lab,
     progress: &'a ProgressBar,
 }
 
@@ -202,6 +235,14 @@ impl Follower for Audience<'_> {
     fn doing(&self, what: &str) {
         self.page.doing(what);
         self.progress.set_message(format!("{what} …"));
+    }
+
+    async fn built(&self, flags: &[String]) {
+        // The round says what is wrong with flags, and whether it can print.
+        let Ok(challenge) = Options::parse(flags.iter().map(String::as_str)) else { return };
+        if let Some(news) = self.lab.built(&challenge).await {
+            let _ = self.progress.suspend(|| print_headline(&news));
+        }
     }
 
     fn judged(&self, kind: RoundKind, headline: &str) {

@@ -46,6 +46,8 @@ pub struct RoundOutcome {
     pub text: String,
     /// The page of the run, if there is one.
     pub report: Option<Vec<u8>>,
+    /// The scenario of that run, if it is the smallest one that fails.
+    pub smallest: Option<String>,
     /// The challenge that the stage can go on to.
     pub next: Option<String>,
 }
@@ -66,6 +68,9 @@ pub enum RoundKind {
 pub trait Follower {
     /// The round does that now.
     fn doing(&self, what: &str);
+
+    /// The stage has been built, and will run with these flags.
+    async fn built(&self, flags: &[String]);
 
     /// A seed is judged, in a line: the first one, and the first that fails. Its report follows.
     fn judged(&self, kind: RoundKind, headline: &str);
@@ -93,6 +98,7 @@ impl Round<'_> {
         if !status.success() {
             return Ok(RoundOutcome::broken("It does not compile.", warnings));
         }
+        follower.built(&self.leg.flags).await;
         if self.store.exists() {
             fs::remove_dir_all(self.store).map_err(Error::path("remove", self.store))?;
         }
@@ -194,11 +200,13 @@ impl Round<'_> {
             None => RunInfo::read(&run).map(|run| in_lines(&run.caveats)).unwrap_or_default(),
         };
         let report = run.has(REPORT).then(|| fs::read(run.path().join(REPORT)));
+        let scenario = fs::read_to_string(run.path().join("scenario.toml")).ok();
         Ok(RoundOutcome {
             kind: RoundKind::of(failing),
             headline: String::new(),
             text: format!("{warnings}{story}"),
             report: report.transpose().map_err(Error::path("read", run.path().join(REPORT)))?,
+            smallest: scenario.filter(|_| command == "shrink"),
             next: None,
         })
     }
@@ -277,7 +285,14 @@ impl RoundOutcome {
     /// That of a stage that cannot run.
     pub fn broken(headline: &str, text: String) -> RoundOutcome {
         let headline = headline.to_owned();
-        RoundOutcome { kind: RoundKind::Broken, headline, text, report: None, next: None }
+        RoundOutcome {
+            kind: RoundKind::Broken,
+            headline,
+            text,
+            report: None,
+            smallest: None,
+            next: None,
+        }
     }
 }
 

@@ -7,7 +7,7 @@ pub(crate) mod bars;
 mod history;
 mod logs;
 mod numbers;
-mod verdict;
+pub(crate) mod verdict;
 
 use std::borrow::Cow;
 use std::io;

@@ -15,20 +15,42 @@ pub mod trace;
 
 pub use trace::trace;
 
+/// The player without its element. The lab puts the same parts together in its own way.
+macro_rules! player_parts {
+    () => {
+        concat!(
+            include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/report/replay/player/trace.js")),
+            include_str!(concat!(
+                env!("CARGO_MANIFEST_DIR"),
+                "/src/report/replay/player/schedule.js"
+            )),
+            include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/report/replay/player/state.js")),
+            include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/report/replay/player/clock.js")),
+            include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/report/replay/player/words.js")),
+            include_str!(concat!(
+                env!("CARGO_MANIFEST_DIR"),
+                "/src/report/replay/player/canvas.js"
+            )),
+            include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/report/replay/player/ring.js")),
+            include_str!(concat!(
+                env!("CARGO_MANIFEST_DIR"),
+                "/src/report/replay/player/values.js"
+            )),
+            include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/report/replay/player/logs.js")),
+            include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/report/replay/player/strip.js")),
+            include_str!(concat!(
+                env!("CARGO_MANIFEST_DIR"),
+                "/src/report/replay/player/controls.js"
+            )),
+        )
+    };
+}
+pub(crate) use player_parts;
+
 /// The player's script, which defines the element `run-replay`.
 pub const SCRIPT: &str = concat!(
     "(() => {\n\"use strict\";\nif (customElements.get(\"run-replay\")) return;\n",
-    include_str!("player/trace.js"),
-    include_str!("player/schedule.js"),
-    include_str!("player/state.js"),
-    include_str!("player/clock.js"),
-    include_str!("player/words.js"),
-    include_str!("player/canvas.js"),
-    include_str!("player/ring.js"),
-    include_str!("player/values.js"),
-    include_str!("player/logs.js"),
-    include_str!("player/strip.js"),
-    include_str!("player/controls.js"),
+    player_parts!(),
     include_str!("player/element.js"),
     "})();\n"
 );

@@ -12,12 +12,13 @@
 //! | `services` | the names of the services that have anything to do with the messages, if there are any |
 //! | `from`, `to` | the window |
 //! | `partitions` | objects with `number`, `shape`, `sides` (in words), `from`, `until` (`null`: never healed), `blocked`: for each node, those that it does not hear |
+//! | `outages` | if nodes were killed or paused: objects with `node`, `kind` (`killed` or `paused`), `from`, `until` (`null`: to the end) |
 //! | `shapes` | the shapes of bodies: each a list of fields, in order, each of them `[name]`, or `[name, value]` where all bodies of the shape have that value |
 //! | `routes` | `[src, dest, shape]`: the number of a node; of the `services` after the last node; or, of client c0, c1, …, -1, -2, …; and of a shape |
 //! | `route` | a message each, in the order of their ends: which route |
 //! | `ended` | a message each: when it was delivered, dropped or lost; differences |
 //! | `flight` | a message each: how long it had been under way by then |
-//! | `fate` | a letter a message: `d`elivered, dropped at a `p`artition, `l`ost (`--loss`), `u`nder way when the run ended, which is then said to end with the trace |
+//! | `fate` | a letter a message: `d`elivered, dropped at a `p`artition, `l`ost (`--loss`), `m`issed by a node that was down, `u`nder way when the run ended, which is then said to end with the trace |
 //! | `duplicates` | the messages that are second copies (`--duplicate`); differences |
 //! | `fields` | for one message after the other, what its shape leaves open |
 //! | `values` | the values that clients had broadcast by the end; differences |
@@ -41,6 +42,7 @@ use super::logs::{TraceLogs, logs};
 use crate::endpoint::Endpoint;
 use crate::names::NodeNames;
 use crate::record::journal::Fate;
+use crate::record::outages::{Outage, OutageKind};
 use crate::record::partitions::PartitionRecord;
 use crate::record::values_in::values_in;
 use crate::report::message_window::{Message, MessageWindow};
@@ -62,6 +64,8 @@ struct Trace<'a> {
     from: i64,
     to: i64,
     partitions: Vec<TracePartition<'a>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    outages: Vec<TraceOutage>,
     shapes: Vec<Vec<Field>>,
     routes: Vec<Route>,
     route: Vec<usize>,
@@ -88,15 +92,29 @@ struct TracePartition<'a> {
     blocked: Vec<Vec<usize>>,
 }
 
+#[derive(Serialize)]
+struct TraceOutage {
+    node: usize,
+    kind: OutageKind,
+    from: i64,
+    until: Option<i64>,
+}
+
 /// From, to, and the number of a shape.
 type Route = (i64, i64, usize);
+
+/// The messages of a window, in the order in which its trace numbers them.
+pub(crate) fn in_order(message_window: &MessageWindow) -> Vec<&Message> {
+    let mut messages: Vec<&Message> = message_window.messages.iter().collect();
+    // The journal of real processes may be out of order by a little. What is under way comes last.
+    messages.sort_by_key(|message| message.fate.time().unwrap_or(Time::MAX));
+    messages
+}
 
 /// The trace of a window, as JSON in one line.
 pub fn trace(message_window: &MessageWindow) -> String {
     let info = &message_window.info;
-    let mut messages: Vec<&Message> = message_window.messages.iter().collect();
-    // The journal of real processes may be out of order by a little. What is under way comes last.
-    messages.sort_by_key(|message| message.fate.time().unwrap_or(Time::MAX));
+    let messages = in_order(message_window);
     let last = messages.iter().filter_map(|message| message.fate.time()).next_back();
     let last = last.unwrap_or(message_window.window.from);
     // Where messages are left out, the trace is that of the time before them.
@@ -129,6 +147,11 @@ pub fn trace(message_window: &MessageWindow) -> String {
             .partitions
             .iter()
             .map(|cut| TracePartition::new(cut, &info.nodes))
+            .collect(),
+        outages: info
+            .outages
+            .iter()
+            .filter_map(|outage| TraceOutage::new(outage, &info.nodes))
             .collect(),
         shapes: vec![],
         routes: vec![],
@@ -204,6 +227,13 @@ impl<'a> TracePartition<'a> {
             until: partition.until.map(units),
             blocked: nodes.iter().map(blocked).collect(),
         }
+    }
+}
+
+impl TraceOutage {
+    fn new(outage: &Outage, nodes: &NodeNames) -> Option<TraceOutage> {
+        let (from, until) = (units(outage.from), outage.until.map(units));
+        Some(TraceOutage { node: nodes.place(&outage.node)?, kind: outage.kind, from, until })
     }
 }
 

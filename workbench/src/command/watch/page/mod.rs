@@ -1,4 +1,5 @@
-//! The page of `make watch`: a line that says where the round is, and below it the run or the compiler's words.
+//! The page of `make watch`: a line that says where the round is, and below it the run, the compiler's words or
+//! the lab.
 
 use std::sync::Arc;
 
@@ -9,8 +10,10 @@ use tokio::sync::mpsc;
 
 use super::round::{RoundKind, RoundOutcome};
 use crate::error::Error;
+use crate::lab;
 use crate::local_server::{LocalServer, WebAnswer};
 use crate::report::page::THEME;
+use crate::report::replay;
 
 const PAGE: &str = include_str!("watch.html");
 const STYLE: &str = include_str!("watch.css");
@@ -42,6 +45,10 @@ struct Shown {
     text: Option<String>,
     /// The version that brought the report, if there is one.
     report_version: Option<u64>,
+    /// The scenario of the report, if that is of the smallest run that fails.
+    smallest: Option<String>,
+    /// Whether the page shows the lab at first.
+    begins_in_lab: bool,
     /// The challenge that the stage can go on to.
     next: Option<String>,
     /// What the page must send when it asks for that. Each `make watch` has another one.
@@ -54,8 +61,11 @@ impl WatchPage {
     /// Serves the page. Also gives where it says which challenge to go on to.
     ///
     /// Fails if a thread cannot be started.
-    pub fn serve(server: LocalServer) -> Result<(WatchPage, mpsc::Receiver<String>), Error> {
-        let shown = Shown { token: server.token().to_owned(), ..Shown::default() };
+    pub fn serve(
+        server: LocalServer,
+        begins_in_lab: bool,
+    ) -> Result<(WatchPage, mpsc::Receiver<String>), Error> {
+        let shown = Shown { token: server.token().to_owned(), begins_in_lab, ..Shown::default() };
         let (asked, asks) = mpsc::channel(1);
         let page = WatchPage { shown: Arc::new(Mutex::new(shown)), asked };
         let (served, button) = (page.clone(), page.clone());
@@ -96,10 +106,11 @@ impl WatchPage {
 
     /// Shows what a round has found out.
     pub fn found(&self, outcome: &RoundOutcome) {
-        let RoundOutcome { kind, headline, text, report, next } = outcome;
+        let RoundOutcome { kind, headline, text, report, smallest, next } = outcome;
         self.judged(*kind, headline);
         let mut shown = self.shown.lock();
         shown.text = report.is_none().then(|| strip_str(text).to_string());
+        shown.smallest.clone_from(smallest);
         shown.next.clone_from(next);
         let report = report.clone().unwrap_or_default();
         if report != shown.report || shown.report_version.is_none() {
@@ -128,6 +139,8 @@ impl WatchPage {
             "/" => ("text/html; charset=utf-8", PAGE.into()),
             "/watch.css" => ("text/css; charset=utf-8", [THEME, STYLE].concat().into()),
             "/watch.js" => ("text/javascript; charset=utf-8", SCRIPT.into()),
+            "/lab.css" => ("text/css; charset=utf-8", [replay::STYLE, lab::STYLE].concat().into()),
+            "/lab.js" => ("text/javascript; charset=utf-8", lab::SCRIPT.into()),
             "/state" => ("application/json", self.state()),
             "/report" => ("text/html; charset=utf-8", self.shown.lock().report.clone()),
             _ => return WebAnswer::text(404, "There is no such page."),

@@ -10,18 +10,27 @@ let seen;
 let shownKind;
 let shownReport;
 let token;
+let latest;
+let isInLab;
 
 function show(state) {
+  latest = state;
+  isInLab ??= state.begins_in_lab || location.hash.startsWith("#lab");
   // A first valid run says little before the sweep is over; one that is not says enough.
   const isOpen = state.is_stale || (state.doing && state.kind === "valid");
   document.title = `${isOpen ? "…" : (SIGNS[state.kind] ?? "…")} ${state.title}`;
-  document.body.className = [state.kind, state.is_stale && "stale"].filter(Boolean).join(" ");
+  document.body.className = [state.kind, state.is_stale && "stale", isInLab && "in-lab"].filter(Boolean).join(" ");
   element("stage").textContent = state.title;
   element("headline").textContent = state.headline;
   element("doing").textContent = state.doing ? `${state.doing} …` : "";
   element("next").textContent = `Go on to ${state.next}`;
   element("next").hidden = state.next === null;
+  element("play").hidden = state.smallest === null;
+  element("to-sweep").ariaPressed = !isInLab;
+  element("to-lab").ariaPressed = isInLab;
+  element("lab").hidden = !isInLab;
   token = state.token;
+  if (isInLab) element("lab").refresh(token);
   element("text").textContent = state.text ?? "";
   element("text").hidden = state.text === null;
   element("run").hidden = state.report_version === null;
@@ -39,6 +48,11 @@ function showReport(state) {
   run.contentWindow.location.replace(`report?${state.report_version}`);
   shownKind = state.kind;
   shownReport = state.report_version;
+}
+
+function showLab(isShown) {
+  isInLab = isShown;
+  if (latest) show(latest);
 }
 
 async function look() {
@@ -61,4 +75,13 @@ async function goOn() {
 }
 
 element("next").onclick = goOn;
+element("to-sweep").onclick = () => showLab(false);
+element("to-lab").onclick = () => showLab(true);
+element("play").onclick = () => {
+  showLab(true);
+  element("lab").openScenario(latest.smallest);
+};
+window.addEventListener("hashchange", () => {
+  if (location.hash.startsWith("#lab")) showLab(true);
+});
 look();

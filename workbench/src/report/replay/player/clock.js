@@ -60,6 +60,16 @@ class Clock extends EventTarget {
     return Math.min(Math.max(time, this.from), this.to);
   }
 
+  /** Where a moment is on the strip, from 0 to 1. */
+  shareOf(time) {
+    return (time - this.from) / (this.to - this.from || 1);
+  }
+
+  /** The moment that is reached after so many seconds of playing. */
+  after(passed) {
+    return this.time + passed * this.speed;
+  }
+
   /** Goes to a moment, and stops there. */
   seek(time) {
     this.pause();
@@ -101,7 +111,7 @@ class Clock extends EventTarget {
     this.last = now;
     // A page that was hidden does not catch up.
     const before = this.time;
-    const time = Math.min(before + Math.min(passed, 1) * this.speed, this.to);
+    const time = Math.min(this.after(Math.min(passed, 1)), this.to);
     if (reducedMotion.matches) this.stopAt(time, before, time);
     else Object.assign(this, { time, still: undefined });
     if (time >= this.to) this.pause();

@@ -59,7 +59,8 @@ class Controls {
     this.forward = button("forward", "Forward one message", "right arrow");
     this.lost = button("lost", "Next lost message", "L", "Next lost");
     this.time = make("span", { class: "replay-time" });
-    this.network = make("p", { class: "replay-network" });
+    this.network = make("span", { class: "replay-network" });
+    this.outages = make("span", { class: "replay-outages" });
     this.words = make("p", { class: "replay-words", "aria-live": "polite" });
     this.json = make("pre", { class: "replay-json" });
     this.hint = make("p", { class: "replay-hint" }, HINT);
@@ -81,7 +82,7 @@ class Controls {
     const root = make(
       "div",
       { class: "replay-player" },
-      this.network,
+      make("p", {}, this.network, this.outages),
       make("div", { class: "replay-picture" }, ring, this.beside),
       make("div", { class: "replay-strip" }, this.strip, this.scrubber),
       make("div", { class: "replay-buttons" }, this.back, this.play, this.forward, this.lost, this.speedLabel, this.time),
@@ -120,7 +121,7 @@ class Controls {
     if (this.cut === cut && this.network.firstChild) return;
     this.cut = cut;
     if (!cut || !sides) {
-      this.network.textContent = cut ? `Partition: ${cut.sides}` : NO_PARTITION;
+      this.network.textContent = describePartition(this.trace, cut);
       return;
     }
     const side = (number) => {
@@ -128,6 +129,10 @@ class Controls {
       return make("span", { class: `replay-side-${"ab"[number]}` }, names.join(" "));
     };
     this.network.replaceChildren("Partition: ", side(0), " | ", side(1));
+  }
+
+  showOutages(words) {
+    if (this.outages.textContent !== words) this.outages.textContent = words;
   }
 
   /** What a screen reader announces; nothing while the run plays. */
@@ -148,7 +153,9 @@ class Controls {
 /** What is next to the ring, and what its signs mean: a class and words each. */
 const sideMeanings = (trace) => {
   if (trace.values.length) {
-    return ["Values that each node has", [["known", "has it"], ["missing", "missing"], ["unborn", "not sent yet"]]];
+    const meanings = [["known", "has it"], ["missing", "missing"], ["unborn", "not sent yet"]];
+    if (trace.kills.length) meanings.push(["doubtful", "had it before it was killed"]);
+    return ["Values that each node has", meanings];
   }
   if (trace.logs.length) {
     return ["What nodes have shown of their logs", [["committed", "committed"], ["odd", "wrong or missing"]]];

@@ -205,9 +205,10 @@ class RunReplay extends HTMLElement {
     const marked = this.pointed ?? this.selected;
     controls.showClock(clock);
     controls.showNetwork(state.partition, this.ring.sides.get(state.partition));
+    controls.showOutages(describeOutages(trace, state));
     this.ring.draw(state, palette, followed, marked);
     this.panel.draw(state, palette, followed);
-    this.strip.draw(clock.time, clock, palette);
+    this.strip.draw(clock, palette);
     controls.say(this.words(marked), clock.isPlaying);
     controls.showBody(marked);
     const current = this.captions.findLast(({ at }) => at <= clock.time + MOMENT);
@@ -215,8 +216,7 @@ class RunReplay extends HTMLElement {
       if (caption === current) caption.link.setAttribute("aria-current", "true");
       else caption.link.removeAttribute("aria-current");
     }
-    const network = describeNetwork(state);
-    controls.ring.setAttribute("aria-label", `${counted(trace.nodes, "node")}. ${network}.`);
+    controls.ring.setAttribute("aria-label", `${counted(trace.nodes, "node")}. ${describeFaults(trace, state)}`);
   }
 
   /** One schedule for each speed. */

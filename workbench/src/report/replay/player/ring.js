@@ -6,8 +6,8 @@ const MANY = 13;
 /** From so many on, links are not drawn at all. */
 const TOO_MANY = 60;
 
-/** A smaller node has no room for its name. */
-const FOR_NAME = 8;
+/** A smaller node has no room for its name, or for a word below that. */
+const FOR_NAME = 8, FOR_WORD = 20;
 
 /** How far a message keeps to the right of the straight way, so that both directions can be seen. */
 const ASIDE = 5;
@@ -31,6 +31,8 @@ class Ring {
     this.isSmall = trace.nodes >= MANY;
     this.dot = this.isSmall ? 4 : 9;
     this.sides = new Map(trace.partitions.map((cut) => [cut, sidesOf(trace, cut)]));
+    /** How far the first node is from the top, in the distance between two nodes. */
+    this.turn = 0;
     this.drawn = [];
   }
 
@@ -46,7 +48,7 @@ class Ring {
     const room = nodes === 1 ? Infinity : Math.max((Math.PI * ring) / nodes - 1, 3);
     this.radius = Math.min(this.isSmall ? 12 : 22, room);
     this.nodes = Array.from({ length: nodes }, (_, node) => {
-      const angle = (node / nodes) * 2 * Math.PI - Math.PI / 2;
+      const angle = ((node + this.turn) / nodes) * 2 * Math.PI - Math.PI / 2;
       const [dx, dy] = [Math.cos(angle), Math.sin(angle)];
       return { x: width / 2 + ring * dx, y: height / 2 + ring * dy, dx, dy };
     });
@@ -133,15 +135,20 @@ class Ring {
     const knows = followed !== undefined && state.knows(node, followed);
     this.circle({ x, y }, radius, { fill: palette.surface });
     if (knows) this.circle({ x, y }, radius, { fill: palette.follow });
+    const outage = state.outages[node]?.kind;
+    if (outage) this.circle({ x, y }, radius, { fill: palette[outage] });
     const colour = [palette["side-a"], palette["side-b"]][side] ?? palette.fg;
     pen.setLineDash(side === 1 ? [6, 4] : []);
     this.circle({ x, y }, radius, { stroke: colour, width: side === undefined ? 1.5 : 3 });
     pen.setLineDash([]);
-    const colourOfName = knows ? palette["on-follow"] : palette.fg;
+    const colourOfName = outage ? palette["on-outage"] : knows ? palette["on-follow"] : palette.fg;
+    const hasWord = outage && radius >= FOR_WORD;
+    if (hasWord) this.write(outage === "killed" ? "down" : "paused", { x, y: y + 8 }, 9, colourOfName, "600", 32);
     if (radius >= FOR_NAME) {
-      this.write(this.trace.nameOf(node), { x, y }, this.isSmall ? 10 : 14, colourOfName, "600", 2 * radius - 4);
+      const at = { x, y: hasWord ? y - 5 : y };
+      this.write(this.trace.nameOf(node), at, this.isSmall ? 10 : 14, colourOfName, "600", 2 * radius - 4);
     }
-    if (followed !== undefined && !knows) {
+    if (followed !== undefined && state.has(node, followed) === UNTOLD) {
       this.cross({ x: x + radius * 0.75, y: y - radius * 0.75 }, this.isSmall ? 3 : 5);
     }
   }

@@ -3,10 +3,13 @@
 /** A message that is drawn: how far it has come, from 0 to 1, and whether all its way is drawn. */
 const flight = (message, progress, isWhole) => ({ message, progress, isWhole });
 
+/** Whether a node has a value. If it was killed after it was told, that depends on its disk, which no trace shows. */
+const UNTOLD = 0, TOLD = 1, DOUBTFUL = 2;
+
 class State {
   constructor(trace) {
     this.trace = trace;
-    /** By node and value: 1 if it has been told. */
+    /** By node and value: whether it has it. */
     this.known = new Uint8Array(trace.nodes * trace.values.length);
     /** What nodes learned, as numbers in `trace.learned`, and the messages that taught it. */
     this.inOrder = trace.learned.map((_, lesson) => lesson);
@@ -18,17 +21,25 @@ class State {
     this.placeOf = new Map(trace.values.map((value, place) => [value, place]));
   }
 
+  has(node, place) {
+    return this.known[node * this.trace.values.length + place];
+  }
+
   knows(node, place) {
-    return this.known[node * this.trace.values.length + place] === 1;
+    return this.has(node, place) === TOLD;
+  }
+
+  /** Goes to a moment by which `ended` messages have ended, and draws none yet. */
+  reset(time, ended) {
+    const { trace } = this;
+    const outages = Array.from({ length: trace.nodes }, (_, node) => trace.outageAt(node, time));
+    Object.assign(this, { time, ended, outages, partition: trace.partitionAt(time), flights: [] });
   }
 
   /** The run moves: messages slide, and a value is known when its message is seen to arrive. */
   move(time, schedule) {
     const { trace } = this;
-    this.time = time;
-    this.ended = trace.endedBy(time);
-    this.partition = trace.partitionAt(time);
-    this.flights = [];
+    this.reset(time, trace.endedBy(time));
     schedule.visit(time, (message) => {
       const way = schedule.finish[message] - schedule.begin[message];
       const progress = Math.min((time - schedule.begin[message]) / way, 1);
@@ -56,7 +67,7 @@ class State {
   /** As it was when `ended` messages had ended, with those that were under way. */
   show(time, ended) {
     const { trace } = this;
-    Object.assign(this, { time, ended, partition: trace.partitionAt(time), flights: [] });
+    this.reset(time, ended);
     this.real.visit(time, (message) => {
       const way = trace.ended[message] - trace.sent[message];
       if (message < ended || way <= 0) return;
@@ -67,17 +78,20 @@ class State {
 
   /** The first `count` of these lessons have been learned. */
   learn(lessons, count) {
-    if (this.lessons === lessons && this.count === count) return;
-    Object.assign(this, { lessons, count });
-    const { trace, known } = this;
+    const { trace, known, time } = this;
+    const changes = trace.outages.reduce((sum, { from, until }) => sum + (from <= time) + (until <= time), 0);
+    if (this.lessons === lessons && this.count === count && this.changes === changes) return;
+    Object.assign(this, { lessons, count, changes });
+    const since = (node, told) => (trace.isKilledSince(node, told, time) ? DOUBTFUL : TOLD);
     const width = trace.values.length;
-    known.fill(0);
+    known.fill(UNTOLD);
     trace.told.forEach((told, node) => {
-      for (const value of told) known[node * width + this.placeOf.get(value)] = 1;
+      for (const value of told) known[node * width + this.placeOf.get(value)] = since(node, -Infinity);
     });
     for (let lesson = 0; lesson < count; lesson++) {
-      const { node, place } = trace.learned[lessons[lesson]];
-      known[node * width + place] = 1;
+      const { message, node, place } = trace.learned[lessons[lesson]];
+      if (this.outages[node] && trace.handledAt(message) > Math.max(time, trace.ended[message])) continue;
+      known[node * width + place] = since(node, trace.ended[message]);
     }
     this.version += 1;
   }

@@ -13,13 +13,13 @@ class Strip {
   }
 
   /** Counts what ended in each bar's time, once for each width and range of time. */
-  count(from, to) {
+  count(clock) {
     const { trace } = this;
     const bars = Math.max(Math.floor(this.canvas.width / BAR), 1);
     this.arrived = new Float64Array(bars);
     this.lost = new Float64Array(bars);
     for (let message = 0; message < trace.count; message++) {
-      const share = (trace.ended[message] - from) / (to - from);
+      const share = clock.shareOf(trace.ended[message]);
       const bar = Math.min(Math.floor(share * bars), bars - 1);
       if (bar < 0 || share > 1) continue;
       (trace.isLost(message) ? this.lost : this.arrived)[bar] += 1;
@@ -28,14 +28,15 @@ class Strip {
     for (let bar = 0; bar < bars; bar++) {
       this.most = Math.max(this.most, this.arrived[bar] + this.lost[bar]);
     }
-    this.range = `${from} ${to}`;
+    this.range = `${clock.from} ${clock.to}`;
   }
 
-  draw(time, { from, to }, palette) {
-    if (this.canvas.fit(HEIGHT_OF_STRIP) || this.range !== `${from} ${to}`) this.count(from, to);
+  draw(clock, palette) {
+    const { time, from, to } = clock;
+    if (this.canvas.fit(HEIGHT_OF_STRIP) || this.range !== `${from} ${to}`) this.count(clock);
     const pen = this.canvas.clear();
     const { width, height } = this.canvas;
-    const x = (moment) => ((Math.min(Math.max(moment, from), to) - from) / (to - from || 1)) * width;
+    const x = (moment) => clock.shareOf(clock.within(moment)) * width;
     for (const cut of this.trace.partitions) {
       if (cut.until < from || cut.from > to) continue;
       const [left, right] = [x(cut.from), x(cut.until)];
@@ -44,6 +45,13 @@ class Strip {
       pen.fillRect(left, 0, right - left, height);
       pen.globalAlpha = 1;
       pen.fillRect(left, 0, right - left, 3);
+    }
+    // Each node has a lane for the times in which it is down or paused.
+    const lane = Math.min((height - 4) / this.trace.nodes, 8);
+    for (const outage of this.trace.outages) {
+      if (outage.until < from || outage.from > to) continue;
+      pen.fillStyle = palette[outage.kind];
+      pen.fillRect(x(outage.from), 4 + outage.node * lane, Math.max(x(outage.until) - x(outage.from), 1), lane);
     }
     // By the square root, so that a few messages are visible next to many.
     const scale = (height - 8) / Math.sqrt(this.most);

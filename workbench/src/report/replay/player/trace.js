@@ -31,6 +31,13 @@ const readLog = ([name, shown]) => ({
   offsets: [...new Set(shown.map(([, , offset]) => offset))].sort((one, other) => one - other),
 });
 
+/** A partition or an outage, with times in seconds. */
+const readSpan = (span) => ({
+  ...span,
+  from: span.from / UNITS,
+  until: span.until === null ? Infinity : span.until / UNITS,
+});
+
 /** A run's messages, numbered in the order of their ends, with times in seconds. */
 class Trace {
   constructor(json) {
@@ -40,11 +47,9 @@ class Trace {
     this.from = json.from / UNITS;
     this.to = json.to / UNITS;
     this.leftOut = json.left_out;
-    this.partitions = json.partitions.map((cut) => ({
-      ...cut,
-      from: cut.from / UNITS,
-      until: cut.until === null ? Infinity : cut.until / UNITS,
-    }));
+    this.partitions = json.partitions.map(readSpan);
+    this.outages = (json.outages ?? []).map(readSpan);
+    this.kills = this.outages.filter(({ kind }) => kind === "killed");
     this.fate = json.fate;
     this.duplicates = new Set(fromDifferences(json.duplicates));
     this.ended = Float64Array.from(fromDifferences(json.ended), (time) => time / UNITS);
@@ -54,6 +59,7 @@ class Trace {
     this.logs = Object.entries(json.logs ?? {}).map(readLog);
     this.cause = new Int32Array(count).fill(-1);
     this.findRequests();
+    this.findInits();
     this.spread();
   }
 
@@ -107,10 +113,29 @@ class Trace {
     }
   }
 
+  /** Notes for each kill the message with which its node gets `init` again. */
+  findInits() {
+    if (!this.kills.length) return;
+    const inits = [...this.dest.keys()].filter((message) => this.type(message) === "init" && this.arrives(message));
+    for (const kill of this.kills.filter(({ until }) => until >= this.from)) {
+      kill.init = inits.find((message) => this.dest[message] === kill.node && this.ended[message] >= kill.until);
+    }
+  }
+
+  /** When a node's server gets a message: after a pause, unless a kill ends that, and never before `init`. */
+  handledAt(message) {
+    const [node, ended] = [this.dest[message], this.ended[message]];
+    const outage = this.outageAt(node, ended);
+    const at = outage?.kind === "paused" ? outage.until : ended;
+    const isMissed = (kill) => kill.node === node
+      && ((ended < at && kill.from === at) || (kill.until <= ended && message < kill.init));
+    return this.arrives(message) && !this.kills.some(isMissed) ? at : Infinity;
+  }
+
   /**
    * Follows each value from node to node. `learned` is what made a node know a value: the number of
    * the message, of the node, and the value's place, in the order of the messages. What a node
-   * passes on was caused by what told it.
+   * passes on was caused by what told it. A node that was killed learns a value again.
    */
   spread() {
     const learned = [];
@@ -123,8 +148,10 @@ class Trace {
         if (told !== undefined && this.ended[told] <= this.sent[message]) {
           this.cause[message] = Math.max(this.cause[message], told);
         }
-        const isNew = dest < this.nodes && !teacher.has(dest) && !this.told[dest].has(value);
-        if (this.arrives(message) && isNew) {
+        if (dest >= this.nodes) continue;
+        const last = this.ended[teacher.get(dest)] ?? (this.told[dest].has(value) ? this.from : undefined);
+        const isNew = last === undefined || this.isKilledSince(dest, last, this.ended[message]);
+        if (isNew && this.handledAt(message) < Infinity) {
           teacher.set(dest, message);
           learned.push({ message, node: dest, place });
         }
@@ -148,9 +175,9 @@ class Trace {
     return this.fate[message] === "d";
   }
 
-  /** Whether a partition dropped it or the network lost it. */
+  /** Whether a partition dropped it, the network lost it, or its receiver was down. */
   isLost(message) {
-    return this.fate[message] === "p" || this.fate[message] === "l";
+    return "plm".includes(this.fate[message]);
   }
 
   type(message) {
@@ -195,6 +222,21 @@ class Trace {
   /** The partition in force at a moment. */
   partitionAt(time) {
     return this.partitions.find((cut) => cut.from <= time && time < cut.until);
+  }
+
+  /** What a partition cuts, as the names of sender and receiver. */
+  linksCutBy({ blocked }) {
+    return blocked.flatMap((senders, to) => senders.map((from) => [this.nameOf(from), this.nameOf(to)]));
+  }
+
+  /** The outage of a node at a moment. */
+  outageAt(node, time) {
+    return this.outages.find((outage) => outage.node === node && outage.from <= time && time < outage.until);
+  }
+
+  /** Whether a node that received a message at one moment has been killed by another. */
+  isKilledSince(node, received, time) {
+    return this.kills.some((kill) => kill.node === node && received <= kill.from && kill.from <= time);
   }
 
   /** How many messages have ended by a moment, or at that moment. */

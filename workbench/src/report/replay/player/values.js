@@ -44,13 +44,13 @@ class ValuesPanel {
     const { nodes, values } = this.trace;
     const { square, gap, columns, between, row } = this;
     const allNodes = [...Array(nodes).keys()];
-    const isTold = values.map((_, place) => allNodes.some((node) => state.knows(node, place)));
+    const isTold = values.map((_, place) => allNodes.some((node) => state.has(node, place) !== UNTOLD));
     const told = isTold.filter(Boolean).length;
     const counts = [];
     pen.textBaseline = "middle";
     for (let node = 0; node < nodes; node++) {
       const top = node * row;
-      let count = 0;
+      let count = 0, doubtful = 0;
       pen.fillStyle = palette.line;
       if (node > 0) pen.fillRect(0, top - between / 2, this.canvas.width, 1);
       for (let place = 0; place < values.length; place++) {
@@ -62,6 +62,10 @@ class ValuesPanel {
         if (isKnown) {
           pen.fillStyle = isFollowed ? palette.follow : palette.known;
           pen.fillRect(x, y, square, square);
+        } else if (state.has(node, place) === DOUBTFUL) {
+          doubtful += 1;
+          pen.fillStyle = palette.unborn;
+          pen.fillRect(x, y + square / 2, square, square / 2);
         } else if (isTold[place]) {
           pen.strokeStyle = palette.missing;
           pen.lineWidth = isFollowed ? 2 : 1;
@@ -76,7 +80,7 @@ class ValuesPanel {
           pen.strokeRect(x - 1.5, y - 1.5, square + 3, square + 3);
         }
       }
-      counts.push(count);
+      counts.push(doubtful ? `≥${count}` : count);
       const middle = top + 2 + LINE / 2;
       pen.font = `600 12px ${palette.font}`;
       pen.textAlign = "left";
@@ -84,8 +88,8 @@ class ValuesPanel {
       pen.fillText(this.trace.nameOf(node), 2, middle, NAME - 4);
       pen.font = `12px ${palette.font}`;
       pen.textAlign = "right";
-      pen.fillStyle = count < told ? palette.missing : palette.fg;
-      pen.fillText(`${count} of ${told}`, this.canvas.width - 2, middle);
+      pen.fillStyle = count + doubtful < told ? palette.missing : palette.fg;
+      pen.fillText(`${counts[node]} of ${told}`, this.canvas.width - 2, middle);
     }
     const words = counts.map((count, node) => `${this.trace.nameOf(node)} ${count}`).join(", ");
     this.canvas.element.setAttribute("aria-label", `Values known, of ${told}: ${words}`);

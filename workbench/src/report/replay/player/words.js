@@ -37,24 +37,54 @@ const describeMessage = (trace, message) => {
       return `${when}: ${sent} is dropped by the partition${cut ? ` ${cut.sides}` : ""}`;
     case "l":
       return `${when}: ${sent} is lost in the network`;
+    case "m":
+      return `${when}: ${sent} is lost, because ${dest} is down`;
     case "u":
       return `${seconds(trace.sent[message])}: ${sent} never arrives: the run ends`;
     default:
+      if (trace.outageAt(trace.dest[message], trace.ended[message])?.kind === "paused") {
+        return `${when}: ${sent} arrives, and waits while ${dest} is paused`;
+      }
       return `${when}: ${dest} receives ${kind} from ${src}${after}`;
   }
 };
 
-/** Which partition there is at a moment. */
-const describeNetwork = ({ partition }) =>
-  partition ? `Partition (${partition.shape}): ${partition.sides}` : NO_PARTITION;
+/** Directions of links, given as the names of sender and receiver: `n0 – n2` for both, `n0 → n1` for one. */
+const nameLinks = (links) =>
+  links.flatMap(([from, to]) => {
+    const isBoth = links.some(([one, other]) => one === to && other === from);
+    return !isBoth ? [`${from} → ${to}`] : from < to ? [`${from} – ${to}`] : [];
+  });
+
+/** A partition by its sides or, if it has none and cuts few links, by those. */
+const describePartition = (trace, cut) => {
+  if (!cut) return NO_PARTITION;
+  const isFew = !cut.sides.includes(" | ") && cut.blocked.flat().length <= 8;
+  return isFew ? `Cut: ${listed(nameLinks(trace.linksCutBy(cut)))}` : `Partition: ${cut.sides}`;
+};
+
+/** `Down: n1 and n2. Paused: n0.` Empty while all nodes run. */
+const describeOutages = (trace, { outages }) =>
+  [["killed", "Down"], ["paused", "Paused"]].flatMap(([kind, word]) => {
+    const names = outages.flatMap((outage, node) => (outage?.kind === kind ? [trace.nameOf(node)] : []));
+    return names.length ? [`${word}: ${listed(names)}.`] : [];
+  }).join(" ");
+
+/** All faults at a moment. */
+const describeFaults = (trace, state) =>
+  `${describePartition(trace, state.partition)}. ${describeOutages(trace, state)}`.trim();
 
 /** Which nodes lack a value, and what became of its copies. */
 const describeValue = (trace, state, place) => {
   const nodes = [...Array(trace.nodes).keys()];
-  const without = nodes.filter((node) => !state.knows(node, place)).map((node) => trace.nameOf(node));
+  const those = (has) => nodes.filter((node) => state.has(node, place) === has).map((node) => trace.nameOf(node));
+  const [without, killed] = [those(UNTOLD), those(DOUBTFUL)];
   const copies = trace.copies[place].filter((message) => message < state.ended);
   const lost = copies.filter((message) => trace.isLost(message)).length;
-  const who = without.length === 0 ? "known to all nodes" : `missing from ${listed(without)}`;
+  const who = [
+    without.length && `missing from ${listed(without)}`,
+    killed.length && `${listed(killed)} had it before being killed`,
+  ].filter(Boolean).join("; ") || "known to all nodes";
   const sent = `${counted(copies.length, "message")} carried it${lost ? `, ${lost} of them lost` : ""}`;
   return `Value ${trace.values[place]}: ${who}; ${sent}`;
 };

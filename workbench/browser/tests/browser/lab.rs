@@ -1,0 +1,226 @@
+//! The lab, by mouse, by keyboard and by touch.
+
+use std::fs;
+
+use browser_tests::{Browser, Page, Result, View};
+
+use crate::looks::Looks;
+use crate::watch::Watch;
+
+crate::tests![
+    two_clicks_lose_a_value_and_can_be_taken_back,
+    keys_kill_and_restart_a_node,
+    taps_hold_a_message_and_let_it_go,
+    weak_spots_are_the_faults_that_break_the_promise,
+    a_step_after_the_heal_leaves_the_heal_where_it_was,
+    the_smallest_run_can_be_played_with,
+    an_experiment_outlives_the_code_and_the_page,
+    a_bad_link_is_refused_and_the_lab_goes_on,
+    a_run_that_never_ends_can_be_undone,
+    the_lab_looks_right_in_every_view,
+];
+
+fn start() -> Result<Watch> {
+    Watch::start_with(
+        "broadcast-3b",
+        "--lab -- -w broadcast --node-count 5 --time-limit 1 --strict",
+    )
+}
+
+async fn enter(page: &Page, watch: &Watch) -> Result<()> {
+    page.open(&watch.address).await?;
+    page.wait_for("document.querySelector('.lab-message')").await
+}
+
+async fn open(browser: &Browser, view: View) -> Result<(Watch, Page)> {
+    let (watch, page) = (start()?, browser.page(view).await?);
+    enter(&page, &watch).await?;
+    Ok((watch, page))
+}
+
+/// Waits until an element has these words, and the page is drawn.
+async fn shows(page: &Page, selector: &str, words: &str) -> Result<()> {
+    page.wait_for(&format!(
+        "document.querySelector({selector:?})?.textContent.includes({words:?})"
+    ))
+    .await?;
+    page.run("new Promise(requestAnimationFrame)").await
+}
+
+/// Clicks a target, and then an entry of its menu.
+async fn choose(page: &Page, target: &str, offer: &str) -> Result<()> {
+    page.click(&format!("[data-key='{target}']")).await?;
+    page.click(&format!("[data-offer='{offer}']")).await
+}
+
+async fn lose_the_value(page: &Page) -> Result<()> {
+    choose(page, "n3", "Cut off").await?;
+    shows(page, ".lab-status", "At 0.025 s: cut off n3. Promise broken.").await
+}
+
+async fn two_clicks_lose_a_value_and_can_be_taken_back(browser: &Browser) -> Result<()> {
+    let (_watch, mut page) = open(browser, View::DESK).await?;
+    lose_the_value(&page).await?;
+    shows(&page, ".lab-why", "beyond the stage's challenge, which has no partitions").await?;
+    shows(&page, "#lab-par", "Par: 2 steps on 2 nodes").await?;
+    page.click("#lab-compare").await?;
+    shows(&page, ".lab-caption", "0.100 s: broadcast of 0 from n0 to n3 is dropped").await?;
+    for (button, words) in [
+        ("#step-1", "Without “cut off n3”. Promise kept."),
+        ("#lab-undo", "Undone. Promise broken."),
+        ("#lab-undo", "Undone. Promise kept."),
+        ("#lab-redo", "Redone. Promise broken."),
+        ("#lab-shrink", "smallest run that the workbench found. Promise broken."),
+    ] {
+        page.click(button).await?;
+        shows(&page, ".lab-status", words).await?;
+    }
+    assert_eq!(page.problems().await?, [""; 0]);
+    page.close().await
+}
+
+async fn keys_kill_and_restart_a_node(browser: &Browser) -> Result<()> {
+    let (_watch, page) = open(browser, View::DESK).await?;
+    assert_eq!(page.focus_problems().await?, [""; 0]);
+    page.run("document.querySelector('.lab-node').focus()").await?;
+    for (keys, words) in [
+        (&["Tab", "Enter", "ArrowDown", "Enter"][..], "At 0.025 s: kill n1. Promise broken."),
+        // In time for the copies that the others forward.
+        (&["ArrowRight", "s"], "At 0.125 s: restart n1. Promise kept."),
+        (&["z"], "Undone. Promise broken."),
+    ] {
+        for key in keys {
+            page.press(key).await?;
+        }
+        shows(&page, ".lab-status", words).await?;
+    }
+    page.wait_for("document.querySelector('.lab-stage canvas').ariaLabel.endsWith('Down: n1.')")
+        .await?;
+    page.close().await
+}
+
+async fn taps_hold_a_message_and_let_it_go(browser: &Browser) -> Result<()> {
+    let (_watch, page) = open(browser, View::PHONE).await?;
+    let message = "[data-key='n0 n2 1']";
+    page.tap(message).await?;
+    page.tap("[data-offer='Hold']").await?;
+    shows(&page, ".lab-steps", "hold message 1 of n0 → n2").await?;
+    for selector in ["[title='Right arrow']", message, "[data-offer='Let it go now']"] {
+        page.tap(selector).await?;
+    }
+    shows(&page, "#lab-scenario", r#"{ from = "n0", to = "n2", nth = 1, latency = 125 }"#).await?;
+    page.close().await
+}
+
+async fn weak_spots_are_the_faults_that_break_the_promise(browser: &Browser) -> Result<()> {
+    let (_watch, page) = open(browser, View::DESK).await?;
+    let notes = "[...document.querySelectorAll('.lab-weak')].map((weak) => weak.dataset.note)";
+    page.click("#lab-weak").await?;
+    shows(&page, ".lab-status", "faults at 0.025 s: 10 break the promise").await?;
+    assert_eq!(page.evaluate::<Vec<String>>(notes).await?, ["cut off, kill"; 5]);
+    page.press("ArrowRight").await?;
+    shows(&page, ".lab-status", "faults at 0.125 s: 5 break the promise").await?;
+    assert_eq!(page.evaluate::<Vec<String>>(notes).await?, ["kill"; 5]);
+    page.close().await
+}
+
+async fn a_step_after_the_heal_leaves_the_heal_where_it_was(browser: &Browser) -> Result<()> {
+    let (_watch, page) = open(browser, View::DESK).await?;
+    lose_the_value(&page).await?;
+    page.press("End").await?;
+    choose(&page, "n1", "Broadcast a value").await?;
+    shows(&page, ".lab-steps", "broadcast 1 at n1").await?;
+    shows(&page, "#lab-scenario", "{ at = 1, heal = true }").await?;
+    page.close().await
+}
+
+async fn the_smallest_run_can_be_played_with(browser: &Browser) -> Result<()> {
+    let (watch, page) = (Watch::start("broadcast-3b")?, browser.page(View::DESK).await?);
+    page.open(&watch.address).await?;
+    shows(&page, "#headline", "not valid; the first is").await?;
+    page.click("#play").await?;
+    shows(&page, ".lab-status", "Untick a step to see what it does. Promise broken.").await?;
+    page.click("[aria-label^='Remove cut']").await?;
+    shows(&page, ".lab-verdict", "Promise kept").await?;
+    page.close().await
+}
+
+async fn an_experiment_outlives_the_code_and_the_page(browser: &Browser) -> Result<()> {
+    let (watch, page) = open(browser, View::DESK).await?;
+    lose_the_value(&page).await?;
+    page.click(".lab-save input").await?;
+    for key in ["c", "u", "t", "Enter"] {
+        page.press(key).await?;
+    }
+    shows(&page, "#lab-kept", "Saved as my-stage/experiments/cut.toml").await?;
+    watch.save("broadcast-3c")?;
+    shows(&page, "#lab-kept", "cut is now valid").await?;
+    shows(&page, ".lab-status", "with your new code. Promise kept.").await?;
+    page.click("#lab-test").await?;
+    shows(&page, "#lab-kept", "Wrote my-stage/tests/experiment-cut.rs").await?;
+    let test = fs::read_to_string(watch.folder.path().join("my-stage/tests/experiment-cut.rs"))?;
+    assert!(test.contains("use my_stage::Server;") && test.contains("../experiments/cut.toml"));
+
+    let link: String = page.evaluate("location.href").await?;
+    page.close().await?;
+    let other = browser.page(View::DESK).await?;
+    other.open(&link).await?;
+    shows(&other, ".lab-steps", "cut off n3").await?;
+    other.close().await
+}
+
+async fn a_bad_link_is_refused_and_the_lab_goes_on(browser: &Browser) -> Result<()> {
+    let (_watch, page) = open(browser, View::DESK).await?;
+    for (workload, nodes, words) in [
+        ("broadcast", "'26'", "the lab takes at most 25"),
+        ("<b>echo", "'1'", "This link is for <b>echo,"),
+        ("broadcast", "'1'.repeat(300_000)", "damaged or too large"),
+    ] {
+        let experiment = format!(
+            "{{ settings: [['workload', '{workload}'], ['node-count', {nodes}]], steps: [] }}"
+        );
+        page.run(&format!(
+            "new Response(new Blob([JSON.stringify({experiment})]).stream()
+                .pipeThrough(new CompressionStream('deflate'))).arrayBuffer()
+                .then((bytes) => location.hash = 'lab=' + btoa(String.fromCharCode(...new Uint8Array(bytes))))"
+        ))
+        .await?;
+        shows(&page, ".lab-status", words).await?;
+    }
+    lose_the_value(&page).await?;
+    page.close().await
+}
+
+async fn a_run_that_never_ends_can_be_undone(browser: &Browser) -> Result<()> {
+    let (watch, page) = open(browser, View::DESK).await?;
+    shows(&page, "#headline", "All runs are valid").await?;
+    // With a kill, this program gives no answer until the test has removed its folder.
+    let path = watch.folder.path().join("simulate");
+    let blocking = "asked=$(cat)
+        case $asked in *kill*) while test -e built; do sleep 0.1; done; exit 1;; esac
+        echo \"$asked\" | exec";
+    fs::write(&path, fs::read_to_string(&path)?.replacen("exec", blocking, 1))?;
+    choose(&page, "n1", "Kill").await?;
+    page.click("#lab-undo").await?;
+    shows(&page, ".lab-status", "Undone. Promise kept.").await?;
+    lose_the_value(&page).await?;
+    page.close().await
+}
+
+async fn the_lab_looks_right_in_every_view(browser: &Browser) -> Result<()> {
+    let watch = start()?;
+    let mut looks = Looks::new(browser, &[View::PHONE, View::DESK], &watch.address);
+    let with_menu = async |page: &Page| {
+        enter(page, &watch).await?;
+        page.click("[data-key='n3']").await
+    };
+    looks.look("lab-menu", with_menu).await?;
+    let broken = async |page: &Page| {
+        enter(page, &watch).await?;
+        lose_the_value(page).await?;
+        shows(page, "#lab-par", "Par").await
+    };
+    looks.look("lab-broken", broken).await?;
+    looks.assert_right();
+    Ok(())
+}

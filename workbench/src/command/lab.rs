@@ -1,0 +1,52 @@
+//! The hidden `lab` command of a stage's `simulate` example: answers one question of the lab's page.
+//!
+//! Each question gets a process of its own, because only the end of its process stops a node that blocks.
+
+use std::io;
+use std::thread;
+use std::time::Duration;
+
+use super::own_stdout::OwnStdout;
+use crate::cluster::tasks::Program;
+use crate::console::print_stderr;
+use crate::error::{Error, NO_VERDICT};
+use crate::lab::Question;
+use crate::options::Options;
+use crate::text::quoted;
+
+/// How long an answer may take. A simulation notices a blocked node sooner, and names it.
+const TIME_LIMIT: Duration = Duration::from_secs(15);
+
+/// Reads a question from stdin. Prints its answer, or why there is none: stderr has what servers log.
+pub(super) fn answer(program: &Program) -> Result<u8, Error> {
+    end_at_time_limit()?;
+    let stdout = OwnStdout::take()?;
+    let answer = serde_json::from_reader(io::stdin().lock())
+        .map_err(|error| Error::Asked(format!("this is not an experiment: {error}")))
+        .and_then(|question: Question| question.answer(program));
+    match answer {
+        Ok(json) => stdout.print(&json).map(|()| 0),
+        Err(error) => stdout.print(&error.to_string()).map(|()| error.exit_status()),
+    }
+}
+
+/// The command that opens a smallest run in the lab, once it is stored. None unless `make shrink` has found it.
+pub(super) fn command_for(smallest: &Options) -> Option<String> {
+    let typed = smallest.reproduced_by.as_ref()?.strip_prefix("make shrink ")?.split(' ');
+    let stage: Vec<&str> = typed
+        .take_while(|word| word.starts_with("MODULE=") || word.starts_with("WORKLOAD="))
+        .collect();
+    let scenario = quoted(smallest.store.join("latest/scenario.toml").display());
+    Some(format!("make lab {} SCENARIO={scenario}", stage.join(" ")))
+}
+
+/// The process keeps the limit itself, so that it also ends if `make watch` is gone.
+fn end_at_time_limit() -> Result<(), Error> {
+    let started = thread::Builder::new().name("time limit".into()).spawn(|| {
+        thread::sleep(TIME_LIMIT);
+        let seconds = TIME_LIMIT.as_secs();
+        print_stderr(&format!("The lab gave up after {seconds} s. Try fewer nodes or steps."));
+        std::process::exit(NO_VERDICT.into());
+    });
+    started.map(drop).map_err(|source| Error::System { doing: "start a thread".into(), source })
+}

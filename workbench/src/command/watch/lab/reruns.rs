@@ -1,0 +1,67 @@
+//! How the saved experiments end with the code as it is now, and what has changed.
+
+use serde::Serialize;
+use serde_json::json;
+
+use super::parse;
+use super::shelf::Shelf;
+use crate::command::stage_program::StageProgram;
+use crate::error::Error;
+use crate::lab::{Experiment, LabVerdict, Question};
+use crate::plan::scenario::ScenarioFile;
+use crate::text::counted;
+
+/// A saved experiment, and how it ends.
+#[derive(Debug, Serialize)]
+pub struct Rerun {
+    pub name: String,
+    /// None if its file cannot be read. The verdict then says why.
+    experiment: Option<Experiment>,
+    verdict: LabVerdict,
+}
+
+impl Rerun {
+    /// Reads the experiment of that name, and runs it.
+    pub async fn of(program: &StageProgram, shelf: &Shelf, name: String) -> Rerun {
+        let read = ScenarioFile::open(&shelf.path(&name)).and_then(Experiment::read);
+        let experiment = read.as_ref().ok().cloned();
+        let judged = async {
+            let question = json!(Question::Judge(read?)).to_string();
+            parse(program.ask(question.as_bytes()).await?.as_bytes())
+        };
+        let verdict = judged.await.unwrap_or_else(|error: Error| LabVerdict {
+            kind: "none".into(),
+            points: vec![error.to_string()],
+            details: String::new(),
+        });
+        Rerun { name, experiment, verdict }
+    }
+
+    fn ending(&self) -> &str {
+        match self.verdict.kind.as_str() {
+            _ if self.experiment.is_none() => "unreadable",
+            "none" => "without a verdict",
+            kind => kind,
+        }
+    }
+}
+
+/// `3 of 4 experiments end as before; late-copy is now valid.` None if there are no experiments.
+pub fn news(before: &[Rerun], now: &[Rerun]) -> Option<String> {
+    let changes = now.iter().filter_map(|rerun| {
+        let (name, ending) = (&rerun.name, rerun.ending());
+        match before.iter().find(|other| other.name == *name) {
+            Some(other) if other.ending() == ending => None,
+            Some(_) => Some(format!("{name} is now {ending}")),
+            None => Some(format!("{name} is {ending}")),
+        }
+    });
+    let mut parts: Vec<String> = changes.collect();
+    let (same, all) = (now.len() - parts.len(), counted(now.len(), "experiment"));
+    match same {
+        0 => return (!now.is_empty()).then(|| format!("{all}: {}.", parts.join("; "))),
+        1 => parts.insert(0, format!("1 of {all} ends as before")),
+        _ => parts.insert(0, format!("{same} of {all} end as before")),
+    }
+    Some(parts.join("; ") + ".")
+}

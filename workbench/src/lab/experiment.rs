@@ -1,0 +1,255 @@
+//! An experiment: a scenario in the form that the page edits, and the translation between the two.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::limits;
+use super::step::{Intervention, LabStep, Links};
+use crate::checker::Targets;
+use crate::error::Error;
+use crate::names::NodeNames;
+use crate::network::faults::{MessageFault, MessagePlace};
+use crate::network::partition::Partition;
+use crate::options::Options;
+use crate::plan::generator::Assignment;
+use crate::plan::node_faults::NodeFault;
+use crate::plan::scenario::{Action, DEFAULT_SEED, Scenario, ScenarioFile, Step, render};
+use crate::record::outages::Verb;
+use crate::time::Time;
+
+/// The latency of a new experiment if its challenge has none. Without one, no message is ever in flight.
+const LATENCY: Duration = Duration::from_millis(100);
+
+/// The most nodes of a new experiment. With more, messages hide each other.
+const NODES: usize = 5;
+
+/// What errors call the scenario.
+const NAME: &str = "the scenario";
+
+/// A cluster, and what is done to it.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Experiment {
+    /// The keys at the top of its scenario, with their values as on a command line.
+    pub settings: Vec<(String, String)>,
+    /// The order of the final operations, unless it is drawn from the seed.
+    pub final_order: Option<Vec<usize>>,
+    /// What happens. Steps at the same moment happen in this order.
+    pub steps: Vec<LabStep>,
+}
+
+impl Experiment {
+    /// An experiment without steps, on a cluster like that of a challenge.
+    pub fn blank(challenge: &Options) -> Experiment {
+        let mut options = challenge.clone();
+        if options.latency.is_zero() {
+            options.latency = LATENCY;
+        }
+        if options.nodes.count() > NODES {
+            options.nodes = NodeNames::numbered(NODES);
+        }
+        // Targets for costs are about long runs. And a node that you have killed is not to blame for its silence.
+        let max_failures = options.targets.max_failures;
+        options.targets = Targets { max_failures, excuse_outages: true, ..Targets::default() };
+        Experiment::of(&options, &Scenario::default())
+    }
+
+    /// The experiment that gives the same run as a scenario.
+    ///
+    /// Fails if the scenario is wrong, or too large for the lab.
+    pub fn read(file: ScenarioFile) -> Result<Experiment, Error> {
+        let options = Options::of_scenario(file)?;
+        let scenario = options.scenario()?.unwrap_or_default();
+        limits::check_cluster(&options)?;
+        limits::check_scenario(&scenario)?;
+        Ok(Experiment::of(&options, &scenario))
+    }
+
+    pub(super) fn of(options: &Options, scenario: &Scenario) -> Experiment {
+        let mut settings = options.settings(options.seed.unwrap_or(DEFAULT_SEED));
+        for (name, time) in
+            [("time-limit", scenario.time_limit), ("final-read", scenario.final_time)]
+        {
+            settings.extend(time.map(|time| (name.to_owned(), time.seconds().to_string())));
+        }
+        let mut translator = Translator { options, cut: Links::new() };
+        let steps = scenario
+            .steps
+            .iter()
+            .map(|Step { at, action }| LabStep::new(at.seconds(), translator.intervention(action)));
+        let messages = scenario.faults.iter().map(|(MessagePlace { src, dest, nth }, fault)| {
+            let [from, to] = [src, dest].map(|end| options.nodes.of_endpoint(end).into_owned());
+            let MessageFault { is_lost: lost, is_duplicated: duplicated, latency } = fault;
+            let latency = latency.map(|latency| latency.as_millis() as u64);
+            LabStep::new(0.0, Intervention::Message { from, to, nth, lost, duplicated, latency })
+        });
+        let steps = steps.chain(messages).collect();
+        Experiment { settings, final_order: scenario.final_order.clone(), steps }
+    }
+
+    /// The text of its scenario.
+    ///
+    /// Fails if that would be wrong, or too large for the lab.
+    pub fn scenario(&self) -> Result<String, Error> {
+        Ok(self.prepare(&self.cluster()?)?.text)
+    }
+
+    /// The options that its settings give.
+    pub(super) fn cluster(&self) -> Result<Options, Error> {
+        let is_key = |name: &str| name.chars().all(|c| c.is_ascii_lowercase() || c == '-');
+        if let Some((name, _)) = self.settings.iter().find(|(name, _)| !is_key(name)) {
+            return Err(Error::Asked(format!("a scenario has no key {name:?}")));
+        }
+        let text = render(&self.settings, &Scenario::default(), &NodeNames::numbered(1));
+        let options = Options::of_scenario(ScenarioFile::new(NAME, text))?;
+        limits::check_cluster(&options)?;
+        Ok(options)
+    }
+
+    /// Writes its scenario and reads it back, so that the lab runs exactly what `make simulate` would.
+    pub(super) fn prepare(&self, cluster: &Options) -> Result<Prepared, Error> {
+        let mut in_order: Vec<&LabStep> = self.steps.iter().filter(|step| !step.off).collect();
+        in_order.sort_by(|one, other| one.at.total_cmp(&other.at));
+        let mut translator = Translator { options: cluster, cut: Links::new() };
+        let (mut steps, mut faults) = (vec![], vec![]);
+        for LabStep { at, what, .. } in in_order {
+            if *at < 0.0 {
+                return Err(Error::Asked(format!(
+                    "a moment is a number of seconds from 0, not {at}"
+                )));
+            }
+            let at = Time::from_nanos((at * 1e9).round() as i64);
+            match translator.entry(what)? {
+                ScenarioEntry::Step(action) => steps.push(Step { at, action }),
+                ScenarioEntry::Message(place, fault) => faults.push((place, fault)),
+            }
+        }
+        let (faults, final_order) = (faults.into_iter().collect(), self.final_order.clone());
+        let written = Scenario { steps, faults, final_order, ..Scenario::default() };
+        let text = render(&self.settings, &written, &cluster.nodes);
+        let file = ScenarioFile::new(NAME, text.as_str());
+        let options = Options { scenario: Some(file), ..cluster.clone() };
+        let scenario = options.scenario()?.unwrap_or_default();
+        limits::check_scenario(&scenario)?;
+        Ok(Prepared { text, seed: options.seed_or_random(), options, end: scenario.end() })
+    }
+}
+
+/// An experiment that is ready to run.
+pub(super) struct Prepared {
+    /// The text of its scenario.
+    pub text: String,
+    pub options: Options,
+    pub seed: u64,
+    /// When its main phase is planned to end.
+    pub end: Time,
+}
+
+/// An entry of one of a scenario's two lists.
+enum ScenarioEntry {
+    Step(Action),
+    Message(MessagePlace, MessageFault),
+}
+
+/// Translates steps in either direction, in the order of their times.
+struct Translator<'a> {
+    options: &'a Options,
+    /// The links that are cut after the steps so far.
+    cut: Links,
+}
+
+impl Translator<'_> {
+    fn intervention(&mut self, action: &Action) -> Intervention {
+        let Options { nodes, workload, .. } = self.options;
+        let name = |node: usize| nodes[node].to_owned();
+        match action {
+            Action::Operation { assignment, f, value } => {
+                let (node, worker) = match *assignment {
+                    Assignment::Node(node) => (node, None),
+                    Assignment::Turn(worker) => (worker % nodes.count(), Some(worker)),
+                };
+                // Values are numbered in the order of the steps, which may change.
+                let value = value.clone().filter(|_| workload.values().is_none());
+                Intervention::Ask { node: name(node), worker, op: (*f).to_owned(), value }
+            }
+            Action::Partition(partition) => {
+                let now: Links =
+                    partition.pairs().map(|(from, to)| (name(from), name(to))).collect();
+                let (more, fewer) = (&now - &self.cut, &self.cut - &now);
+                self.cut = now;
+                match (more.is_empty(), fewer.is_empty()) {
+                    (false, true) => Intervention::Cut { links: more },
+                    (true, false) => Intervention::Heal { links: Some(fewer) },
+                    _ => Intervention::Partition { links: self.cut.clone() },
+                }
+            }
+            Action::Heal => {
+                self.cut.clear();
+                Intervention::Heal { links: None }
+            }
+            Action::Nodes(NodeFault { verb, nodes }) => {
+                let nodes = nodes.iter().copied().map(name).collect();
+                match verb {
+                    Verb::Kill => Intervention::Kill { nodes },
+                    Verb::Start => Intervention::Start { nodes },
+                    Verb::Pause => Intervention::Pause { nodes },
+                    Verb::Resume => Intervention::Resume { nodes },
+                }
+            }
+        }
+    }
+
+    fn entry(&mut self, what: &Intervention) -> Result<ScenarioEntry, Error> {
+        let Options { nodes, workload, .. } = self.options;
+        Ok(ScenarioEntry::Step(match what {
+            Intervention::Ask { node, worker, op, value } => {
+                let assignment =
+                    worker.map_or(Assignment::Node(self.node(node)?), Assignment::Turn);
+                let unknown = || Error::Asked(format!("{} has no operation {op}", workload.name()));
+                let f = workload.operations().iter().find(|f| *f == op).ok_or_else(unknown)?;
+                Action::Operation { assignment, f, value: value.clone() }
+            }
+            Intervention::Cut { links } => self.cut_exactly(&self.cut | links)?,
+            Intervention::Heal { links: Some(links) } => self.cut_exactly(&self.cut - links)?,
+            Intervention::Heal { links: None } => self.cut_exactly(Links::new())?,
+            Intervention::Partition { links } => self.cut_exactly(links.clone())?,
+            Intervention::Kill { nodes } => self.node_fault(Verb::Kill, nodes)?,
+            Intervention::Start { nodes } => self.node_fault(Verb::Start, nodes)?,
+            Intervention::Pause { nodes } => self.node_fault(Verb::Pause, nodes)?,
+            Intervention::Resume { nodes } => self.node_fault(Verb::Resume, nodes)?,
+            Intervention::Message { from, to, nth, lost, duplicated, latency } => {
+                let end = |name| nodes.endpoint(name).ok_or_else(|| no_node(name));
+                let place = MessagePlace { src: end(from)?, dest: end(to)?, nth: *nth };
+                let latency = latency.map(Duration::from_millis);
+                let fault = MessageFault { is_lost: *lost, is_duplicated: *duplicated, latency };
+                return Ok(ScenarioEntry::Message(place, fault));
+            }
+        }))
+    }
+
+    fn cut_exactly(&mut self, links: Links) -> Result<Action, Error> {
+        let pairs = links.iter().map(|(from, to)| Ok((self.node(from)?, self.node(to)?)));
+        let pairs: Vec<_> = pairs.collect::<Result<_, Error>>()?;
+        self.cut = links;
+        if pairs.is_empty() {
+            return Ok(Action::Heal);
+        }
+        // Partitions are numbered when the scenario is read.
+        Ok(Action::Partition(Partition::blocking(0, &self.options.nodes, pairs)))
+    }
+
+    fn node_fault(&self, verb: Verb, names: &[String]) -> Result<Action, Error> {
+        let nodes = names.iter().map(|name| self.node(name)).collect::<Result<_, _>>()?;
+        Ok(Action::Nodes(NodeFault { verb, nodes }))
+    }
+
+    fn node(&self, name: &str) -> Result<usize, Error> {
+        self.options.nodes.place(name).ok_or_else(|| no_node(name))
+    }
+}
+
+fn no_node(name: &str) -> Error {
+    Error::Asked(format!(
+        "a step names {name}, which is not in the cluster: remove that step first"
+    ))
+}

@@ -1,0 +1,43 @@
+//! How large an experiment may be. A link can hold any experiment, and opening it runs it.
+
+use crate::error::Error;
+use crate::options::Options;
+use crate::plan::scenario::Scenario;
+
+const MAX_NODES: usize = 25;
+const MAX_WORKERS: usize = 200;
+const MAX_STEPS: usize = 1_000;
+const MAX_SECONDS: usize = 600;
+
+/// How many faults one question may try.
+const MAX_TRIES: usize = 200;
+
+/// How many messages of a run are shown.
+pub const MAX_MESSAGES: usize = 20_000;
+
+/// Fails if the cluster is too large.
+pub fn check_cluster(options: &Options) -> Result<(), Error> {
+    at_most(MAX_NODES, options.nodes.count(), "nodes")?;
+    at_most(MAX_WORKERS, options.workers(), "clients")
+}
+
+/// Fails if the run is too long.
+pub fn check_scenario(scenario: &Scenario) -> Result<(), Error> {
+    at_most(MAX_STEPS, scenario.steps.len() + scenario.faults.places().count(), "steps")?;
+    let end = scenario.final_time.unwrap_or(scenario.end());
+    at_most(MAX_SECONDS, end.seconds().ceil() as usize, "seconds")
+}
+
+/// Fails if these are too many faults to try.
+pub fn check_tries(count: usize) -> Result<(), Error> {
+    at_most(MAX_TRIES, count, "faults to try")
+}
+
+fn at_most(limit: usize, count: usize, things: &str) -> Result<(), Error> {
+    if count <= limit {
+        return Ok(());
+    }
+    Err(Error::Asked(format!(
+        "this run has {count} {things}, and the lab takes at most {limit}: `make shrink` finds a smaller run"
+    )))
+}

@@ -1,0 +1,47 @@
+//! The lab: click a node, a link or a message of a simulated cluster, and the run goes on from there, changed.
+//!
+//! No simulation is kept running. Each click adds a step to an [`Experiment`], which becomes a scenario and is
+//! simulated from the start. Runs are deterministic, so everything before the new step happens as it did.
+//!
+//! The page, in `page/`, asks a [`Question`] for each click. `make watch` hands it to the stage's program.
+
+mod experiment;
+mod limits;
+mod promise;
+mod question;
+mod run;
+mod step;
+
+pub use experiment::Experiment;
+pub use question::Question;
+pub use run::{LabRun, LabVerdict};
+pub use step::{Intervention, LabStep};
+
+use crate::report::replay::player_parts;
+
+/// The script that defines the element `cluster-lab`.
+pub const SCRIPT: &str = concat!(
+    "(() => {\n\"use strict\";\n",
+    player_parts!(),
+    include_str!("page/parts.js"),
+    include_str!("page/run.js"),
+    include_str!("page/steps.js"),
+    include_str!("page/offers.js"),
+    include_str!("page/timeline.js"),
+    include_str!("page/picture.js"),
+    include_str!("page/targets.js"),
+    include_str!("page/menu.js"),
+    include_str!("page/verdict.js"),
+    include_str!("page/board.js"),
+    include_str!("page/operations.js"),
+    include_str!("page/experiment.js"),
+    include_str!("page/list.js"),
+    include_str!("page/shelf.js"),
+    include_str!("page/foresight.js"),
+    include_str!("page/notes.js"),
+    include_str!("page/element.js"),
+    "})();\n"
+);
+
+/// The lab's style sheet. It builds on that of the replay player.
+pub const STYLE: &str = include_str!("page/lab.css");

@@ -1,0 +1,235 @@
+// The element <cluster-lab>: puts the parts together, and has each experiment run by `make watch`.
+//
+// Methods: `refresh(token)`, whenever the stage may have been built; `openScenario(text)`.
+
+const WELCOME = "This is your code, stopped in mid-run. Click a node, a link or a message to change what happens next.";
+
+const KEYS = "Space plays, ← and → step. Tab goes to a node, a link or a message, and Enter opens its menu. "
+  + "Z undoes, Shift+Z redoes, C compares, W shows weak spots.";
+
+class ClusterLab extends HTMLElement {
+  connectedCallback() {
+    if (this.board) return;
+    /** With the latest change, and with the latest that the server has not refused. */
+    this.edits = this.accepted = new Edits();
+    this.refreshed = Promise.resolve();
+    this.weakSpots = new WeakSpots(this);
+    this.compare = labButton("Compare with before", () => this.toggleComparing(),
+      { id: "lab-compare", "aria-pressed": false, disabled: "", title: "Next to the run before the last change (C)" });
+    this.board = new Board(this, [this.weakSpots.button, this.compare]);
+    this.list = new StepList(this.board.clock, (experiment, words) => this.change(experiment, words));
+    this.par = new Par(this);
+    this.shelf = new Shelf(this);
+    this.assemble();
+    this.board.say("The lab opens as soon as the stage is built.");
+    this.board.clock.addEventListener("change", () => this.weakSpots.forget());
+    document.addEventListener("keydown", (event) => this.hidden || this.onKey(event));
+    window.addEventListener("hashchange", () => this.build && this.openLink());
+  }
+
+  assemble() {
+    this.undo = labButton("Undo", () => this.move(-1), { id: "lab-undo", title: "Z" });
+    this.redo = labButton("Redo", () => this.move(1), { id: "lab-redo", title: "Shift+Z" });
+    const edit = make("div", { class: "replay-buttons" }, this.undo, this.redo, labButton("Start over", () => this.begin()));
+    const steps = make("section", { class: "replay-player" },
+      labTitle("Your experiment"), edit, this.list.root, this.par.root, this.list.settings);
+    this.aside = make("div", { class: "lab-aside", hidden: "" }, steps, this.shelf.root, make("p", { class: "lab-small lab-keys" }, KEYS));
+    this.classList.add("lab", "replay-colours");
+    this.append(this.board.verdict.banner, this.board.root, this.aside);
+  }
+
+  onKey(event) {
+    if (event.key.toLowerCase() === "z" && !isTyping(event)) {
+      event.preventDefault();
+      this.move(event.shiftKey ? 1 : -1);
+    } else this.board.onKey(event, { c: () => this.compare.click(), w: () => this.weakSpots.toggle() });
+  }
+
+  /** Gives the server's answer. Throws what it says instead; `isOfRun` if the request was fine and the run was not. */
+  async post(path, body) {
+    const request = { method: "POST", headers: { "X-Token": this.token }, body: JSON.stringify(body) };
+    const answer = await fetch(`lab/${path}`, request).catch(() => {
+      throw new Error("The workbench does not answer. Start make lab again, and this page goes on.");
+    });
+    if (answer.ok) return answer.json();
+    throw Object.assign(new Error((await answer.text()).trim()), { isOfRun: answer.status === 500 });
+  }
+
+  /** Says so if that fails. */
+  attempt(doing) {
+    return doing.catch((error) => this.complain(error));
+  }
+
+  complain({ message }) {
+    // No line of the scenario was typed here, so its number would not help.
+    this.board.say(asSentence(message.split("\n")[0].replace(/^the scenario, line \d+: /, "")), true);
+  }
+
+  refresh(token = this.token) {
+    this.token = token;
+    return (this.refreshed = this.attempt(this.refreshed.then(() => this.catchUp())));
+  }
+
+  async catchUp() {
+    const state = (this.state = await this.post("state"));
+    const build = `${this.token} ${state.builds}`;
+    this.shelf.show(state, build !== this.build);
+    if (state.builds === 0 || build === this.build) return;
+    this.build = build;
+    if (this.experiment && isSameWorkload(this.experiment, state.first ?? state.blank)) {
+      await this.go(this.edits, "The same experiment, with your new code");
+    } else if (this.experiment || !location.hash.startsWith(LINK)) {
+      await (state.first ? this.openShrunk(state.first, "This is your scenario") : this.begin());
+    } else if (!(await this.openLink()) && !this.experiment) {
+      const why = this.board.status.textContent;
+      await this.begin();
+      this.board.say(why, true);
+    }
+  }
+
+  /** Begins a new experiment, with one operation. */
+  begin() {
+    const { blank } = this.state;
+    const node = settingOf(blank, "nodes")?.split(",")[0] ?? "n0";
+    const forms = formsOf(settingOf(blank, "workload"), 1).slice(0, 1);
+    return this.open(withSteps(blank, forms.map((form) => requestStep(form, node, 0))));
+  }
+
+  openScenario(text) {
+    return this.attempt(this.refreshed.then(async () => {
+      await this.openShrunk(await this.post("read", text), "This is the smallest run that fails. Untick a step to see what it does");
+    }));
+  }
+
+  /** Shrinking drops what has no part in the failure, but the next click may need it to be judged fairly. */
+  openShrunk(experiment, words) {
+    const { blank } = this.state;
+    const hasOutages = experiment.steps.some((step) => step.nodes);
+    const names = isSameWorkload(experiment, blank) ? ["strict", ...(hasOutages ? [] : ["excuse-outages"])] : [];
+    const restore = (some, name) => withSetting(some, name, settingOf(some, name) ?? settingOf(blank, name));
+    return this.open(names.reduce(restore, experiment), words);
+  }
+
+  async openLink() {
+    if (!location.hash.startsWith(LINK)) return false;
+    let experiment, workload;
+    try {
+      experiment = await unpackLink(location.hash);
+      workload = settingOf(experiment, "workload");
+    } catch {
+      return this.complain(new Error("This link is damaged or too large. Was all of it copied?"));
+    }
+    const own = settingOf(this.state.blank, "workload");
+    if (workload === own) return this.open(experiment, "This is the experiment of the link", false);
+    return this.complain(new Error(`This link is for ${workload}, and this stage faces ${own}. Start make lab with another one`));
+  }
+
+  /** Shows another experiment, from its first step. */
+  async open(experiment, words, isOwn = true) {
+    const isShown = await this.go(this.edits.add(experiment), words, isOwn);
+    if (isShown) this.board.clock.seek(this.run.stopAfter(experiment.steps.find(({ op }) => op)?.at ?? 0));
+    return isShown;
+  }
+
+  get experiment() {
+    return this.edits.experiment;
+  }
+
+  change(experiment, words) {
+    return this.go(this.edits.add(experiment), words);
+  }
+
+  move(by) {
+    const edits = this.edits.move(by);
+    if (edits) this.go(edits, by < 0 ? "Undone" : "Redone");
+  }
+
+  /** Runs the experiment of `edits`, and shows it unless a later change has overtaken it. Gives whether it is shown. */
+  async go(edits, words, isOwn = true) {
+    this.edits = edits;
+    this.ariaBusy = true;
+    this.showEdits();
+    const asked = (this.asked = this.post("ask", { run: edits.experiment }));
+    const answer = await asked.catch((error) => error);
+    if (asked !== this.asked) return false;
+    this.ariaBusy = false;
+    const isRun = !(answer instanceof Error);
+    if (isRun || answer.isOfRun) this.accept(edits);
+    if (isRun) {
+      [this.earlier, this.run] = [this.board.run, new LabRun(answer, edits.experiment.steps)];
+      this.showRun();
+      this.par.show(this.run, isOwn);
+      this.board.say(words ? `${asSentence(words)} ${VERDICTS[this.run.verdict.kind].words}.` : WELCOME);
+    } else if (answer.isOfRun) {
+      this.run = undefined;
+      this.par.show(undefined);
+      this.board.showFailure(answer.message);
+      this.board.say("Undo the last change, or fix your code and save it.");
+    } else {
+      this.edits = this.accepted;
+      this.complain(answer);
+    }
+    if (this.board.run) this.list.show(this.experiment, this.board.run);
+    this.showEdits();
+    return isRun;
+  }
+
+  /** The address always holds the experiment, so a reload loses nothing. */
+  async accept(edits) {
+    this.accepted = edits;
+    this.aside.hidden = false;
+    const link = await packLink(edits.experiment);
+    if (edits === this.accepted) history.replaceState(null, "", link);
+  }
+
+  showEdits() {
+    this.undo.ariaDisabled = !this.edits.move(-1);
+    this.redo.ariaDisabled = !this.edits.move(1);
+    this.compare.disabled = !this.earlier || !this.run;
+    this.shelf.scenario.textContent = this.run?.scenario ?? "";
+  }
+
+  showRun() {
+    const notes = notesOn(this.run, Number(settingOf(this.experiment, "latency") ?? 0), this.state.faults);
+    this.board.show(this.run, { earlier: this.isComparing ? this.earlier : undefined, notes });
+  }
+
+  toggleComparing() {
+    this.compare.ariaPressed = this.isComparing = !this.isComparing;
+    this.showRun();
+  }
+
+  /** The experiment to which that step can be added. */
+  readyFor(step) {
+    return step.do === "message" ? this.experiment : extendedTo(this.experiment, this.board.run, step.at);
+  }
+
+  // What the board asks of its host.
+
+  offers(target) {
+    return offersFor(target, this.board.run, this.board.moment);
+  }
+
+  extras({ kind, key }) {
+    const { board } = this;
+    return kind === "node" ? [requestMenu(board.run, this.experiment.steps, key, board.moment, (step) => board.take(step))] : [];
+  }
+
+  verdictOf(step) {
+    return this.weakSpots.verdicts.get(JSON.stringify(step));
+  }
+
+  async take(step) {
+    const { board, board: { moment } } = this;
+    const words = `At ${seconds(moment)}: ${describeStep(step, board.run)}`;
+    if (writesTwice([...board.run.steps, step]) && !writesTwice(board.run.steps)) {
+      board.say("Write another value: the checks tell the writes to a key apart by their values.", true);
+      return;
+    }
+    if (!(await this.change(withStep(this.readyFor(step), step), words))) return;
+    if (step.do !== "message") board.clock.seek(["ask", "start"].includes(step.do) ? this.run.stopAfter(moment) : moment);
+    board.status.append(step.latency === HELD ? " Go to a later moment, and click it to let it go." : " Press Play to watch.");
+  }
+}
+
+customElements.define("cluster-lab", ClusterLab);

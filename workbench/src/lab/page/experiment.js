@@ -1,0 +1,76 @@
+// Experiments: changes to them, their history, and links to them. See experiment.rs.
+//
+// An experiment never changes. Each edit makes a new one, so undo only has to keep the old ones.
+
+const settingOf = ({ settings }, name) => new Map(settings).get(name);
+
+const isSameWorkload = (one, other) => settingOf(one, "workload") === settingOf(other, "workload");
+
+/** Without a value, the setting is left out. */
+const withSetting = (experiment, name, value) => {
+  const settings = new Map(experiment.settings).set(name, value?.toString());
+  return { ...experiment, settings: [...settings].filter(([, text]) => text !== undefined) };
+};
+
+const withSteps = (experiment, steps) => ({ ...experiment, steps: steps.toSorted((one, other) => one.at - other.at) });
+
+/** A message has one step at most. */
+const withStep = (experiment, step) =>
+  withSteps(experiment, [...experiment.steps.filter((other) => !isSameMessage(other, step)), step]);
+
+/** What the workbench does by itself after the main phase, as steps: it ends all faults. */
+const recoveryOf = ({ trace, names, end }) => [
+  ...trace.partitions.map(({ until }) => ({ at: until, do: "heal" })),
+  ...trace.outages.map(({ until, kind, node }) =>
+    ({ at: until, do: kind === "killed" ? "start" : "resume", nodes: [names[node]] })),
+].filter(({ at }) => at >= end - 1 / UNITS && at < Infinity);
+
+/**
+ * The experiment of `run`, ready for a step at that moment. A step after the main phase makes that longer, which would
+ * postpone a recovery that has been seen to happen. So the recovery becomes steps.
+ */
+const extendedTo = (experiment, run, at) => {
+  if (at < run.end) return experiment;
+  const open = withSetting(withSetting(experiment, "time-limit"), "final-read");
+  return withSteps(open, [...open.steps, ...recoveryOf(run).filter((step) => step.at <= at)]);
+};
+
+/** An experiment with those before it and those that were undone. */
+class Edits {
+  constructor(all = [], place = -1) {
+    Object.assign(this, { all, place, experiment: all[place] });
+  }
+
+  add(experiment) {
+    return new Edits([...this.all.slice(0, this.place + 1), experiment], this.place + 1);
+  }
+
+  /** One back, or one forward; nothing if there is none. */
+  move(by) {
+    return this.all[this.place + by] && new Edits(this.all, this.place + by);
+  }
+}
+
+const LINK = "#lab=";
+
+/** How many bytes a link may unpack to: as many as the server takes. */
+const MOST_UNPACKED = 256 << 10;
+
+const packLink = async (experiment) => {
+  const packed = new Blob([JSON.stringify(experiment)]).stream().pipeThrough(new CompressionStream("deflate"));
+  const bytes = new Uint8Array(await new Response(packed).arrayBuffer());
+  const text = btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
+  return LINK + text.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+};
+
+/** Throws if the link is damaged or too large. The server checks the rest. */
+const unpackLink = async (hash) => {
+  const text = atob(hash.slice(LINK.length).replaceAll("-", "+").replaceAll("_", "/"));
+  let room = MOST_UNPACKED;
+  const limit = new TransformStream({
+    transform: (bytes, out) => ((room -= bytes.length) < 0 ? out.error(new RangeError()) : out.enqueue(bytes)),
+  });
+  const packed = new Blob([Uint8Array.from(text, (letter) => letter.charCodeAt(0))]).stream();
+  const experiment = await new Response(packed.pipeThrough(new DecompressionStream("deflate")).pipeThrough(limit)).json();
+  return withSteps(experiment, experiment.steps);
+};

@@ -1,0 +1,86 @@
+// What the lab finds out ahead of a click: the faults that would break the promise, and the smallest run that does.
+
+/** How many faults are tried at a moment. See limits.rs. */
+const MOST_TRIES = 200;
+
+/** How many milliseconds things must stay as they are before the lab starts on either. */
+const SETTLED = 150;
+
+/** The faults that would break the promise at the moment that is shown. */
+class WeakSpots {
+  constructor(lab) {
+    Object.assign(this, { lab, isOn: false, verdicts: new Map() });
+    this.button = labButton("Show weak spots", () => this.toggle(),
+      { id: "lab-weak", "aria-pressed": false, title: "Try every fault that is possible at this moment (W)" });
+  }
+
+  toggle() {
+    this.button.ariaPressed = this.isOn = !this.isOn;
+    if (this.isOn && this.lab.run?.verdict.kind !== "valid") {
+      this.lab.board.say("Weak spots show while the promise is kept. Undo or untick a step.");
+    }
+    this.forget();
+    this.lab.board.repaint();
+  }
+
+  /** The run or the moment is another one. */
+  forget() {
+    this.verdicts = new Map();
+    clearTimeout(this.timer);
+    if (this.isOn) this.timer = setTimeout(() => this.lab.attempt(this.find()), SETTLED);
+  }
+
+  async find() {
+    const { lab, verdicts, lab: { board, run } } = this;
+    if (board.clock.isPlaying || run?.verdict.kind !== "valid") return;
+    board.paint();
+    const all = board.targets.all.flatMap((target) => lab.offers(target)).filter(({ isFault }) => isFault);
+    const steps = all.slice(0, MOST_TRIES).map(({ step }) => step);
+    for (const isOfMessage of [false, true]) {
+      const some = steps.filter((step) => (step.do === "message") === isOfMessage);
+      const found = some.length ? await lab.post("ask", { try: [lab.readyFor(some[0]), some] }) : [];
+      if (verdicts !== this.verdicts) return;
+      some.forEach((step, place) => verdicts.set(JSON.stringify(step), found[place]));
+    }
+    const weak = [...verdicts.values()].filter(isBroken).length;
+    const tried = `Tried ${steps.length < all.length ? `${steps.length} of` : "all"} ${counted(all.length, "fault")}`;
+    board.say(`${tried} at ${seconds(board.moment)}: ${weak || "none"} ${weak > 1 ? "break" : "breaks"} the promise.`);
+    board.repaint();
+  }
+}
+
+/** The smallest experiment that fails as this one does. */
+class Par {
+  constructor(lab) {
+    this.lab = lab;
+    this.words = make("p", { id: "lab-par" });
+    const shrink = labButton("Shrink", () => lab.attempt(this.shrink()), { id: "lab-shrink" });
+    this.root = make("div", { class: "lab-row lab-par", hidden: "" }, this.words, shrink);
+  }
+
+  /** There is another run, or none. One that came from a link is only shrunk on request. */
+  show(run, isEager) {
+    clearTimeout(this.timer);
+    this.found = undefined;
+    this.root.hidden = !isBroken(run?.verdict);
+    this.words.textContent = "Is there a smaller run that fails like this?";
+    // Whoever clicks Shrink is told what went wrong.
+    if (isEager && run.verdict.kind === "invalid") this.timer = setTimeout(() => this.find().catch(() => {}), SETTLED);
+  }
+
+  /** Gives nothing if the run is another one by the time that it is found. */
+  async find() {
+    const { lab, lab: { run } } = this;
+    const asked = (this.found ??= lab.post("ask", { shrink: lab.experiment }));
+    const { experiment, nodes } = await asked;
+    if (asked !== this.found) return undefined;
+    const size = ({ steps }, count) => `${counted(steps.length, "step")} on ${counted(count, "node")}`;
+    this.words.replaceChildren(`You: ${size(run, run.names.length)}`, make("br"), make("b", {}, `Par: ${size(experiment, nodes)}`));
+    return experiment;
+  }
+
+  async shrink() {
+    const smallest = await this.find();
+    if (smallest) await this.lab.open(smallest, "This is the smallest run that the workbench found");
+  }
+}

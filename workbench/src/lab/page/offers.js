@@ -1,0 +1,56 @@
+// What can be done to a node, a link or a message at a moment.
+//
+// An offer has a `label`, perhaps a `key`, and the `step` that it adds. One that `isFault` may break the promise.
+
+const faultOffer = (label, key, step) => ({ label, key, step, isFault: true });
+
+/** Those of the links that are cut at a moment. */
+const cutAmong = (links, { trace }, at) => {
+  const partition = trace.partitionAt(at);
+  const cut = new Set(partition ? trace.linksCutBy(partition).map(String) : []);
+  return links.filter((link) => cut.has(String(link)));
+};
+
+const nodeOffers = ({ node }, run, at) => {
+  const nodes = [run.names[node]];
+  const links = linksOf(nodes[0], run.names);
+  const cut = cutAmong(links, run, at).length;
+  const outage = run.trace.outageAt(node, at)?.kind;
+  return [
+    cut < links.length && faultOffer("Cut off", "x", { at, do: "cut", links }),
+    cut > 0 && { label: "Reconnect", key: "r", step: { at, do: "heal", links } },
+    outage !== "killed" && faultOffer("Kill", "k", { at, do: "kill", nodes }),
+    outage === "killed" && { label: "Restart", key: "s", step: { at, do: "start", nodes } },
+    !outage && faultOffer("Pause", "p", { at, do: "pause", nodes }),
+    outage === "paused" && { label: "Resume", key: "p", step: { at, do: "resume", nodes } },
+  ];
+};
+
+const linkOffers = ({ links }, run, at) => {
+  const cut = cutAmong(links, run, at).length;
+  const oneWay = (link) => faultOffer(`Cut only ${link.join(" → ")}`, undefined, { at, do: "cut", links: [link] });
+  return [
+    cut < 2 && faultOffer("Cut", "x", { at, do: "cut", links }),
+    cut > 0 && { label: "Heal", key: "r", step: { at, do: "heal", links } },
+    ...(cut === 0 ? links.map(oneWay) : []),
+  ];
+};
+
+/** The step remembers what the message `was`: an earlier change may put another one in its place. */
+const messageOffers = ({ message }, run, at) => {
+  const sent = Math.max(run.trace.sent[message], 0);
+  const step = { at: sent, do: "message", ...run.placeOf(message), was: kindOf(run.trace, message) };
+  const old = run.stepOf(message);
+  const latency = Math.max(Math.round((at - run.trace.sent[message]) * 1000), 0);
+  const isHeld = old?.latency === HELD;
+  return [
+    isHeld && { label: "Let it go now", key: "g", step: { ...step, latency } },
+    !old?.lost && faultOffer("Drop", "d", { ...step, lost: true }),
+    !old?.duplicated && faultOffer("Deliver twice", "2", { ...step, duplicated: true }),
+    !isHeld && faultOffer("Hold", "h", { ...step, latency: HELD }),
+    !isHeld && { label: "Deliver now", key: "g", step: { ...step, latency } },
+  ];
+};
+
+const offersFor = (target, run, at) =>
+  ({ node: nodeOffers, link: linkOffers, message: messageOffers })[target.kind](target, run, at).filter(Boolean);

@@ -1,0 +1,88 @@
+//! What can be asked about an experiment. Only a stage's program can answer, because it has the server.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use tokio::time::Instant;
+
+use super::experiment::Prepared;
+use super::run::Trial;
+use super::{Experiment, LabRun, LabStep, LabVerdict, limits};
+use crate::cluster::tasks::Program;
+use crate::error::Error;
+use crate::options::Options;
+use crate::simulation::shrink::{Case, shrink};
+
+/// How long somebody who has clicked waits for a smaller run.
+const SHRINK_TIME: Duration = Duration::from_secs(5);
+
+/// A question about an experiment.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Question {
+    /// What happens? The answer is a [`LabRun`].
+    Run(Experiment),
+    /// How does it end? The answer is a [`LabVerdict`].
+    Judge(Experiment),
+    /// How would it end with one of these steps added? The answer is a [`LabVerdict`] for each.
+    Try(Experiment, Vec<LabStep>),
+    /// Which is the smallest `experiment` that fails in the same way? The answer also says how many `nodes` it has.
+    Shrink(Experiment),
+}
+
+impl Question {
+    /// The answer for a cluster of `program`, as JSON.
+    ///
+    /// Fails if the experiment is wrong or too large, if a node blocks the thread, or if there is nothing to shrink.
+    pub fn answer(&self, program: &Program) -> Result<String, Error> {
+        let json = match self {
+            Question::Run(experiment) => serde_json::to_string(&LabRun::of(program, experiment)?),
+            Question::Judge(experiment) => {
+                serde_json::to_string(&verdict(program, experiment, &experiment.cluster()?)?)
+            }
+            Question::Try(experiment, steps) => {
+                serde_json::to_string(&try_each(program, experiment, steps)?)
+            }
+            Question::Shrink(experiment) => serde_json::to_string(&smallest(program, experiment)?),
+        };
+        json.map_err(|error| Error::System {
+            doing: "write the answer".into(),
+            source: error.into(),
+        })
+    }
+}
+
+fn verdict(
+    program: &Program,
+    experiment: &Experiment,
+    cluster: &Options,
+) -> Result<LabVerdict, Error> {
+    Ok(Trial::of(program, &experiment.prepare(cluster)?)?.verdict())
+}
+
+fn try_each(
+    program: &Program,
+    experiment: &Experiment,
+    steps: &[LabStep],
+) -> Result<Vec<LabVerdict>, Error> {
+    limits::check_tries(steps.len())?;
+    let cluster = experiment.cluster()?;
+    let with = |step: &LabStep| {
+        let mut experiment = experiment.clone();
+        experiment.steps.push(step.clone());
+        verdict(program, &experiment, &cluster)
+    };
+    steps.iter().map(with).collect()
+}
+
+fn smallest(program: &Program, experiment: &Experiment) -> Result<serde_json::Value, Error> {
+    let Prepared { options, seed, .. } = experiment.prepare(&experiment.cluster()?)?;
+    let start = Instant::now();
+    let shrunk = shrink(program, &options, seed, |_, _| start.elapsed() < SHRINK_TIME)?;
+    let Case { options: small, seed, scenario } = shrunk.case;
+    // Shrinking drops the demands that have no part in the failure. The next click may break one of them.
+    let Options { strict, availability, targets, .. } = options;
+    let small = Options { seed: Some(seed), strict, availability, targets, ..small };
+    Ok(json!({"experiment": Experiment::of(&small, &scenario), "nodes": small.nodes.count()}))
+}

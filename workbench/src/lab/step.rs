@@ -1,0 +1,66 @@
+//! A step of an experiment: what one click does.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
+
+/// Directions of links, each by the names of its sender and its receiver.
+pub type Links = BTreeSet<(String, String)>;
+
+/// What one click does, and when.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct LabStep {
+    /// The moment, in seconds. It has no effect on a message, which is named by its place on its link.
+    pub at: f64,
+    /// Whether it is unticked: kept, but left out of the run.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub off: bool,
+    /// What happens.
+    #[serde(flatten)]
+    pub what: Intervention,
+}
+
+impl LabStep {
+    /// A step that is part of the run.
+    pub fn new(at: f64, what: Intervention) -> LabStep {
+        LabStep { at, off: false, what }
+    }
+}
+
+/// What can be done to a cluster.
+///
+/// In a scenario, each partition replaces the one before it. Here cuts add up, so that any step can be left out
+/// without changing what the others mean.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(tag = "do", rename_all = "lowercase")]
+#[expect(missing_docs, reason = "the fields are named as in a scenario")]
+pub enum Intervention {
+    /// A client asks a node for something: any client of that node, unless a worker is named.
+    Ask { node: String, worker: Option<usize>, op: String, value: Option<Json> },
+    /// These links are cut, too.
+    Cut { links: Links },
+    /// These links work again, or all of them do.
+    Heal { links: Option<Links> },
+    /// These links are cut, and all others work.
+    Partition { links: Links },
+    /// Nodes crash.
+    Kill { nodes: Vec<String> },
+    /// Killed nodes start again.
+    Start { nodes: Vec<String> },
+    /// Nodes stand still.
+    Pause { nodes: Vec<String> },
+    /// Paused nodes go on.
+    Resume { nodes: Vec<String> },
+    /// One message is lost, delivered twice, or takes so many milliseconds.
+    Message {
+        from: String,
+        to: String,
+        nth: u64,
+        #[serde(default)]
+        lost: bool,
+        #[serde(default)]
+        duplicated: bool,
+        latency: Option<u64>,
+    },
+}
