@@ -3,7 +3,7 @@
 //! Nothing is remembered, so nothing can be out of date: each stage is built, and sweeps every challenge in which
 //! clients ask what it answers.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
@@ -37,56 +37,92 @@ pub struct ProgressArguments {
     programs: PathBuf,
 }
 
-/// What became of the challenges: by their names, each stage that was tried.
-type Tried = BTreeMap<String, Vec<TriedStage>>;
-
 /// A stage that has faced a challenge.
-struct TriedStage {
-    name: String,
-    /// Why it does not meet the challenge, if it does not: what it does instead.
-    result: Result<(), String>,
+struct Attempt<'a> {
+    challenge: &'a str,
+    stage: &'a str,
+    result: Result<(), Shortfall>,
+}
+
+/// Why a stage does not meet a challenge.
+enum Shortfall {
+    DoesNotCompile,
+    CannotRun(String),
+    Fails { seed: u64, reason: String },
 }
 
 /// `my-echo meets it`
-impl fmt::Display for TriedStage {
+impl fmt::Display for Attempt<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let does = self.result.as_ref().map_or_else(String::as_str, |()| "meets it");
-        write!(f, "{} {does}", self.name)
+        let short = |why: &str| truncate(why.lines().next().unwrap_or_default(), MAX_REASON_CHARS);
+        write!(f, "{} ", self.stage)?;
+        match &self.result {
+            Ok(()) => write!(f, "meets it"),
+            Err(Shortfall::DoesNotCompile) => write!(f, "does not compile"),
+            Err(Shortfall::CannotRun(why)) => write!(f, "cannot run: {}", short(why)),
+            Err(Shortfall::Fails { seed, reason }) => {
+                write!(f, "fails with seed {seed}: {}", short(reason))
+            }
+        }
     }
 }
 
 impl ProgressArguments {
-    /// Tries every challenge with every stage that it could be for, and prints a list.
+    /// Tries every challenge with every stage that it could be for, and prints each result as soon as it is known.
     ///
     /// Fails if a program cannot be started.
     pub fn run(&self) -> Result<u8, Error> {
         let challenges = read_challenges(Path::new(""))?;
-        let tried = until_ctrl_c(self.try_all(&challenges))?;
-        print(&self.in_words(&challenges, &tried)).map(|()| 0)
+        let attempts = until_ctrl_c(self.try_all(&challenges))?;
+        let rule =
+            format!("To meet a challenge is to be valid with {}.", counted(self.seeds, "seed"));
+        print(&format!(
+            "\n{rule}\n{}{}",
+            failures(&attempts, self.draw),
+            next(&challenges, &attempts)
+        ))
+        .map(|()| 0)
     }
 
-    async fn try_all(&self, challenges: &[Challenge]) -> Result<Tried, Error> {
-        let mut tried = Tried::new();
+    async fn try_all<'a>(&self, challenges: &'a [Challenge]) -> Result<Vec<Attempt<'a>>, Error> {
+        let (listed, mut own): (Vec<_>, Vec<_>) =
+            challenges.iter().partition(|one| one.is_listed());
+        own.retain(|stage| Path::new(&stage.name).is_dir());
+        let width = listed.iter().map(|one| one.name.len()).max().unwrap_or_default() + 3;
         let progress = progress_bar(None, "{wide_msg}");
-        let own = challenges.iter().filter(|challenge| !challenge.is_listed());
-        for stage in own.filter(|stage| Path::new(&stage.name).is_dir()) {
-            let simulate = self.programs.join(format!("simulate-{}", stage.name));
-            let program = StageProgram { stage: stage.name.clone(), simulate };
-            progress.set_message(format!("building {} …", stage.name));
-            let compiles = program.build().await?.status.success();
-            let faced = challenges.iter().filter(|challenge| challenge.is_listed());
-            for challenge in faced.filter(|challenge| challenge.workload() == stage.workload()) {
-                progress.set_message(format!("{} under {} …", stage.name, challenge.name));
-                let result = match compiles {
+        let print_row = |label: &str, text: &str| {
+            let row = wrap(&format!("{label:width$}"), &" ".repeat(width + 2), text);
+            progress.suspend(|| print(&row))
+        };
+
+        let mut attempts = Vec::new();
+        let mut compiles = BTreeMap::new();
+        for challenge in listed {
+            // Only the first row of a challenge has its name.
+            let mut label = Some(challenge.name.as_str());
+            for stage in own.iter().filter(|stage| stage.workload() == challenge.workload()) {
+                let stage = stage.name.as_str();
+                let simulate = self.programs.join(format!("simulate-{stage}"));
+                let program = StageProgram { stage: stage.to_owned(), simulate };
+                if !compiles.contains_key(stage) {
+                    progress.set_message(format!("building {stage} …"));
+                    compiles.insert(stage, program.build().await?.status.success());
+                }
+                progress.set_message(format!("{stage} under {} …", challenge.name));
+                let result = match compiles[stage] {
                     true => self.face(&program, challenge).await?,
-                    false => Err("does not compile".to_owned()),
+                    false => Err(Shortfall::DoesNotCompile),
                 };
-                let stages = tried.entry(challenge.name.clone()).or_default();
-                stages.push(TriedStage { name: stage.name.clone(), result });
+                let attempt = Attempt { challenge: &challenge.name, stage, result };
+                print_row(label.take().unwrap_or_default(), &attempt.to_string())?;
+                attempts.push(attempt);
+            }
+            if let Some(label) = label {
+                print_row(label, "-")?;
             }
         }
         progress.finish_and_clear();
-        Ok(tried)
+        Ok(attempts)
     }
 
     /// Whether a stage meets a challenge, and why not. The first seed that fails is enough.
@@ -94,73 +130,59 @@ impl ProgressArguments {
         &self,
         program: &StageProgram,
         challenge: &Challenge,
-    ) -> Result<Result<(), String>, Error> {
-        let flags: Vec<String> = challenge
-            .flags
-            .split_whitespace()
-            .chain(self.draw.then_some("--draw"))
-            .map(str::to_owned)
-            .collect();
-        let mut failing = None;
+    ) -> Result<Result<(), Shortfall>, Error> {
+        let flags = challenge.flags.split_whitespace().chain(self.draw.then_some("--draw"));
+        let flags: Vec<String> = flags.map(str::to_owned).collect();
+        let mut result = Ok(());
         let ended = program.sweep(&flags, self.seeds, |outcome| {
             if outcome.is_valid() {
                 return ControlFlow::Continue(());
             }
-            let reason = truncate(&outcome.reason(), MAX_REASON_CHARS);
-            failing = Some(format!("fails with seed {}: {reason}", outcome.seed));
+            result = Err(Shortfall::Fails { seed: outcome.seed, reason: outcome.reason() });
             ControlFlow::Break(())
         });
         let ended = ended.await?;
-        Ok(match (failing, ended) {
-            (Some(failing), _) => Err(failing),
-            (None, Ok(())) => Ok(()),
-            (None, Err(why)) => {
-                let why = truncate(why.lines().next().unwrap_or_default(), MAX_REASON_CHARS);
-                Err(format!("cannot run: {why}"))
-            }
-        })
-    }
-
-    fn in_words(&self, challenges: &[Challenge], tried: &Tried) -> String {
-        let listed: Vec<&Challenge> = challenges.iter().filter(|one| one.is_listed()).collect();
-        let width =
-            listed.iter().map(|challenge| challenge.name.len()).max().unwrap_or_default() + 3;
-        let mut text = String::new();
-        for Challenge { name, .. } in &listed {
-            let stages = tried.get(name).map_or(&[][..], |stages| stages);
-            let mut label = name.as_str();
-            for stage in stages {
-                let line = stage.to_string();
-                text += &wrap(&format!("{label:width$}"), &" ".repeat(width + 2), &line);
-                label = "";
-            }
-            if stages.is_empty() {
-                text += &format!("{name:width$}-\n");
-            }
-        }
-        text += &format!(
-            "\nTo meet a challenge is to be valid with {}.\n",
-            counted(self.seeds, "seed")
-        );
-        let is_open = |challenge: &&&Challenge| {
-            let mut stages = tried.get(&challenge.name).into_iter().flatten();
-            !stages.any(|stage| stage.result.is_ok())
-        };
-        text + &match listed.iter().find(is_open) {
-            None => "You have met them all.\n".to_owned(),
-            Some(next) => format!("Next: {}\n", command(next, challenges, tried)),
-        }
+        Ok(result.and(ended.map_err(Shortfall::CannotRun)))
     }
 }
 
-/// What to type to face a challenge: with the stage that has come furthest of those that answer what clients ask in
-/// it, or with a new one.
-fn command(next: &Challenge, challenges: &[Challenge], tried: &Tried) -> String {
-    let furthest = stages_for(challenges, next).max_by_key(|stage| {
-        let faced = tried.values().flatten().filter(|tried| tried.name == stage.name);
-        faced.filter(|tried| tried.result.is_ok()).count()
+fn is_met(challenge: &str, attempts: &[Attempt]) -> bool {
+    attempts.iter().any(|attempt| attempt.challenge == challenge && attempt.result.is_ok())
+}
+
+/// Where each stage is stuck: its first failure in a challenge that is still open, and how to reproduce it.
+fn failures(attempts: &[Attempt], draw: bool) -> String {
+    let draw = if draw { " DRAW=yes" } else { "" };
+    let mut text = String::new();
+    let mut named = BTreeSet::new();
+    for Attempt { challenge, stage, result } in attempts {
+        if let Err(Shortfall::Fails { seed, .. }) = result
+            && !is_met(challenge, attempts)
+            && named.insert(stage)
+        {
+            text += &format!(
+                "Failed: make simulate MODULE={stage} WORKLOAD={challenge}{draw} SEED={seed}\n"
+            );
+        }
+    }
+    text
+}
+
+/// What to type to face the first open challenge: with the stage that has come furthest of those that answer what
+/// clients ask in it, or with a new one.
+fn next(challenges: &[Challenge], attempts: &[Attempt]) -> String {
+    let is_open =
+        |challenge: &&Challenge| challenge.is_listed() && !is_met(&challenge.name, attempts);
+    let Some(open) = challenges.iter().find(is_open) else {
+        return "You have met them all.\n".to_owned();
+    };
+    let furthest = stages_for(challenges, open).max_by_key(|stage| {
+        attempts
+            .iter()
+            .filter(|attempt| attempt.stage == stage.name && attempt.result.is_ok())
+            .count()
     });
-    watch_command(next, furthest)
+    format!("Next: {}\n", watch_command(open, furthest))
 }
 
 #[cfg(test)]
@@ -172,46 +194,39 @@ mod tests {
         Challenge { name: name.into(), flags: format!("-w {workload}"), began_as }
     }
 
+    /// `mine` meets 3a, `other` meets nothing.
+    fn attempts() -> [Attempt<'static>; 5] {
+        let fails = |seed| Err(Shortfall::Fails { seed, reason: "lost".into() });
+        [
+            ("3a", "mine", Ok(())),
+            ("3a", "other", fails(1)),
+            ("3b", "mine", fails(2)),
+            ("3b", "other", fails(3)),
+            ("3c", "mine", fails(4)),
+        ]
+        .map(|(challenge, stage, result)| Attempt { challenge, stage, result })
+    }
+
+    #[test]
+    fn each_stage_is_shown_its_first_failure_in_an_open_challenge() {
+        insta::assert_snapshot!(failures(&attempts(), true), @r"
+        Failed: make simulate MODULE=mine WORKLOAD=3b DRAW=yes SEED=2
+        Failed: make simulate MODULE=other WORKLOAD=3b DRAW=yes SEED=3
+        ");
+    }
+
     #[test]
     fn the_next_challenge_is_for_the_stage_that_has_come_furthest() {
         let challenges = [
             challenge("echo", "echo", None),
-            challenge("broadcast-3a", "broadcast", None),
-            challenge("broadcast-3b", "broadcast", None),
-            challenge("counter", "pn-counter", None),
-            challenge("mine", "broadcast", Some("broadcast-3a")),
-            challenge("other", "broadcast", Some("broadcast-3a")),
+            challenge("3a", "broadcast", None),
+            challenge("3b", "broadcast", None),
+            challenge("mine", "broadcast", Some("3a")),
+            challenge("other", "broadcast", Some("3a")),
         ];
-        let progress = ProgressArguments { seeds: 10, programs: PathBuf::new() };
-        let fails = || Err("fails with seed 3".to_owned());
-        let stage = |name: &str, result| TriedStage { name: name.to_owned(), result };
-        let said = |in_3b, echo| {
-            let tried = Tried::from([
-                ("echo".to_owned(), vec![stage("my-echo", echo)]),
-                ("broadcast-3a".to_owned(), vec![stage("mine", Ok(())), stage("other", fails())]),
-                ("broadcast-3b".to_owned(), vec![stage("mine", in_3b), stage("other", fails())]),
-            ]);
-            progress.in_words(&challenges, &tried)
-        };
-        insta::assert_snapshot!(said(fails(), Ok(())), @r"
-        echo           my-echo meets it
-        broadcast-3a   mine meets it
-                       other fails with seed 3
-        broadcast-3b   mine fails with seed 3
-                       other fails with seed 3
-        counter        -
-
-        To meet a challenge is to be valid with 10 seeds.
-        Next: make watch MODULE=mine WORKLOAD=broadcast-3b
-        ");
-        let next = |text: String| text.lines().last().map(str::to_owned);
-        assert_eq!(
-            next(said(Ok(()), Ok(()))).as_deref(),
-            Some("Next: make new MODULE=my-counter WORKLOAD=counter")
-        );
-        assert_eq!(
-            next(said(Ok(()), fails())).as_deref(),
-            Some("Next: make new MODULE=my-echo WORKLOAD=echo")
-        );
+        let next = |challenges| next(challenges, &attempts());
+        assert_eq!(next(&challenges), "Next: make new MODULE=my-echo WORKLOAD=echo\n");
+        assert_eq!(next(&challenges[1..]), "Next: make watch MODULE=mine WORKLOAD=3b\n");
+        assert_eq!(next(&challenges[1..2]), "You have met them all.\n");
     }
 }
