@@ -67,7 +67,7 @@
         image.addEventListener('load', fit);
         fit();
         // A wide picture scrolls by itself, so the keyboard must be able to focus it.
-        const frame = element('div', { class: 'scroll', tabindex: 0, role: 'group', 'aria-label': 'Picture' }, image);
+        const frame = element('div', { class: 'scroll', tabindex: 0, role: 'group', 'aria-label': image.alt }, image);
         const made = element('figure', { class: 'picture' }, frame);
         if (mark.nextElementSibling?.firstChild?.nodeName === 'EM' && mark.nextElementSibling.childNodes.length === 1) {
             made.append(element('figcaption', {}, ...take(mark).firstChild.childNodes));

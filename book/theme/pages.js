@@ -1,23 +1,39 @@
-// What the book's pages need beyond HTML: flags stay in one piece, code and tables that are wider than
-// the page can be scrolled from the keyboard, and paper gets a page that is meant for it.
+// What the book's pages need beyond HTML: flags stay in one piece, tables fit the page, wide code can be
+// scrolled from the keyboard, and paper gets a page that is meant for it.
 'use strict';
 
 (() => {
-    // A browser would break a line after the dashes of --latency, or within an arrow.
+    // A browser would break a line at any dash of --node-count or MODULE=broadcast-3c, and within an arrow.
     for (const code of document.querySelectorAll('main :not(pre) > code')) {
-        if (code.firstElementChild || !/--|->|<-/.test(code.textContent)) {
+        if (code.firstElementChild || !code.textContent.includes('-')) {
             continue;
         }
-        const parts = code.textContent.split(/(--[\w-]+|<?->|<-)/).map((part, place) => {
+        const parts = code.textContent.split(/(\S*-\S*)/).map((part, place) => {
             const span = document.createElement('span');
             span.className = 'flag';
             span.textContent = part;
-            return place % 2 ? span : part;
+            // A longer word would not fit a phone's line.
+            return place % 2 && part.length <= 30 ? span : part;
         });
         code.replaceChildren(...parts);
     }
 
-    const wide = document.querySelectorAll('pre > code, .table-wrapper');
+    // A table that is too wide shows the cells of a row one below the other, each with its column's heading.
+    for (const frame of document.querySelectorAll('.table-wrapper')) {
+        const headings = frame.querySelectorAll('th');
+        for (const cell of frame.querySelectorAll('td')) {
+            cell.dataset.heading = headings[cell.cellIndex]?.textContent ?? '';
+        }
+        const fit = () => {
+            frame.classList.remove('stacked');
+            frame.classList.toggle('stacked', frame.scrollWidth > frame.clientWidth);
+        };
+        fit();
+        // In the next frame: an observer must not resize what it observes.
+        new ResizeObserver(() => requestAnimationFrame(fit)).observe(frame);
+    }
+
+    const wide = document.querySelectorAll('pre > code');
 
     function makeReachable() {
         for (const element of wide) {

@@ -14,6 +14,7 @@ crate::tests![
     captions_and_buttons_are_on_one_screen_with_the_ring,
     compared_replays_are_side_by_side,
     no_diagram_is_cut_off_on_a_desk,
+    a_phone_shows_whole_tables_and_whole_flags,
     a_theme_that_the_book_does_not_have_is_replaced,
     callouts_link_both_ways,
     the_search_finds_partition,
@@ -163,6 +164,33 @@ async fn no_diagram_is_cut_off_on_a_desk(browser: &Browser) -> Result<()> {
         page.close().await?;
     }
     Ok(())
+}
+
+async fn a_phone_shows_whole_tables_and_whole_flags(browser: &Browser) -> Result<()> {
+    const TABLES_FIT: &str = "[...document.querySelectorAll('.table-wrapper')]\
+        .every((one) => one.scrollWidth <= one.clientWidth)";
+    const BROKEN_FLAGS: &str = r"[...document.querySelectorAll('main :not(pre) > code, main .flag')]
+        .flatMap((code) => [...code.childNodes])
+        .flatMap((text) => [...(text.data ?? '').matchAll(/(--|[A-Z]+=)[\w-]+/g)].filter((flag) => {
+            const range = new Range();
+            range.setStart(text, flag.index);
+            range.setEnd(text, flag.index + flag[0].length);
+            return range.getClientRects().length > 1;
+        })).map((flag) => flag[0])";
+    let page = browser.page(View::PHONE).await?;
+    for file in pages()? {
+        page.open_file(&file, "").await?;
+        page.run("document.querySelectorAll('details').forEach((one) => { one.open = true })")
+            .await?;
+        page.wait_for(TABLES_FIT).await.map_err(|why| format!("{}: {why}", file.display()))?;
+        assert_eq!(
+            page.evaluate::<Vec<String>>(BROKEN_FLAGS).await?,
+            [""; 0],
+            "{}",
+            file.display()
+        );
+    }
+    page.close().await
 }
 
 /// All files share one store in the browser, and so do the books of one site.
