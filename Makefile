@@ -190,6 +190,7 @@ make diff MODULE=… FROM=…             compare the code of any two stages
 make compare MODULE=… FROM=…          compare their runs; SEEDS=200
 make prune                            keep the newest KEEP=20 runs in store/
 make build                            build the stages and the workbench
+make dist                             pack the workbench for use without Rust
 make book-serve                       serve the book at http://127.0.0.1:3000;
                                       it follows your changes
 make test INSTA_UPDATE=always         accept changed snapshots and pages
@@ -203,7 +204,7 @@ make clean                            delete what was built, but not store/
 endef
 
 .PHONY: short_help help run simulate sweep shrink watch lab progress report diff compare new remove prune build test test-browser bench \
-	fuzz soak lint book book-serve clean maelstrom
+	fuzz soak lint book book-serve dist clean maelstrom
 
 short_help:
 	$(info $(help_text))@:
@@ -348,10 +349,13 @@ lint:
 	RUSTDOCFLAGS="-D warnings" $(CARGO) doc --workspace --no-deps
 
 book:
-	@$(CARGO) run --package book-builder --no-default-features -- build book
+	@$(CARGO) run --package book-builder --no-default-features --profile book -- build book
 
 book-serve:
 	@$(CARGO) run --package book-builder $(not_optimised) -- serve book $(call value_of,PORT,3000) $(allowed_host)
+
+dist:
+	@sh workbench/scripts/dist.sh
 
 clean:
 	$(CARGO) clean

@@ -18,9 +18,22 @@ use workbench::command::test::TestArguments;
 use workbench::command::trace::TraceArguments;
 use workbench::command::watch::WatchArguments;
 
+/// `make dist` adds the release to the crate's version.
+const VERSION: &str = match option_env!("WORKBENCH_VERSION") {
+    Some(version) => version,
+    None => env!("CARGO_PKG_VERSION"),
+};
+
+const AFTER_HELP: &str = "\
+Nodes can be in any language:
+  workbench test -w echo --bin ./echo.py --time-limit 10
+
+That needs no Rust: each release has this program in an archive for Linux and macOS, which `make dist` builds. \
+compare, watch, progress, new and remove are for stages in Rust, in a clone of the repository.";
+
 /// A test bench for Maelstrom nodes.
 #[derive(Parser)]
-#[command(version, max_term_width = HELP_WIDTH)]
+#[command(version = VERSION, after_help = AFTER_HELP, max_term_width = HELP_WIDTH)]
 enum Command {
     Test(Box<TestArguments>),
     Check(CheckArguments),

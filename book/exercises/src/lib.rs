@@ -3,6 +3,7 @@
 
 #![warn(missing_docs)]
 
+pub mod film;
 pub mod make;
 pub mod mutations;
 pub mod pauses;

@@ -1,15 +1,12 @@
 //! Every simulation that a page tells the reader to run is run by a test, and every output is made by one.
 
-use std::fs;
-use std::path::Path;
-
 use book_pages::Book;
 use exercises::{mutations, solutions};
 
-use crate::chapters;
 use crate::pictures::PICTURED;
 use crate::runs::{COMPARISONS, RUNS};
 use crate::small_runs::{SCENARIOS, SHRUNK};
+use crate::{chapters, sources};
 
 /// Commands that no test of the pages runs: the help, a stage that is a plain copy, a run of which only the
 /// history matters, and a sweep that takes too long for a test.
@@ -51,7 +48,7 @@ fn every_simulation_on_a_page_is_run_by_a_test() {
 /// Otherwise a block would stay on its page, unchecked, after its test is gone.
 #[test]
 fn every_output_on_a_page_is_named_by_a_test() {
-    let tests = sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests"));
+    let tests = sources("tests");
     let mut names = Book::here().kept_names().unwrap_or_else(|why| panic!("{why}"));
     for mutation in mutations::ALL {
         names.remove(&format!("mutation-{}.txt", mutation.name));
@@ -62,15 +59,4 @@ fn every_output_on_a_page_is_named_by_a_test() {
     let is_named = |name: &str| tests.contains(&format!("\"{name}\","));
     names.retain(|name| !is_named(name) && !is_named(name.trim_end_matches(".txt")));
     assert!(names.is_empty(), "no test keeps {names:?}");
-}
-
-/// The text of a Rust file, or of all in a folder.
-fn sources(path: &Path) -> String {
-    match fs::read_dir(path) {
-        Ok(entries) => entries.flatten().map(|entry| sources(&entry.path())).collect(),
-        Err(_) if path.extension() == Some("rs".as_ref()) => {
-            fs::read_to_string(path).unwrap_or_default()
-        }
-        Err(_) => String::new(),
-    }
 }

@@ -6,6 +6,7 @@ mod by_hand;
 mod chapters;
 mod cheat_sheet;
 mod commands;
+mod findings;
 mod glossary;
 mod mutations;
 mod pictures;
@@ -17,6 +18,9 @@ mod small_runs;
 mod solutions;
 mod tour;
 mod your_turn;
+
+use std::fs;
+use std::path::Path;
 
 use book_pages::Book;
 use exercises::make::Make;
@@ -45,6 +49,15 @@ fn keep(name: &str, text: &str) {
 /// The text of the page with that name.
 fn page(name: &str) -> String {
     Book::here().read(&format!("book/src/{name}.md")).unwrap_or_else(|why| panic!("{why}"))
+}
+
+/// The text of a Rust file, or of all in a folder. The path starts at this crate.
+fn sources(path: impl AsRef<Path>) -> String {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(path);
+    if path.extension() == Some("rs".as_ref()) {
+        return fs::read_to_string(path).unwrap_or_default();
+    }
+    fs::read_dir(path).into_iter().flatten().flatten().map(|entry| sources(entry.path())).collect()
 }
 
 /// Shortens the output of a run or a sweep to what a mutation needs: the numbers, the first of the seeds

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use exercises::mutations;
+use exercises::{film, mutations};
 use workbench::record::journal::Fate;
 use workbench::report::diagram::diagram;
 use workbench::report::message_window::{Message, MessageWindow};
@@ -98,4 +98,18 @@ fn retries_form_a_staircase() {
     assert_eq!(tries(&message_window, "n1", "n0"), [0, 1048, 2142, 3268, 4600, 6021]);
     keep("trace-staircase.json", &trace(&message_window));
     keep("diagram-staircase.svg", &diagram(&message_window, &[0, 1]));
+}
+
+#[test]
+fn the_readme_shows_what_retries_buy() {
+    // With slower messages, which the eye can follow.
+    let run =
+        |command: &str| message_window(&command.replace("latency 100", "latency 300"), 0..5000);
+    let runs = [("broadcast-3b sends once", &run(LOST)), ("broadcast-3c retries", &run(DELIVERED))];
+    let reach_all =
+        runs.map(|(_, run)| (0..5).all(|node| film::arrival(run, &run.info.nodes[node]).is_some()));
+    assert_eq!(reach_all, [false, true]);
+    let label = "A partition drops the copies of a value. Sent once, it never reaches the other side; \
+                 with retries, it reaches all five nodes after the heal.";
+    keep("retries.svg", &film::svg(label, runs));
 }
