@@ -75,17 +75,27 @@
         return made;
     }
 
-    /** The trace is the next comment, and label and captions are in the quotation below it. */
-    function replay(mark) {
-        let trace = mark.nextSibling;
-        while (trace.nodeType !== Node.COMMENT_NODE) {
-            trace = trace.nextSibling;
+    /** The JSON in the next comment, as a script. */
+    function dataOf(mark) {
+        let comment = mark.nextSibling;
+        while (comment.nodeType !== Node.COMMENT_NODE) {
+            comment = comment.nextSibling;
         }
+        return element('script', { type: 'application/json' }, comment.data);
+    }
+
+    /** The quotation below a lab is for those who cannot see it. */
+    function lab(mark) {
+        take(mark);
+        return element('figure', {}, element('packed-lab', {}, dataOf(mark)));
+    }
+
+    /** Label and captions are in the quotation below the trace. */
+    function replay(mark) {
         const quotation = take(mark);
         const label = quotation.querySelector('p').textContent.replace('Replay. ', '');
         const options = Object.fromEntries([...mark.data.matchAll(/(at|clock)=(\S+)/g)].map(found => found.slice(1)));
-        const player = element('run-replay', { label, ...options },
-            element('script', { type: 'application/json' }, trace.data));
+        const player = element('run-replay', { label, ...options }, dataOf(mark));
         const captions = [...quotation.querySelectorAll('li')].map(({ childNodes: [time, ...words] }) =>
             element('li', { 'data-at': parseFloat(time.textContent) }, element('b', {}, time.textContent), ...words));
         if (captions.length) {
@@ -103,7 +113,7 @@
         }
     }
 
-    const makers = new Map(Object.entries({ listing, diff: listing, mutation, output, file: output, picture, replay }));
+    const makers = new Map(Object.entries({ listing, diff: listing, mutation, output, file: output, picture, replay, lab }));
     const walker = document.createTreeWalker(document.querySelector('main'));
     const nodes = [];
     while (walker.nextNode()) {

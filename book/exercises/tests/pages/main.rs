@@ -8,6 +8,7 @@ mod cheat_sheet;
 mod commands;
 mod findings;
 mod glossary;
+mod lab;
 mod mutations;
 mod pictures;
 mod reading;

@@ -18,6 +18,7 @@ crate::tests![
     a_bad_link_is_refused_and_the_lab_goes_on,
     a_run_that_never_ends_can_be_undone,
     the_lab_looks_right_in_every_view,
+    the_lab_in_the_book_needs_no_server,
 ];
 
 fn start() -> Result<Watch> {
@@ -223,4 +224,22 @@ async fn the_lab_looks_right_in_every_view(browser: &Browser) -> Result<()> {
     looks.look("lab-broken", broken).await?;
     looks.assert_right();
     Ok(())
+}
+
+async fn the_lab_in_the_book_needs_no_server(browser: &Browser) -> Result<()> {
+    let mut page = browser.page(View::DESK).await?;
+    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../book/book/the-lab.html");
+    page.open_file(file.as_ref(), "").await?;
+    shows(&page, ".lab-verdict", "Promise kept").await?;
+    choose(&page, "n0 n2 1", "Drop").await?;
+    shows(&page, ".lab-status", "drop message 1 of n0 → n2. Promise kept.").await?;
+    lose_the_value(&page).await?;
+    page.screenshot("lab-book").await?;
+    assert_eq!(page.low_contrasts().await?, [""; 0]);
+    // This key does not turn the page.
+    page.press("ArrowRight").await?;
+    choose(&page, "n3", "Cut off").await?;
+    shows(&page, ".lab-status", "At 0.125 s: cut off n3. Promise kept.").await?;
+    assert_eq!(page.problems().await?, [""; 0]);
+    page.close().await
 }
