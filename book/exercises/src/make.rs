@@ -15,7 +15,7 @@ use workbench::output::tally::Tally;
 use workbench::record::journal::Journal;
 use workbench::report::message_window::{Message, MessageWindow, Window};
 use workbench::simulation::comparison::{ComparedStage, Comparison};
-use workbench::simulation::shrink::shrink;
+use workbench::simulation::shrink::shrink_briefly;
 use workbench::simulation::sweep::judge_seed;
 use workbench::simulation::{JudgedRun, judge_run, printed_without_verdict, simulate_run};
 use workbench::time::Time;
@@ -112,9 +112,8 @@ impl Make {
                 let mut tally = Tally::default();
                 (first..first + seeds.unwrap_or_default())
                     .for_each(|seed| tally.add(judge_seed(program, &options, seed)));
-                // What takes more runs than these may take longer than it may on a slow machine.
                 if let Some(seed) = tally.first_failing()
-                    && let Ok(shrunk) = shrink(program, &options, seed, |_, runs| runs < 400)
+                    && let Ok(shrunk) = shrink_briefly(program, &options, seed, || true)
                     && let Ok(small) = shrunk.options(&options, seed)
                     && let Ok(run) = judge_run(program.clone(), &small, shrunk.case.seed)
                     && let Some(smallest) = shrunk.summed_up(&run)

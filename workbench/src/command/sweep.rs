@@ -25,7 +25,7 @@ use crate::report::index::update_index;
 use crate::report::sweep::{EXAMPLE, render_sweep};
 use crate::run::ctrl_c::CtrlC;
 use crate::simulation::caveat::{Caveat, caveats};
-use crate::simulation::shrink::shrink;
+use crate::simulation::shrink::shrink_briefly;
 use crate::simulation::sweep::{Next, OrderedSweep, Sweep};
 use crate::simulation::{judge_run, simulate_with_logs};
 use crate::store::Store;
@@ -126,11 +126,7 @@ impl SweepArguments {
     }
 }
 
-/// How many operations may be tried to shrink the run that a sweep's page replays: mostly two or three seconds'
-/// worth, and the same ones on any machine.
-const SHRINKING: usize = 100_000;
-
-/// How long that may take, should operations cost more than usual.
+/// How long it may take to shrink the run that the page replays, should operations cost more than usual.
 const SHRINKING_TIME: Duration = Duration::from_secs(10);
 
 /// Stores the smallest run that fails as that of `seed` does, or that of `seed` if it cannot be shrunk, inside
@@ -142,12 +138,7 @@ fn store_example(
     sweep: &Store,
 ) -> Result<Option<SmallestRun>, Error> {
     let start = Instant::now();
-    let mut tried = 0;
-    let shrunk = shrink(program, options, seed, |best, _| {
-        tried += best.operations().len();
-        tried < SHRINKING && start.elapsed() < SHRINKING_TIME
-    });
-    let shrunk = shrunk.ok();
+    let shrunk = shrink_briefly(program, options, seed, || start.elapsed() < SHRINKING_TIME).ok();
     let small = shrunk.as_ref().and_then(|shrunk| shrunk.options(options, seed).ok());
     let (options, seed) = match &small {
         Some(small) => (small, small.seed_or_random()),

@@ -114,9 +114,6 @@ impl Solution {
         let written = shrunk.options(&self.options(), seed).unwrap();
         let run = judge_run(self.program.clone(), &written, shrunk.case.seed).unwrap();
         assert_eq!(FailureKind::of(&run.results), Some(shrunk.failure), "{}", self.name());
-        if std::env::var("SHOW").is_ok() {
-            eprintln!("{}", shrunk.in_words(0.0, Some(&run)));
-        } //DEBUG
         shrunk.case.operations().len()
     }
 }

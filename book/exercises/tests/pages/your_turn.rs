@@ -68,7 +68,8 @@ fn logs_fail_as_their_chapters_show() {
     let flags = "--latency 5 --time-limit 1 --committed-offsets=false";
     let (run, printed) = smallest_log(&solutions::named("leaderless-log"), "kafka-5c", flags);
     keep("turn-5c.txt", &printed);
-    let window = Window { from: Time::from_millis(316), to: Time::from_millis(326) };
+    let window = Window { from: Time::from_millis(2), to: Time::from_millis(12) };
+    assert!(printed.contains("0.008 s  poll"), "the replay and its captions are about this moment");
     keep("trace-5c.json", &trace(&run.window(window)));
 }
 

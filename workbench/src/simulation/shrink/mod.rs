@@ -138,6 +138,23 @@ pub fn shrink(
     Ok(Shrunk { case, failure, from, runs, is_cut_short })
 }
 
+/// The same for the summary of a sweep: mostly two or three seconds' worth of runs, and the same ones on any machine.
+///
+/// Fails as [`shrink`] does.
+pub fn shrink_briefly(
+    program: &Program,
+    options: &Options,
+    seed: u64,
+    mut go_on: impl FnMut() -> bool,
+) -> Result<Shrunk, Error> {
+    const MAX_OPERATIONS: usize = 100_000;
+    let mut tried = 0;
+    shrink(program, options, seed, |best, _| {
+        tried += best.operations().len();
+        tried < MAX_OPERATIONS && go_on()
+    })
+}
+
 /// The options without the demands that have no part in such a failure.
 fn demanding_only(failure: FailureKind, options: Options) -> Options {
     let is_about_failures = failure == FailureKind::Found(Finding::FAILURES);
