@@ -163,3 +163,14 @@ fn pictures_show_the_kill_that_lost_a_value() {
     let traffic = Traffic::read(&run.info, run.journal.as_bytes()).unwrap();
     assert!(plots(&run.info, &[], &traffic).unwrap()[0].svg.contains("nodes down"));
 }
+
+#[test]
+fn a_node_that_cannot_start_again_is_told_what_the_kill_did_to_its_disk() {
+    let name = "values::NEVER_SYNCS";
+    let options = options(name, "--nemesis kill");
+    let error = (1..20).find_map(|seed| judge_seed(&server(name), &options, seed).error).unwrap();
+    assert!(
+        error.replace('\n', " ").contains("its disk tore a write that was not synced"),
+        "{error}"
+    );
+}

@@ -8,6 +8,8 @@ use crate::cluster::{Cluster, NodeEvent};
 use crate::console::Phase;
 use crate::endpoint::Endpoint;
 use crate::error::Error;
+use crate::record::outages::{OutageKind, outages};
+use crate::text::wrap;
 
 impl EventLoop<'_> {
     pub(super) fn handle_node_event(&mut self, event: NodeEvent) {
@@ -98,14 +100,20 @@ impl EventLoop<'_> {
 
     /// Ends the run because of a node.
     pub(super) fn fail(&mut self, node: usize, mut what: String) {
-        if let Some(time) = self.nodes[node].restarted {
-            what += &format!(
-                "\n\nIt had been killed, and was restarted at {time}. A restarted node gets no\n\
-                 topology, and other messages can come before its init."
-            );
+        if self.failure.is_some() {
+            return;
         }
         let recent_output = self.cluster.recent_output(node);
         let node = self.options.nodes[node].to_owned();
-        self.failure.get_or_insert(Error::Node { node, what, recent_output });
+        let mut ended = outages(&self.history).into_iter().filter(|outage| outage.until.is_some());
+        if let Some(kill) =
+            ended.rfind(|outage| outage.node == node && outage.kind == OutageKind::Killed)
+        {
+            let hint =
+                "A restarted node gets no topology, and other messages can come before its init.";
+            let words = wrap("", "", &format!("{}. {hint}", kill.in_words()));
+            what += &format!("\n\n{}", words.trim_end());
+        }
+        self.failure = Some(Error::Node { node, what, recent_output });
     }
 }

@@ -26,8 +26,6 @@ const CATCH_UP: usize = 100;
 pub(super) struct NodeState {
     /// Why it is out, if it is.
     pub outage: Option<OutageKind>,
-    /// When it was last restarted.
-    pub restarted: Option<Time>,
     /// When it is to get `init`, if it has been restarted and has not got it.
     init_due: Option<Instant>,
     /// The client that has sent that `init`.
@@ -74,7 +72,7 @@ impl EventLoop<'_> {
             let mut damage = None;
             match (verb, self.nodes[node].outage) {
                 (Verb::Kill, None | Some(OutageKind::Paused)) => damage = self.kill(node),
-                (Verb::Start, Some(OutageKind::Killed)) => self.restart(node, time),
+                (Verb::Start, Some(OutageKind::Killed)) => self.restart(node),
                 (Verb::Pause, None) => self.cluster.set_paused(node, true),
                 (Verb::Resume, Some(OutageKind::Paused)) => {
                     self.cluster.set_paused(node, false);
@@ -108,12 +106,12 @@ impl EventLoop<'_> {
         self.cluster.kill(node)
     }
 
-    fn restart(&mut self, node: usize, time: Time) {
+    fn restart(&mut self, node: usize) {
         if let Err(error) = self.cluster.restart(node) {
             self.failure.get_or_insert(error);
         }
         let due = self.moment + INIT_DELAY;
-        (self.nodes[node].restarted, self.nodes[node].init_due) = (Some(time), Some(due));
+        self.nodes[node].init_due = Some(due);
         self.queue.add(due, Scheduled::Init(node));
     }
 
