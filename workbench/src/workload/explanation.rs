@@ -36,7 +36,7 @@ pub trait Reason: Any + fmt::Debug + Send + Sync {
     /// What a picture shows of it.
     fn focus(&self) -> Focus;
 
-    /// The nodes whose last outage may matter, each with the moment of its operation. None if the reason's own
+    /// The nodes whose outages may matter, each with the moment of its operation. None if the reason's own
     /// sentences tell of outages.
     fn suspects(&self) -> Vec<(String, Time)> {
         match self.focus().messages {
@@ -196,21 +196,28 @@ impl Explanation {
     pub fn paragraphs(&self, partitions: &[PartitionRecord]) -> impl Iterator<Item = Paragraph> {
         self.reasons.iter().map(|reason| {
             let mut paragraph = reason.in_words(partitions);
-            let outages = self.outages_before(&**reason).into_iter().take(MAX_SHOWN);
+            let outages =
+                self.outages_of(&reason.suspects(), paragraph.at).into_iter().take(MAX_SHOWN);
             paragraph.lines.extend(outages.map(Outage::in_words));
             paragraph
         })
     }
 
-    /// The last kill of each of a reason's suspects, or else its last pause.
-    fn outages_before(&self, reason: &dyn Reason) -> Vec<&Outage> {
-        let suspects = reason.suspects();
-        let last = suspects.iter().filter_map(|(node, time)| {
+    /// The outages of `suspects` in a story that begins `at` that moment, or with the first of them. Of each node,
+    /// these are its kills from then until its last operation; failing that, its last kill or pause before it.
+    fn outages_of(&self, suspects: &[(String, Time)], at: Time) -> Vec<&Outage> {
+        let begin = suspects.iter().map(|(_, time)| *time).fold(at, Time::min);
+        let mut suspects: Vec<_> = suspects.iter().collect();
+        suspects.sort_unstable_by(|one, other| other.cmp(one));
+        suspects.dedup_by(|(one, _), (other, _)| one == other);
+        let is_kill = |outage: &&Outage| outage.kind == OutageKind::Killed;
+        let mut outages = vec![];
+        for (node, end) in suspects {
             let before =
-                self.outages.iter().filter(|outage| outage.node == *node && outage.from <= *time);
-            before.max_by_key(|outage| outage.kind == OutageKind::Killed)
-        });
-        let mut outages: Vec<&Outage> = last.collect();
+                self.outages.iter().filter(|outage| outage.node == *node && outage.from <= *end);
+            outages.extend(before.clone().filter(is_kill).filter(|kill| kill.from >= begin));
+            outages.extend(before.max_by_key(is_kill));
+        }
         outages.sort_by_key(|outage| (outage.from, &outage.node));
         outages.dedup();
         outages

@@ -174,3 +174,10 @@ fn a_node_that_cannot_start_again_is_told_what_the_kill_did_to_its_disk() {
         "{error}"
     );
 }
+
+#[test]
+fn a_value_that_was_never_sent_comes_with_the_outage_before_it() {
+    let run = run(server("values::EVICTS_A_SILENT_PEER"), include_str!("wrong/one-paused.toml"));
+    let why = "  it was never sent to n1\n  n1 was paused from 0.100 s to 1.900 s\n";
+    assert!(run.printed().contains(why), "{}", run.printed());
+}
