@@ -2,6 +2,7 @@
 
 use broadcast_3b::Server;
 use serde_json::{Value as Json, json};
+use workbench::challenge::read_challenges;
 use workbench::cluster::tasks::Program;
 use workbench::lab::{Experiment, LabRun, Question};
 use workbench::plan::scenario::ScenarioFile;
@@ -80,6 +81,15 @@ fn any_scenario_gives_the_same_run_in_the_lab() {
         let run = ask(json!({"run": opened})).unwrap();
         let again = run["scenario"].as_str().unwrap();
         assert!(in_a_test(again).journal == in_a_test(&text).journal, "{text}\n\n{again}");
+    }
+}
+
+#[test]
+fn every_challenge_opens_in_the_lab() {
+    let root = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+    for challenge in read_challenges(root.as_ref()).unwrap() {
+        let scenario = Experiment::blank(&challenge.flags.parse().unwrap()).scenario();
+        assert!(scenario.is_ok(), "{}: {scenario:?}", challenge.name);
     }
 }
 

@@ -11,7 +11,7 @@ use crate::error::Error;
 use crate::names::NodeNames;
 use crate::network::faults::{MessageFault, MessagePlace};
 use crate::network::partition::Partition;
-use crate::options::Options;
+use crate::options::{Concurrency, Options};
 use crate::plan::generator::Assignment;
 use crate::plan::node_faults::NodeFault;
 use crate::plan::scenario::{Action, DEFAULT_SEED, Scenario, ScenarioFile, Step, render};
@@ -41,7 +41,8 @@ pub struct Experiment {
 impl Experiment {
     /// An experiment without steps, on a cluster like that of a challenge.
     pub fn blank(challenge: &Options) -> Experiment {
-        let mut options = challenge.clone();
+        // A node whose client is busy gets another one.
+        let mut options = Options { concurrency: Concurrency::PerNode(1), ..challenge.clone() };
         if options.latency.is_zero() {
             options.latency = LATENCY;
         }

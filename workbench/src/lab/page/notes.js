@@ -16,7 +16,7 @@ const faultsBeyond = ({ steps, names }, faults) => {
 /** Sentences for a run with that latency, of a stage whose challenge has those faults. */
 const notesOn = (run, latency, faults) => {
   if (run.verdict.kind !== "invalid") return [];
-  const beyond = faultsBeyond(run, faults);
+  const beyond = faults.includes("any") ? [] : faultsBeyond(run, faults);
   if (beyond.length) return [`This goes beyond the stage's challenge, which has no ${beyond.join(" or ")}.`];
   const isSlow = latency > 0 && run.replies.some((reply) => reply.has_failed);
   return isSlow ? [`A round trip takes ${2 * latency} ms here. If your timeouts are shorter, choose a lower latency.`] : [];

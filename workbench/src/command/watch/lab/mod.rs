@@ -132,8 +132,9 @@ fn parse<'a, T: Deserialize<'a>>(body: &'a [u8]) -> Result<T, Error> {
 /// The faults of a challenge, named as its flags name them.
 fn faults(challenge: &Options) -> Vec<String> {
     let nemesis = challenge.nemesis.iter().filter_map(ValueEnum::to_possible_value);
+    let chosen = challenge.faults.iter().filter_map(ValueEnum::to_possible_value);
     let by_chance = [("loss", challenge.loss), ("duplicate", challenge.duplicate)];
     let by_chance = by_chance.into_iter().filter(|(_, chance)| *chance > 0.0);
-    let nemesis = nemesis.map(|fault| fault.get_name().to_owned());
-    nemesis.chain(by_chance.map(|(name, _)| name.to_owned())).collect()
+    let named = nemesis.chain(chosen).map(|fault| fault.get_name().to_owned());
+    named.chain(by_chance.map(|(name, _)| name.to_owned())).collect()
 }
