@@ -73,10 +73,12 @@ fn look(folders: &[PathBuf]) -> SourceFiles {
     files
 }
 
-/// Whether cargo would build from that file: a manifest or Rust, but not what an editor puts next to it.
+/// Whether cargo would build from that file: a manifest or Rust, but not what an editor puts next to it, nor a
+/// test that the lab has made.
 fn is_source(path: &Path) -> bool {
     let name = path.file_name().and_then(OsStr::to_str).unwrap_or_default();
-    let is_rust = name.ends_with(".rs") && !name.starts_with('.');
+    let is_rust =
+        name.ends_with(".rs") && !name.starts_with('.') && !name.starts_with("experiment-");
     is_rust || name == "Cargo.toml"
 }
 
@@ -95,7 +97,8 @@ mod tests {
             "src/4913",
             "src/snapshots/a.snap",
             "src",
+            "tests/experiment-late-copy.rs",
         ];
-        assert_eq!(other.map(|path| is_source(Path::new(path))), [false; 6]);
+        assert_eq!(other.map(|path| is_source(Path::new(path))), [false; 7]);
     }
 }

@@ -3,9 +3,13 @@
 // Methods: `refresh(token)`, whenever the stage may have been built; `openScenario(text)`.
 
 const WELCOME = "This is your code, stopped in mid-run. Click a node, a link or a message to change what happens next.";
+const NOT_READY = "This run fails without any fault. Change your code and save it, and it runs again.";
 
 const KEYS = "Space plays, ← and → step. Tab goes to a node, a link or a message, and Enter opens its menu. "
   + "Z undoes, Shift+Z redoes, C compares, W shows weak spots.";
+
+/** After so many milliseconds without an answer, the page shows that it is waiting. */
+const SLOW = 500;
 
 class ClusterLab extends HTMLElement {
   connectedCallback() {
@@ -147,10 +151,15 @@ class ClusterLab extends HTMLElement {
   /** Runs the experiment of `edits`, and shows it unless a later change has overtaken it. Gives whether it is shown. */
   async go(edits, words, isOwn = true) {
     this.edits = edits;
-    this.ariaBusy = true;
     this.showEdits();
     const asked = (this.asked = this.post("ask", { run: edits.experiment }));
+    const slow = setTimeout(() => {
+      if (asked !== this.asked) return;
+      this.ariaBusy = true;
+      this.board.say("Still running …");
+    }, SLOW);
     const answer = await asked.catch((error) => error);
+    clearTimeout(slow);
     if (asked !== this.asked) return false;
     this.ariaBusy = false;
     const isRun = !(answer instanceof Error);
@@ -159,7 +168,9 @@ class ClusterLab extends HTMLElement {
       [this.earlier, this.run] = [this.board.run, new LabRun(answer, edits.experiment.steps)];
       this.showRun();
       this.par.show(this.run, isOwn);
-      this.board.say(words ? `${asSentence(words)} ${VERDICTS[this.run.verdict.kind].words}.` : WELCOME);
+      const { verdict } = this.run;
+      const welcome = isBroken(verdict) ? NOT_READY : WELCOME;
+      this.board.say(words ? `${asSentence(words)} ${VERDICTS[verdict.kind].words}.` : welcome);
     } else if (answer.isOfRun) {
       this.run = undefined;
       this.par.show(undefined);

@@ -71,7 +71,11 @@ class Par {
   /** Gives nothing if the run is another one by the time that it is found. */
   async find() {
     const { lab, lab: { run } } = this;
-    const asked = (this.found ??= lab.post("ask", { shrink: lab.experiment }));
+    // One search at a time, or quick clicks would wait for searches that nobody needs any more.
+    await this.searching;
+    if (run !== lab.run) return undefined;
+    const asked = (this.found ??= lab.post("ask", { shrink: lab.accepted.experiment }));
+    this.searching = asked.catch(() => {});
     const { experiment, nodes } = await asked;
     if (asked !== this.found) return undefined;
     const size = ({ steps }, count) => `${counted(steps.length, "step")} on ${counted(count, "node")}`;

@@ -71,17 +71,21 @@ class StepList {
 
   showSettings() {
     const { experiment, run } = this;
+    if (this.shownSettings === experiment.settings) return;
+    this.shownSettings = experiment.settings;
     const setting = (title, name, now, values, unit, base) => {
       const all = [...new Set([...values, now])].sort((one, other) => one - other);
       const [label, select] = choice(title, name, all.map((value) => [value, `${value}${unit}`]));
       select.value = now;
       select.dataset.key = name;
-      select.addEventListener("change", () =>
-        this.change(withSetting(base, name, select.value), `${title}: ${select.value}${unit}`));
+      select.addEventListener("change", () => {
+        this.shownSettings = undefined;
+        this.change(withSetting(base(), name, select.value), `${title}: ${select.value}${unit}`);
+      });
       return label;
     };
-    const anyNodes = { ...withSetting(experiment, "nodes"), final_order: null };
-    const anyLatency = withSetting(withSetting(experiment, "latency-dist"), "latency-until");
+    const anyNodes = () => ({ ...withSetting(this.experiment, "nodes"), final_order: null });
+    const anyLatency = () => withSetting(withSetting(this.experiment, "latency-dist"), "latency-until");
     refill(this.settings, [
       setting("Nodes", "node-count", run.names.length, NODE_COUNTS, "", anyNodes),
       setting("Latency", "latency", Number(settingOf(experiment, "latency") ?? 0), LATENCIES, " ms", anyLatency),

@@ -29,6 +29,8 @@ class LabRing extends Ring {
   }
 
   drawMessage({ message, progress, isWhole }, isFollowed) {
+    const isSetUp = this.trace.sent[message] <= 0 && /^(init|topology)(_ok)?$/.test(this.trace.type(message));
+    if (isSetUp) return;
     const isHeld = this.run.stepOf(message)?.latency === HELD;
     let shown = progress;
     if (isHeld) shown = STOP_SHARE;

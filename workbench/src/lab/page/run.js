@@ -33,7 +33,7 @@ class LabRun {
     const stops = [...events].map((time, place) => {
       if (!departures.has(time)) return time;
       const soon = time + Math.min((departures.get(time) - time) * STOP_SHARE, 0.25);
-      return toMillisecond(soon < events[place + 1] ? soon : (time + (events[place + 1] ?? time)) / 2);
+      return toMillisecond(soon + MOMENT < events[place + 1] ? soon : (time + (events[place + 1] ?? time)) / 2);
     });
     return [...new Set([0, ...stops])];
   }
