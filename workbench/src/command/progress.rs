@@ -38,7 +38,7 @@ pub struct ProgressArguments {
 }
 
 /// A stage that has faced a challenge.
-struct Attempt<'a> {
+struct TriedStage<'a> {
     challenge: &'a str,
     stage: &'a str,
     result: Result<(), Shortfall>,
@@ -52,7 +52,7 @@ enum Shortfall {
 }
 
 /// `my-echo meets it`
-impl fmt::Display for Attempt<'_> {
+impl fmt::Display for TriedStage<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let short = |why: &str| truncate(why.lines().next().unwrap_or_default(), MAX_REASON_CHARS);
         write!(f, "{} ", self.stage)?;
@@ -84,7 +84,7 @@ impl ProgressArguments {
         .map(|()| 0)
     }
 
-    async fn try_all<'a>(&self, challenges: &'a [Challenge]) -> Result<Vec<Attempt<'a>>, Error> {
+    async fn try_all<'a>(&self, challenges: &'a [Challenge]) -> Result<Vec<TriedStage<'a>>, Error> {
         let (listed, mut own): (Vec<_>, Vec<_>) =
             challenges.iter().partition(|one| one.is_listed());
         own.retain(|stage| Path::new(&stage.name).is_dir());
@@ -113,7 +113,7 @@ impl ProgressArguments {
                     true => self.face(&program, challenge).await?,
                     false => Err(Shortfall::DoesNotCompile),
                 };
-                let attempt = Attempt { challenge: &challenge.name, stage, result };
+                let attempt = TriedStage { challenge: &challenge.name, stage, result };
                 print_row(label.take().unwrap_or_default(), &attempt.to_string())?;
                 attempts.push(attempt);
             }
@@ -146,16 +146,16 @@ impl ProgressArguments {
     }
 }
 
-fn is_met(challenge: &str, attempts: &[Attempt]) -> bool {
+fn is_met(challenge: &str, attempts: &[TriedStage]) -> bool {
     attempts.iter().any(|attempt| attempt.challenge == challenge && attempt.result.is_ok())
 }
 
 /// Where each stage is stuck: its first failure in a challenge that is still open, and how to reproduce it.
-fn failures(attempts: &[Attempt], draw: bool) -> String {
+fn failures(attempts: &[TriedStage], draw: bool) -> String {
     let draw = if draw { " DRAW=yes" } else { "" };
     let mut text = String::new();
     let mut named = BTreeSet::new();
-    for Attempt { challenge, stage, result } in attempts {
+    for TriedStage { challenge, stage, result } in attempts {
         if let Err(Shortfall::Fails { seed, .. }) = result
             && !is_met(challenge, attempts)
             && named.insert(stage)
@@ -170,7 +170,7 @@ fn failures(attempts: &[Attempt], draw: bool) -> String {
 
 /// What to type to face the first open challenge: with the stage that has come furthest of those that answer what
 /// clients ask in it, or with a new one.
-fn next(challenges: &[Challenge], attempts: &[Attempt]) -> String {
+fn next(challenges: &[Challenge], attempts: &[TriedStage]) -> String {
     let is_open =
         |challenge: &&Challenge| challenge.is_listed() && !is_met(&challenge.name, attempts);
     let Some(open) = challenges.iter().find(is_open) else {
@@ -195,7 +195,7 @@ mod tests {
     }
 
     /// `mine` meets 3a, `other` meets nothing.
-    fn attempts() -> [Attempt<'static>; 5] {
+    fn attempts() -> [TriedStage<'static>; 5] {
         let fails = |seed| Err(Shortfall::Fails { seed, reason: "lost".into() });
         [
             ("3a", "mine", Ok(())),
@@ -204,7 +204,7 @@ mod tests {
             ("3b", "other", fails(3)),
             ("3c", "mine", fails(4)),
         ]
-        .map(|(challenge, stage, result)| Attempt { challenge, stage, result })
+        .map(|(challenge, stage, result)| TriedStage { challenge, stage, result })
     }
 
     #[test]
