@@ -28,6 +28,7 @@ pub struct Make {
     workload: Option<String>,
     own_flags: &'static str,
     flags: Option<String>,
+    faults: Option<String>,
     seed: Option<u64>,
     seeds: Option<u64>,
     from: Option<String>,
@@ -54,6 +55,7 @@ impl FromStr for Make {
             match name {
                 "MODULE" => make.module = value.to_owned(),
                 "WORKLOAD" => make.workload = Some(value.to_owned()),
+                "FAULTS" => make.faults = Some(value.to_owned()),
                 "FLAGS" => make.flags = Some(value.to_owned()),
                 "FROM" if make.goal == "compare" => make.from = Some(value.to_owned()),
                 "DRAW" => make.draws = value == "yes",
@@ -181,8 +183,10 @@ impl Make {
         let flags = Stage::named(workload).flags;
         let draw = if self.draws { "--draw" } else { "" };
         let own = if self.workload.is_none() { self.own_flags } else { "" };
+        let faults =
+            self.faults.as_ref().map_or_else(String::new, |faults| format!("--faults {faults}"));
         let more = self.flags.as_deref().unwrap_or_default();
-        let options: Result<Options, _> = format!("{flags} {draw} {own} {more}").parse();
+        let options: Result<Options, _> = format!("{flags} {draw} {own} {faults} {more}").parse();
         let mut options = options.unwrap_or_else(|error| panic!("{self:?}: {error}"));
         options.reproduce_with = Some(self.reproduce());
         options
@@ -193,6 +197,9 @@ impl Make {
         let mut command = format!("make simulate MODULE={}", self.module);
         if let Some(workload) = self.workload.as_ref().filter(|other| **other != self.module) {
             command += &format!(" WORKLOAD={workload}");
+        }
+        if let Some(faults) = &self.faults {
+            command += &format!(" FAULTS={faults}");
         }
         if let Some(flags) = &self.flags {
             command += &format!(" FLAGS=\"{flags}\"");

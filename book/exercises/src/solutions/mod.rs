@@ -120,4 +120,8 @@ solutions! {
         "txn-6c" "make simulate MODULE=my-txn-6c SEED=2"
         "txn-6c-sweep" "make sweep MODULE=my-txn-6c SEEDS=10"
         "txn-6c-snapshot" "make simulate MODULE=my-txn-6c SEED=2 FLAGS=\"--consistency-models snapshot-isolation\"";
+    my_ids_restart, "my-ids-restart" from "ids-restart":
+        "ids-restart-sweep" "make sweep MODULE=my-ids-restart SEEDS=20";
+    my_broadcast_restart, "my-broadcast-restart" from "broadcast-restart":
+        "broadcast-restart-sweep" "make sweep MODULE=my-broadcast-restart SEEDS=200 FAULTS=any";
 }

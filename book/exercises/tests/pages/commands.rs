@@ -25,6 +25,7 @@ fn every_simulation_on_a_page_is_run_by_a_test() {
     known.extend(crate::solutions::COMPARISONS.iter().map(|(_, command)| *command));
     known.extend(PICTURED);
     known.extend(SHRUNK);
+    known.extend(crate::crashes::COMMANDS);
     known.extend(SCENARIOS.iter().map(|(_, command, _)| *command));
     known.extend(chapters::RUNS.iter().map(|(_, command)| *command));
     known.extend(NOT_RUN);

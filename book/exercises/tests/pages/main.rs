@@ -6,6 +6,7 @@ mod by_hand;
 mod chapters;
 mod cheat_sheet;
 mod commands;
+mod crashes;
 mod findings;
 mod glossary;
 mod lab;

@@ -23,8 +23,13 @@ fn mutations_of_solutions_print_what_the_book_shows() {
 }
 
 #[test]
+fn mutations_that_restarts_break_print_what_the_book_shows() {
+    run(|name| name.starts_with("restart-"));
+}
+
+#[test]
 fn all_other_mutations_print_what_the_book_shows() {
-    run(|name| !name.starts_with("ids-") && !is_of_solution(name));
+    run(|name| !name.starts_with("ids-") && !name.starts_with("restart-") && !is_of_solution(name));
 }
 
 /// Whether a mutation changes a solution, not a stage.

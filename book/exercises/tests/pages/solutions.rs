@@ -53,6 +53,11 @@ fn solutions_for_3e_print_what_the_pages_show() {
 }
 
 #[test]
+fn solutions_that_survive_restarts_print_what_the_pages_show() {
+    run(is_restart);
+}
+
+#[test]
 fn logs_print_what_the_pages_show() {
     run(is_log);
 }
@@ -64,7 +69,13 @@ fn transactions_print_what_the_pages_show() {
 
 #[test]
 fn all_other_solutions_print_what_the_pages_show() {
-    run(|name| !name.starts_with("my-broadcast-") && !is_log(name) && !is_txn(name));
+    run(|name| {
+        !name.starts_with("my-broadcast-") && !is_log(name) && !is_txn(name) && !is_restart(name)
+    });
+}
+
+fn is_restart(name: &str) -> bool {
+    name.ends_with("-restart")
 }
 
 fn is_log(name: &str) -> bool {
