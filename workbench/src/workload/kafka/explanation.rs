@@ -168,9 +168,16 @@ fn answers<'a>(anomaly: &LogAnomaly<'a>, log: &KnownLog<'a>) -> Vec<Told<'a>> {
             vec![send(message, writer)]
         }
         LogFault::WrongCommit(_) => vec![],
-        LogFault::LostWrite { message, writer, max_read_index, max_read } => {
-            let read = at(*max_read_index).find(|(_, other, _)| log.reads.contains_key(other));
-            let read = read.map(|(offset, other, _)| (offset, other, *max_read));
+        LogFault::LostWrite { message, writer, max_read, .. } => {
+            // From the poll itself: others may have seen another message at that offset.
+            let polled =
+                if let LogAction::Poll(polled) = &max_read.action { &**polled } else { &[] };
+            let entries = polled
+                .iter()
+                .filter(|(key, _)| *key == anomaly.key)
+                .flat_map(|(_, entries)| entries);
+            let read = entries.max_by_key(|(offset, _)| *offset);
+            let read = read.map(|(offset, other)| (Some(*offset), other, *max_read));
             [send(message, writer)].into_iter().chain(read).collect()
         }
         LogFault::Impossible { message, offset, reader, why } => {

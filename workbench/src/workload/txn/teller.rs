@@ -290,6 +290,9 @@ impl Teller<'_> {
             (Relation::WriteWrite, Objects::Lists) => {
                 format!("{after} {}, after the {} of {before}", next(), written(link.before))
             }
+            (Relation::ReadWrite, Objects::Registers) if self.shows(link.before, &[link.after]) => {
+                format!("{before} {}, and so did {after}, before it wrote that very value", first())
+            }
             (Relation::ReadWrite, Objects::Registers) => {
                 format!(
                     "{before} {}, which {after} overwrote with {}",

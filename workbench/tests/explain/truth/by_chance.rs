@@ -70,6 +70,14 @@ fn what_is_said_of_nodes_that_nobody_wrote_is_true() {
     assert!(sentences > 1_000, "{sentences} sentences");
 }
 
+/// Logs whose nodes disagree about an offset, and a transaction that reads what it is about to write.
+#[test]
+fn what_is_said_of_rare_runs_is_true() {
+    for (workload, seed) in [("kafka", 46), ("kafka", 84), ("txn-rw-register", 170)] {
+        assert_eq!(search(seed, 1, Some(workload)).1, [""; 0]);
+    }
+}
+
 /// For a long search: `CHANCE="1 1000" cargo test … a_long_search -- --ignored`, or with a workload's name at the end.
 #[test]
 #[ignore = "takes minutes: for whoever changes an explanation"]

@@ -107,6 +107,10 @@ impl Story<'_> {
             .or_else(|| scan(", to which {} appended {}", rest))
         {
             self.wrote(writer, key, later)? && !shown.contains(&later)
+        } else if let Some([writer]) =
+            scan(", and so did {}, before it wrote that very value", rest)
+        {
+            self.wrote(writer, key, value)? && has_read(self.get(writer)?, key, value)
         } else if let Some([writer]) = scan(", which {} wrote", rest) {
             self.wrote(writer, key, value)?
         } else if let Some([writer, element]) = scan(", where {} appended {}", rest) {
