@@ -116,7 +116,8 @@ enum Request {
 
 #[derive(Serialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
-pub enum Response {
+#[expect(clippy::enum_variant_names, reason = "the protocol's names")]
+enum Response {
     BroadcastOk,
     GossipOk,
     ReadOk { messages: Vec<u64> },

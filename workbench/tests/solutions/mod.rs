@@ -8,6 +8,7 @@ mod design;
 mod echo;
 mod ids;
 mod logs;
+mod store;
 mod transactions;
 
 use std::ops::RangeInclusive;
@@ -80,7 +81,15 @@ impl Table {
 /// The solutions of those kinds.
 fn solutions(kinds: &[Is]) -> Vec<Solution> {
     let mut table = Table::default();
-    for add in [echo::add, ids::add, broadcast::add, counter::add, logs::add, transactions::add] {
+    for add in [
+        echo::add,
+        ids::add,
+        broadcast::add,
+        counter::add,
+        logs::add,
+        transactions::add,
+        store::add,
+    ] {
         add(&mut table);
     }
     let chosen = std::env::var("SOLUTIONS").unwrap_or_default();
@@ -94,7 +103,11 @@ impl Solution {
     }
 
     fn options(&self) -> Options {
-        format!("{} --draw", Stage::named(self.challenge).flags).parse().unwrap()
+        self.options_with("")
+    }
+
+    fn options_with(&self, more: &str) -> Options {
+        format!("{} --draw {more}", Stage::named(self.challenge).flags).parse().unwrap()
     }
 
     fn first_failing(&self, seeds: RangeInclusive<u64>) -> Option<SeedOutcome> {
@@ -132,6 +145,21 @@ fn wrong_solutions_are_found_and_their_smallest_runs_are_small() {
 fn mistakes_about_size_are_found() {
     for wrong in solutions(&[Is::Large]) {
         assert!(wrong.first_failing(WATCHED).is_some(), "{}", wrong.name());
+    }
+}
+
+#[test]
+fn the_flags_that_pages_name_find_what_their_challenges_cannot() {
+    for wrong in solutions(&[Is::Unseen]) {
+        let more = match wrong.challenge {
+            "broadcast-3c" => "--time-limit 99 --nemesis-interval 70",
+            "counter" => "--loss 0.01 --availability 0",
+            _ => continue,
+        };
+        let options = wrong.options_with(more);
+        let is_found =
+            WATCHED.into_iter().any(|seed| !judge_seed(&wrong.program, &options, seed).is_valid());
+        assert!(is_found, "{}", wrong.name());
     }
 }
 
