@@ -1,4 +1,4 @@
-//! Solutions of 3a to 3e. The first twist of each says how it forwards values.
+//! Solutions of all broadcast challenges. The first twist of each says how it forwards values.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::mem::{replace, take};
@@ -68,6 +68,12 @@ pub fn add(table: &mut Table) {
     table.wrong("resets \"the timer runs\" after sending", node(&[Timer, Star, ResetsLate]));
     table.wrong("sends no batch to its last sender", node(&[Timer, Star, SkipsLastSender]));
     table.large("a star with batches every 2 s", node(&[Queues(2_000), Star]));
+
+    table.challenge("broadcast-restart");
+    table.right("saves, and sends all that it has twice a second", node(&[Everything, Saves]));
+    table.right("saves, and queues all again when it starts", node(&[Queues(200), Saves]));
+    table.right("saves, and retries each value", node(&[Tries(usize::MAX), Saves, NoRelay]));
+    table.wrong("retries each value, as in 3c", node(&[Tries(usize::MAX)]));
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -89,6 +95,7 @@ enum Twist {
     TwoPeers,
     NoRelay,
     // The rest.
+    Saves,
     Slow,
     StoresLater,
     StoresTens,
@@ -147,7 +154,14 @@ impl Handler for Broadcast {
     type Response = Response;
 
     fn init(node: Node) -> Self {
-        Broadcast { node, twists: Twists::of_this_node(), state: Arc::default() }
+        let this = Broadcast { node, twists: Twists::of_this_node(), state: Arc::default() };
+        if this.twists.has(Saves) {
+            this.begin(vec![]);
+            let saved = this.store(this.node.disk().load().unwrap().unwrap_or_default(), "");
+            let sender = this.clone();
+            this.node.spawn(async move { sender.forward(saved, "").await.unwrap() });
+        }
+        this
     }
 
     async fn handle(&self, request: Request) -> Result<Response> {
@@ -170,6 +184,7 @@ impl Handler for Broadcast {
                 Ok(Response::GossipOk)
             }
             Request::Read => Ok(Response::ReadOk { messages: self.read() }),
+            Request::Topology { .. } if self.twists.has(Saves) => Ok(Response::TopologyOk),
             Request::Topology { mut topology } => {
                 self.begin(topology.remove(self.node.id()).unwrap_or_default());
                 Ok(Response::TopologyOk)
@@ -223,6 +238,9 @@ impl Broadcast {
         }
         values.retain(|value| state.seen.insert(*value));
         state.values.extend(&values);
+        if self.twists.has(Saves) && !values.is_empty() {
+            self.node.disk().save(&state.values).unwrap();
+        }
         src.clone_into(&mut state.last_sender);
         values
     }

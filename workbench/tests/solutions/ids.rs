@@ -26,6 +26,12 @@ pub fn add(table: &mut Table) {
     table.large("32 random bits", ids(&[Random32]));
     table.large("32 bits of a hash of node and count", ids(&[Hash32]));
     table.large("100,000 ids for each node", ids(&[Blocks]));
+
+    table.challenge("ids-restart");
+    table.right("64 random bits", ids(&[Random64]));
+    table.right("counts its starts on the disk", ids(&[Starts]));
+    table.right("a count for each node in lin-kv", ids(&[Stored]));
+    table.wrong("counts in strides of the cluster's size", ids(&[Stride]));
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -33,6 +39,8 @@ enum Scheme {
     Stride,
     Random64,
     Snowflake,
+    Starts,
+    Stored,
     Count,
     Millis,
     StrideOfPeers,
@@ -56,6 +64,7 @@ struct Ids {
     scheme: Scheme,
     count: AtomicU64,
     start: Instant,
+    starts: u64,
 }
 
 impl Handler for Ids {
@@ -64,7 +73,11 @@ impl Handler for Ids {
 
     fn init(node: Node) -> Self {
         let scheme = Twists::of_this_node().first();
-        Ids { node, scheme, count: AtomicU64::new(0), start: Instant::now() }
+        let starts = node.disk().load().unwrap().unwrap_or(0) + 1;
+        if scheme == Starts {
+            node.disk().save(&starts).unwrap();
+        }
+        Ids { node, scheme, starts, count: AtomicU64::new(0), start: Instant::now() }
     }
 
     async fn handle(&self, request: Body) -> Result<Body> {
@@ -78,6 +91,10 @@ impl Handler for Ids {
             Random32 => self.node.random_range(0..=u32::MAX).into(),
             Snowflake => (millis() << 22) + (own << 12) + count % 4096,
             Millis => (millis() << 10) + own,
+            Starts => (self.starts << 40) + (own << 30) + count,
+            Stored => {
+                (own << 30) + Store(self.node.clone(), "lin-kv").add(self.node.id(), 1).await?
+            }
             Sum => own + count,
             Blocks => own * 100_000 + count,
             FromTheFirst if own > 0 => return self.node.rpc("n0", &request, RPC_LIMIT).await,
