@@ -5,7 +5,7 @@ use workbench::Stage;
 use workbench::checker::{Finding, Verdict};
 use workbench::cluster::tasks::Program;
 use workbench::error::Error;
-use workbench::options::Options;
+use workbench::options::{Concurrency, Options};
 use workbench::plan::scenario::{Action, Step};
 use workbench::simulation::judge_run;
 use workbench::simulation::shrink::{FailureKind, MAX_RUNS, Shrunk, shrink, story};
@@ -110,9 +110,9 @@ fn a_story_tells_what_nodes_sent_before_the_final_phase_though_they_send_more_in
     let (seed, shrunk) = (1..=100)
         .find_map(|seed| Some((seed, shrink(&program, &options, seed, |_, _| true).ok()?)))
         .unwrap();
-    // With all clients, each of which polls in the end.
+    // With many clients, each of which polls in the end.
     let options =
-        Options { concurrency: options.concurrency, ..shrunk.options(&options, seed).unwrap() };
+        Options { concurrency: Concurrency::PerNode(8), ..shrunk.options(&options, seed).unwrap() };
     let run = judge_run(program, &options, shrunk.case.seed).unwrap();
     let story = story(&run.whole_window(), &run.recording.history);
     let sends = story.matches("{\"type\":\"send\",\"key\":").count();

@@ -35,6 +35,7 @@ use crate::known_bad::transactions::versions::{
     CountsItsOwn, CountsWrites, KeepsTheLastToArrive, KeepsWhatItRefuses, ShowsEachWrite,
     TellsLate, Versioned,
 };
+use crate::outages::wrong::{ids, values};
 
 /// How many seeds `make watch` sweeps.
 const SEEDS: u64 = 100;
@@ -164,6 +165,18 @@ fn all() -> Vec<Asked> {
     add(challenge, "| aborted read |", aborts, "G1a, availability");
     add(challenge, "| intermediate read |", interleaves.clone(), "G1b, G1c");
     add(challenge, "| circular reads |", interleaves, "G1b, G1c");
+
+    let (challenge, answers) = ("ids-restart", "A node that is running answers every request");
+    let refuses = changes::<ids::Server<{ ids::RIGHT }>>("generate_ok", an_error_now_and_then);
+    add(challenge, "No two ids are equal", Program::of::<Ids<NameAndCount>>(), "duplicated-ids");
+    add(challenge, answers, refuses, "availability");
+
+    let challenge = "broadcast-restart";
+    let forgets = Program::of::<values::Server<{ values::KEEPS_ALL_IN_MEMORY }>>();
+    let refuses =
+        changes::<values::Server<{ values::RIGHT }>>("broadcast_ok", an_error_now_and_then);
+    add(challenge, "Every acknowledged value is in the final read", forgets, lost);
+    add(challenge, answers, refuses, "availability");
     all
 }
 

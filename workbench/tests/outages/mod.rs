@@ -2,7 +2,7 @@
 
 mod lives;
 mod verdicts;
-mod wrong;
+pub mod wrong;
 
 use workbench::cluster::tasks::Program;
 use workbench::options::Options;

@@ -29,7 +29,10 @@ fn wrong_flags_are_refused() {
         ("-w echo --nemesis flood", "[possible values: partition, kill, pause]"),
         ("-w echo --nemesis partition,flood", "'flood'"),
         ("-w echo --topology ring", "[possible values: grid, line, tree, tree3, tree4, total]"),
-        ("-w echo --latency-dist normal", "[possible values: constant, uniform, exponential]"),
+        (
+            "-w echo --latency-dist normal",
+            "[possible values: constant, uniform, exponential, spiky]",
+        ),
         ("-w echo --rate -5", "'--rate <HZ>': give a number from 0"),
         ("-w echo --rate NaN", "'--rate <HZ>': give a number from 0"),
         ("-w echo --time-limit 0", "'--time-limit <SECONDS>': give a number above 0"),
