@@ -25,7 +25,8 @@ use crate::known_bad::logs::in_memory::{
 };
 use crate::known_bad::logs::leaders::{Leaders, SaysThatItTimedOut, ShowsOnlyItsOwn};
 use crate::known_bad::protocol::{
-    a_value_of_its_own, an_error_now_and_then, changes, refuses_reads_at_n1,
+    a_value_of_its_own, an_error_now_and_then, an_error_the_second_time, changes,
+    refuses_reads_at_n1,
 };
 use crate::known_bad::transactions::led::Led;
 use crate::known_bad::transactions::one_node::{
@@ -174,7 +175,7 @@ fn all() -> Vec<Asked> {
     let challenge = "broadcast-restart";
     let forgets = Program::of::<values::Server<{ values::KEEPS_ALL_IN_MEMORY }>>();
     let refuses =
-        changes::<values::Server<{ values::RIGHT }>>("broadcast_ok", an_error_now_and_then);
+        changes::<values::Server<{ values::RIGHT }>>("broadcast_ok", an_error_the_second_time);
     add(challenge, "Every acknowledged value is in the final read", forgets, lost);
     add(challenge, answers, refuses, "availability");
     all

@@ -108,6 +108,13 @@ pub fn an_error_now_and_then(body: &mut Value) {
     }
 }
 
+/// The second request of each client is refused.
+pub fn an_error_the_second_time(body: &mut Value) {
+    if body["in_reply_to"] == 2 {
+        an_error(body);
+    }
+}
+
 /// Each reply has an id of its own, of more than 64 bits, which a [`Value`] could not hold.
 pub fn message_ids_beyond_64_bits<H: Handler>() -> Program {
     meddling::<H>(|message, outbox| {
