@@ -96,9 +96,9 @@ async fn a_replay_of_logs_marks_what_a_node_has_passed_over(browser: &Browser) -
     page.open_file(&folder()?.join("kafka-5c.html"), "").await?;
     page.wait_for("document.querySelector('run-replay .replay-log')").await?;
     for (time, rows) in [
-        (0.317, ["acknowledged 3 · ·", "n0 · · ·", "n1 · · ·"]),
-        (0.3185, ["acknowledged 3 5 6", "n0 · · ·", "n1 · · ·"]),
-        (0.323, ["acknowledged 3 5 6", "n0 · · ·", "n1 3 ·! 6"]),
+        (0.003, ["acknowledged 4 3 · ·", "n0 · · · ·", "n1 · · · ·"]),
+        (0.0045, ["acknowledged 4 3 5 6", "n0 · · · ·", "n1 · · · ·"]),
+        (0.009, ["acknowledged 4 3 5 6", "n0 · · · ·", "n1 4 3 ·! 6"]),
     ] {
         page.run(&format!("document.querySelector('run-replay').time = {time}")).await?;
         page.wait_for(&format!("{ROWS}.join() === {:?}", rows.join(","))).await?;
