@@ -1,32 +1,66 @@
 //! A seed gives the run that it has always given: people have seeds in their tests and their notes.
 
 use workbench::options::Options;
-use workbench::simulation::judge_run;
+use workbench::output::history::{write_json, write_text};
+use workbench::simulation::{JudgedRun, judge_run};
 
 use crate::explain::chance;
 
-/// Has no way to be accepted anew: the hashes are those of the same nodes under commit d4d4841.
+const WORKLOADS: &str = "echo unique-ids broadcast g-set g-counter pn-counter kafka lin-kv \
+                         txn-rw-register txn-list-append";
+
+const CONDITIONS: [(&str, &str); 3] = [
+    ("plain", ""),
+    (
+        "faults",
+        "--nemesis partition --nemesis-interval 1 --loss 0.1 --duplicate 0.1 \
+         --latency 20 --latency-dist exponential",
+    ),
+    ("outages", "--nemesis partition,kill,pause --nemesis-interval 1 --latency 20"),
+];
+
+fn journal(run: &JudgedRun) -> Vec<u8> {
+    run.journal.clone().into_bytes()
+}
+
+fn history(run: &JudgedRun) -> Vec<u8> {
+    let mut files = vec![];
+    write_text(&run.recording.history, run.info.workload, &mut files).unwrap();
+    write_json(&run.recording.history, &run.info.nodes, &mut files).unwrap();
+    files
+}
+
+fn results(run: &JudgedRun) -> Vec<u8> {
+    format!("{}\n{}", run.results.to_edn().pretty(), run.explanation().to_json()).into_bytes()
+}
+
+/// A hash of that part of each run.
+fn hashes(runs: &[JudgedRun], part: fn(&JudgedRun) -> Vec<u8>) -> String {
+    let hashes = runs.iter().map(|run| {
+        let [a, b, c, d, ..] = hmac_sha256::Hash::hash(&part(run));
+        format!(" {:08x}", u32::from_be_bytes([a, b, c, d]))
+    });
+    hashes.collect()
+}
+
+/// Nothing accepts these hashes anew. Only those of results may ever change, by hand, if a result was wrong. The
+/// journals without outages are those of commit d4d4841.
 #[test]
-fn every_workload_gives_the_journals_of_the_last_release() {
-    const WORKLOADS: &str = "echo unique-ids broadcast g-set g-counter pn-counter kafka lin-kv \
-                             txn-rw-register txn-list-append";
-    const FAULTS: &str = "--nemesis partition --nemesis-interval 1 --loss 0.1 --duplicate 0.1 \
-                          --latency 20 --latency-dist exponential";
-    let mut lines = String::new();
+fn five_seeds_of_every_workload_give_the_same_journal_history_and_results() {
+    let mut lines = vec![];
     for workload in WORKLOADS.split(' ') {
-        for (name, faults) in [("plain", ""), ("faults", FAULTS)] {
+        for (name, faults) in CONDITIONS {
             let flags = format!(
                 "-w {workload} --node-count 3 --concurrency 2n --rate 50 --time-limit 3 {faults}"
             );
             let options: Options = flags.parse().unwrap();
-            lines += &format!("{workload} {name}");
-            for seed in 1..=5 {
-                let run = judge_run(chance::nodes(options.workload, seed), &options, seed).unwrap();
-                let [a, b, c, d, ..] = hmac_sha256::Hash::hash(run.journal.as_bytes());
-                lines += &format!(" {:08x}", u32::from_be_bytes([a, b, c, d]));
-            }
-            lines += "\n";
+            let run = |seed| judge_run(chance::nodes(options.workload, seed), &options, seed);
+            let runs: Vec<JudgedRun> = (1..=5).map(|seed| run(seed).unwrap()).collect();
+            lines.push(format!("{workload} {name} journal{}", hashes(&runs, journal)));
+            lines.push(format!("{workload} {name} history{}", hashes(&runs, history)));
+            lines.push(format!("{workload} {name} results{}", hashes(&runs, results)));
         }
     }
-    assert!(lines == include_str!("seeds.txt"), "these are not the hashes of seeds.txt:\n{lines}");
+    lines.retain(|line| !include_str!("seeds.txt").lines().any(|kept| kept == line));
+    assert!(lines.is_empty(), "these are not the hashes of seeds.txt:\n{}", lines.join("\n"));
 }
