@@ -108,7 +108,8 @@ CARGO ?= cargo
 # $(call build_first,WHAT) begins a line: it builds that, and the rest of the line finds the programs in $$programs.
 build_first = programs=$$(sh workbench/scripts/build.sh $(1)) || exit;
 # Optimising the workbench takes longer than building all the rest, and pays only for simulations.
-not_optimised := --config profile.dev.package.workbench.opt-level=0
+not_optimised := --config profile.dev.package.workbench-world.opt-level=0 \
+	--config profile.dev.package.workbench-runner.opt-level=0
 plain_workbench := --package workbench --bins $(not_optimised)
 run_workbench = $(call build_first,$(plain_workbench)) "$$programs/workbench"
 # Cargo.lock lists stages, too. Where nothing new has to be downloaded, that needs no network.

@@ -51,6 +51,7 @@ mod catch_panic;
 mod disk;
 mod disk_file;
 mod error;
+mod error_code;
 mod excerpt;
 mod host;
 mod lines;
@@ -69,7 +70,8 @@ mod stdio;
 mod transcript;
 
 pub use disk::{Disk, Storage};
-pub use error::{Error, ErrorCode, Result};
+pub use error::{Error, Result};
+pub use error_code::ErrorCode;
 pub use excerpt::{excerpt, excerpt_of, is_invisible};
 pub use host::Host;
 pub use lines::{LONGEST_LINE, Lines};

@@ -7,35 +7,16 @@
 #![warn(missing_docs)]
 
 pub mod challenge;
-pub mod checker;
-pub mod cluster;
 pub mod command;
-pub mod console;
-pub mod edn;
-pub mod endpoint;
-pub mod error;
-mod fields;
-pub mod json_key;
 pub mod judge;
 pub mod lab;
 pub mod local_server;
-pub mod names;
-pub mod network;
-mod numbers;
 pub mod options;
 pub mod output;
-pub mod plan;
-pub mod random;
-pub mod record;
 mod released;
 pub mod report;
-pub mod run;
-pub mod service;
 pub mod simulation;
 pub mod store;
-mod text;
-pub mod time;
-pub mod workload;
 
 pub use checker::{Availability, Finding, Verdict};
 pub use command::simulate::simulate;
@@ -44,5 +25,10 @@ pub use common::Transcript;
 /// then takes less than three quarters of the time. It needs the feature `allocator`.
 #[cfg(feature = "allocator")]
 pub use mimalloc::MiMalloc as Allocator;
-pub use released::{elements, history, journal, partition, simulate, spread, stage};
+pub use released::{
+    checker, elements, history, journal, partition, record, run, simulate, spread, stage, workload,
+};
+pub use runner::{cluster, console};
 pub use simulation::stage::{Simulated, Stage};
+pub use world::{edn, endpoint, error, json_key, names, network, plan, random, service, time};
+use world::{fields, numbers, text};

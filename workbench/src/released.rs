@@ -3,9 +3,53 @@
 use std::fs;
 use std::path::Path;
 
+// Of `command` and of `simulation`.
+pub use crate::judge;
+pub use crate::output::tally;
 use crate::report::message_window::{MessageWindow, Window};
 use crate::simulation::JudgedRun;
 use crate::simulation::stage::Stage;
+
+/// The checks that workloads share, and how verdicts merge into one.
+pub mod checker {
+    pub use world::checker::*;
+    pub use world::workload::values::{
+        Element, OddReads, Outcome, SetFullResults, StaleElement, ValuesResults, check as values,
+    };
+}
+
+/// What a run leaves behind: operations, messages, partitions and outages.
+pub mod record {
+    pub use world::edn;
+    pub use world::record::*;
+
+    pub use crate::store;
+
+    /// Every operation of a run.
+    pub mod history {
+        pub use world::record::history::*;
+        pub use world::record::invalid_output::{InvalidLine, InvalidOutput, InvalidOutputOf};
+        pub use world::record::journal::{MessageCounts, TrafficByKind};
+    }
+}
+
+/// A run, from `init` to the final read.
+pub mod run {
+    pub use runner::run::*;
+
+    pub use crate::judge::check;
+}
+
+/// The workloads: what clients ask, what must hold, and why it did not.
+pub mod workload {
+    pub use world::workload::*;
+
+    /// What the workloads share whose clients hand values to the cluster and read them back.
+    pub mod values {
+        pub use world::record::journal::Fate as CopyFate;
+        pub use world::workload::values::*;
+    }
+}
 
 /// The place of [`simulate`](crate::simulate()) then.
 pub mod simulate {

@@ -128,3 +128,11 @@ fn what_a_stage_adds_to_its_challenge_follows_the_flag() {
         assert_eq!(flags_with_draw(root, name).unwrap(), flags);
     }
 }
+
+#[test]
+fn time_passes_at_the_shortest_interval_that_the_flag_takes() {
+    let flags = "-w echo --nemesis partition --nemesis-interval 0.001 --rate 0 --time-limit 1";
+    let options: Options = flags.parse().unwrap();
+    let steps = options.whole_plan(1).unwrap().steps;
+    assert_eq!(steps.last().unwrap().at, Time::from_millis(999));
+}

@@ -15,7 +15,6 @@ mod outcomes;
 mod own_stdout;
 pub mod progress;
 pub mod prune;
-mod released;
 pub mod remove;
 pub mod report;
 mod runtime;
@@ -28,4 +27,4 @@ pub mod test;
 pub mod trace;
 pub mod watch;
 
-pub use released::judge;
+pub use crate::released::judge;

@@ -19,8 +19,7 @@ use crate::record::journal::Journal;
 use crate::record::recording::Recording;
 use crate::report::index::update_index;
 use crate::run::ctrl_c::CtrlC;
-use crate::run::event_loop::RunInputs;
-use crate::run::run;
+use crate::run::{RunInputs, run};
 use crate::store::Store;
 use crate::workload::Results;
 
@@ -76,7 +75,7 @@ async fn conduct(
     let journal = Journal::new(store.stream("journal.jsonl")?, &options.nodes);
     let (shown, ctrl_c) = (console.clone(), &mut *ctrl_c);
     let inputs = RunInputs { seed, plan, cluster, journal, console: shown, ctrl_c, watchdog };
-    let (recording, outcome) = run(options, inputs).await;
+    let (recording, outcome) = run(&options.run_settings(), inputs).await;
 
     let (options, written) = (options.clone(), store.clone());
     // A long history takes long to judge, so Ctrl-C must work meanwhile.

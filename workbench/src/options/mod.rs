@@ -16,6 +16,13 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use clap::{Args, CommandFactory, Parser};
+pub use draw::Drawing;
+pub use faults::{Fault, FaultChoice};
+use maelstrom::MaelstromFlags;
+pub(crate) use mistyped::check_words;
+use names::Name;
+pub(crate) use reproduce::with_seed;
+use runner::run::RunSettings;
 use serde::Serialize;
 
 use crate::checker::{Availability, Targets};
@@ -28,12 +35,6 @@ use crate::plan::{Draw, Plan};
 use crate::text::counted;
 use crate::workload::broadcast::topology::Topology;
 use crate::workload::{Session, SessionOptions, WorkloadKind, WorkloadOptions};
-pub use draw::Drawing;
-pub use faults::{Fault, FaultChoice};
-use maelstrom::MaelstromFlags;
-pub(crate) use mistyped::check_words;
-use names::Name;
-pub(crate) use reproduce::with_seed;
 
 /// The flags of a run. Names, units and defaults are Maelstrom's.
 ///
@@ -236,6 +237,21 @@ impl Options {
             distribution: self.latency_dist.unwrap_or_default(),
             loss: self.loss,
             duplicate: self.duplicate,
+        }
+    }
+
+    /// What a run needs to know of these flags.
+    pub(crate) fn run_settings(&self) -> RunSettings {
+        RunSettings {
+            workload: self.workload,
+            nodes: self.nodes.clone(),
+            session: self.session_options(),
+            operations: (self.rate * self.time_limit.as_secs_f64()) as u64,
+            conditions: self.conditions(),
+            latency_until: self.latency_until,
+            topology: self.topology.unwrap_or_default(),
+            log_net_send: self.log_net_send,
+            log_net_recv: self.log_net_recv,
         }
     }
 

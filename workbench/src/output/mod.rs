@@ -6,7 +6,6 @@ pub mod history;
 pub mod panics;
 pub mod print;
 pub mod reread;
-mod results;
 pub mod rows;
 pub mod run_info;
 pub mod run_numbers;

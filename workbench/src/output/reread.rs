@@ -8,6 +8,7 @@ use common::{ErrorCode, excerpt};
 use serde::{Deserialize, Deserializer};
 use serde_json::Value as Json;
 use serde_json::value::RawValue;
+use world::json_file::read_list;
 
 use super::upgrade;
 use crate::error::Error;
@@ -16,7 +17,6 @@ use crate::json_key::JsonValue;
 use crate::names::NodeNames;
 use crate::record::history::{Failure, History, Kind, OperationId, Value};
 use crate::store::Store;
-use crate::store::json_file::read_list;
 use crate::time::Time;
 use crate::workload::WorkloadKind;
 

@@ -4,6 +4,7 @@
 use std::io;
 
 use serde::{Deserialize, Serialize};
+use world::json_file::{parse, read_text};
 
 use super::title::title;
 use super::upgrade;
@@ -18,7 +19,6 @@ use crate::record::outages::{Outage, outages};
 use crate::record::partitions::PartitionRecord;
 use crate::record::recording::Recording;
 use crate::store::Store;
-use crate::store::json_file::{parse, read_text};
 use crate::time::Time;
 use crate::workload::{self, Input, Results, WorkloadKind, WorkloadOptions};
 

@@ -1,11 +1,11 @@
 //! `summary.json`: the numbers of a judged run, few enough to be read of a thousand runs at once.
 
 use serde::{Deserialize, Serialize};
+use world::json_file::read_value;
 
 use super::upgrade;
 use crate::error::Error;
 use crate::store::Store;
-use crate::store::json_file::read_value;
 use crate::workload::Results;
 use crate::workload::values::Outcome;
 

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
+use world::json_file::read_value;
 
 use super::title::title;
 use super::upgrade;
@@ -12,7 +13,6 @@ use crate::checker::at_points;
 use crate::error::Error;
 use crate::options::Options;
 use crate::store::Store;
-use crate::store::json_file::read_value;
 use crate::text::counted;
 use crate::workload::WorkloadKind;
 

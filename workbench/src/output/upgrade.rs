@@ -8,6 +8,7 @@ use std::io::{self, BufRead};
 
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
+use world::json_file::{read_lines, read_list, read_value};
 
 use super::seed_outcome::SeedOutcome;
 use super::tally::Tally;
@@ -15,7 +16,6 @@ use crate::checker::Availability;
 use crate::error::Error;
 use crate::fields::without_place;
 use crate::store::Store;
-use crate::store::json_file::{read_lines, read_list, read_value};
 
 /// Beyond the most nodes that a run could have. The reader of names refuses so many.
 const TOO_MANY_NODES: u64 = 1001;

@@ -1,5 +1,7 @@
 //! A stored run, read whole. Whatever is made of a stored run begins here, so that nothing is made of a damaged one.
 
+use world::json_file::expect;
+
 use super::reread::read_stored_history;
 use super::run_info::RunInfo;
 use super::run_numbers::RunNumbers;
@@ -7,7 +9,6 @@ use crate::error::Error;
 use crate::record::history::History;
 use crate::record::journal::count_messages;
 use crate::store::Store;
-use crate::store::json_file::expect;
 
 /// Reads what the run in `store` was and all of its history, and sees to it that its journal is whole.
 ///

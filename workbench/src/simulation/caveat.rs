@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use common::Mutex;
+use runner::virtual_time::tells_sleep_from_waiting;
 
-use super::thread_time::tells_sleep_from_waiting;
 use super::{InMemory, simulate, simulate_run};
 use crate::cluster::tasks::Program;
 use crate::error::Error;

@@ -2,108 +2,33 @@
 
 pub mod caveat;
 pub mod comparison;
-mod released;
 pub mod shrink;
 pub(crate) mod stage;
-mod stall;
 pub mod sweep;
-mod thread_time;
 
-pub use released::tally;
-
-use std::future::Future;
 use std::io::{self, Cursor, Write};
-use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
-use std::sync::mpsc::{RecvTimeoutError, channel};
-use std::sync::{Arc, OnceLock};
-use std::thread;
-use std::time::Duration;
+use std::sync::Arc;
 
 use anstyle::Style;
 use common::Mutex;
-use tokio::runtime::Builder;
+pub use runner::virtual_time::in_virtual_time;
+use runner::virtual_time::{self, SimulatedRun};
 
-use crate::cluster::Cluster;
-use crate::cluster::tasks::{Program, Tasks};
-use crate::cluster::watchdog::Watchdog;
-use crate::console::Console;
+use crate::cluster::tasks::Program;
 use crate::error::Error;
 use crate::judge::judge;
-use crate::names::NodeNames;
 use crate::options::Options;
 use crate::output::print::{render_no_verdict, render_places, render_summary};
 use crate::output::run_info::RunInfo;
 use crate::plan::Plan;
 use crate::record::journal::Journal;
 use crate::record::recording::Recording;
+pub use crate::released::tally;
 use crate::report::REPORT;
 use crate::report::message_window::{MessageWindow, Window};
-use crate::run::ctrl_c::CtrlC;
-use crate::run::event_loop::RunInputs;
-use crate::run::run;
-use crate::simulation::stall::{Look, PATIENCE, StallDetector};
-use crate::simulation::thread_time::{SleepMeter, ThreadFiles};
 use crate::time::Time;
 use crate::workload::{Explanation, Results};
-
-/// Runs a simulation of `nodes` on a thread of its own. Its clock is paused while there is work to do, and
-/// then jumps to the next deadline. With a single thread, there is a single order of events.
-///
-/// Fails with [`Error::Stalled`] if the event loop makes no progress, or hardly any, because a node blocks
-/// the thread. Only the end of the process ends that thread.
-pub fn in_virtual_time<T, F>(
-    nodes: &NodeNames,
-    simulation: impl FnOnce(Watchdog) -> F + Send + 'static,
-) -> Result<T, Error>
-where
-    T: Send + 'static,
-    F: Future<Output = Result<T, Error>>,
-{
-    let system = |source| Error::System { doing: "start a simulation".into(), source };
-    let runtime =
-        Builder::new_current_thread().enable_time().start_paused(true).build().map_err(system)?;
-    let watchdog = Watchdog::default();
-    let shown = watchdog.clone();
-    let (sender, outcome) = channel();
-    let files = Arc::new(OnceLock::new());
-    let own_files = files.clone();
-    let thread = thread::Builder::new().name("simulation".into()).spawn(move || {
-        own_files.get_or_init(ThreadFiles::of_this_thread);
-        let outcome = runtime.block_on(simulation(shown));
-        // The nodes end with the runtime, which completes their logs. After Ctrl-C, do not wait for what
-        // is still being written.
-        runtime.shutdown_background();
-        // The receiver is gone if the simulation has stalled.
-        let _ = sender.send(outcome);
-    });
-    let thread = thread.map_err(system)?;
-    let mut detector = StallDetector::default();
-    loop {
-        match outcome.recv_timeout(StallDetector::INTERVAL) {
-            Ok(outcome) => return outcome,
-            Err(RecvTimeoutError::Timeout) => {
-                let Some(files) = files.get() else { continue };
-                let look = Look {
-                    rounds: watchdog.ticks(),
-                    worked: files.worked(),
-                    is_asleep: files.is_asleep(),
-                    is_over: watchdog.is_over(),
-                };
-                if detector.finds_a_stall(look) {
-                    let node = watchdog.current_node().map(|node| nodes[node].to_owned());
-                    let messages = watchdog.last_delivered(nodes);
-                    return Err(Error::Stalled { node, seconds: PATIENCE.as_secs(), messages });
-                }
-            }
-            // The thread has panicked: pass the panic on.
-            Err(RecvTimeoutError::Disconnected) => match thread.join() {
-                Err(panic) => resume_unwind(panic),
-                Ok(()) => unreachable!("a simulation ends with an outcome or a panic"),
-            },
-        }
-    }
-}
 
 /// Simulates one run of `program`, and prints nothing. Gives the record, and why there can be no verdict
 /// if the run did not finish.
@@ -144,15 +69,6 @@ pub(crate) fn simulate_with_logs(
     Ok((simulated.recording, simulated.outcome))
 }
 
-/// A simulated run that has not been judged.
-struct SimulatedRun {
-    recording: Recording,
-    /// Why there can be no verdict, if the run did not finish.
-    outcome: Result<(), Error>,
-    /// How long nodes kept the simulation waiting in real time, if it did hardly anything else.
-    slept: Duration,
-}
-
 /// The same with that plan, whatever the options say of operations and partitions.
 fn simulate_plan(
     program: Program,
@@ -162,17 +78,7 @@ fn simulate_plan(
     journal: Journal,
     logs: Option<PathBuf>,
 ) -> Result<SimulatedRun, Error> {
-    let (nodes, options) = (&options.nodes, options.clone());
-    in_virtual_time(nodes, move |watchdog| async move {
-        let meter = SleepMeter::start();
-        let logs = logs.as_deref();
-        let tasks = Tasks::start(&program, &options.nodes, seed, &watchdog, logs, None)?;
-        let (cluster, console) = (Cluster::Tasks(tasks), Arc::new(Console::quiet()));
-        let ctrl_c = &mut CtrlC::never();
-        let inputs = RunInputs { seed, plan, cluster, journal, console, ctrl_c, watchdog };
-        let (recording, outcome) = run(&options, inputs).await;
-        Ok(SimulatedRun { recording, outcome, slept: meter.slept() })
-    })
+    virtual_time::simulate(program, options.run_settings(), plan, seed, journal, logs)
 }
 
 /// The workbench wrote the journal, so this is a bug.

@@ -1,17 +1,14 @@
 //! The store: the folder in which a run leaves its files.
 
 mod contents;
-pub(crate) mod encoding;
 mod files;
 mod folder_name;
 mod folders;
-pub(crate) mod json_file;
 pub(crate) mod lock;
 
-use std::fs;
-use std::io;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use chrono::{Local, TimeDelta};
 

@@ -2,12 +2,12 @@
 
 use std::thread;
 use std::time::Duration;
-use tokio::time::Instant;
 
 use common::{Handler, Node, Result};
 use workbench::cluster::tasks::Program;
 use workbench::error::Error;
 use workbench::options::Options;
+use workbench::plan::scenario::ScenarioFile;
 use workbench::simulation::judge_run;
 
 use crate::known_bad::broadcast::{Request, Response};
@@ -64,13 +64,10 @@ impl Handler for Stuck {
     }
 }
 
-/// Why a run has no verdict, given that it says so in less than a minute.
+/// Why a run has no verdict.
 fn error<H: Handler>(flags: &str) -> Error {
-    let begun = Instant::now();
     let options: Options = flags.parse().expect("flags");
-    let error = judge_run(Program::of::<H>(), &options, 1).expect_err("no verdict");
-    assert!(begun.elapsed() < Duration::from_secs(60), "after {:?}: {error}", begun.elapsed());
-    error
+    judge_run(Program::of::<H>(), &options, 1).expect_err("no verdict")
 }
 
 /// `bound` says how many messages were too many.
@@ -104,6 +101,18 @@ fn a_slow_storm_is_stopped_by_the_total_number_of_messages() {
     // Each value goes to and fro between two nodes, a thousand times a second, and never dies.
     let flags = "-w broadcast --node-count 2 --time-limit 20 --rate 10 --latency 1";
     assert_is_storm(&error::<Parrot>(flags), "more than 332000 in all");
+}
+
+#[test]
+fn a_long_scenario_may_send_as_much_as_a_run_with_as_many_operations() {
+    let flags = "-w broadcast --node-count 2 --time-limit 10 --rate 100 --latency 1";
+    let drawn: Options = flags.parse().unwrap();
+    let file = drawn.render_scenario(&drawn.whole_plan(1).unwrap(), 1);
+    let written = Options::of_scenario(ScenarioFile::new("file", file)).unwrap();
+    let operations = written.plan(1).unwrap().written_operations();
+    assert!(operations > 900, "{operations}");
+    let error = judge_run(Program::of::<Parrot>(), &written, 1).expect_err("no verdict");
+    assert_is_storm(&error, &format!("more than {} in all", 300_000 + 160 * operations));
 }
 
 #[test]

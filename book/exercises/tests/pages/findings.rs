@@ -10,9 +10,9 @@ fn literals<'a>(source: &'a str, begin: &str, end: &str) -> Vec<&'a str> {
 
 #[test]
 fn every_finding_is_explained() {
-    let all = sources("../../workbench/src");
+    let all = sources("../../workbench/world/src");
     let anomalies = ["kafka", "txn"]
-        .map(|name| sources(format!("../../workbench/src/workload/{name}/anomaly.rs")))
+        .map(|name| sources(format!("../../workbench/world/src/workload/{name}/anomaly.rs")))
         .concat();
     let mut names = [
         literals(&all, " Finding(", ")"),

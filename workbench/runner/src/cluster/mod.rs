@@ -1,0 +1,158 @@
+//! The nodes of a run. Only this module knows how a node is hosted.
+
+pub mod channel;
+mod inspected;
+mod life;
+mod node_log;
+mod process;
+pub mod processes;
+pub mod program;
+pub mod reaper;
+pub mod recent_lines;
+mod simulated_disk;
+pub mod stdout;
+pub mod tasks;
+pub mod watchdog;
+
+use common::Message;
+use world::error::Error;
+use world::names::NodeNames;
+use world::network::Envelope;
+
+use self::processes::Processes;
+use self::recent_lines::Pending;
+use self::tasks::Tasks;
+
+/// The line in a node's log between two of its lives.
+const RESTARTED: &str = "--- the workbench has killed this node, and starts it again ---";
+
+/// The most messages that sound nodes send at one moment of a young run: each may send every other a value twenty
+/// times.
+pub fn max_messages_at_once(nodes: &NodeNames) -> usize {
+    100_000 + 20 * nodes.count() * nodes.count()
+}
+
+/// Something that a node did.
+#[derive(Debug)]
+pub enum NodeEvent {
+    /// It sent a message.
+    Message {
+        /// The node's index.
+        node: usize,
+        /// What it sent.
+        message: Message,
+    },
+    /// It wrote a line to stdout that is not a valid message. If a message can be read from it, that
+    /// follows.
+    InvalidLine {
+        /// The node's index.
+        node: usize,
+        /// What is wrong with it, in a sentence.
+        reason: String,
+        /// The line, truncated.
+        line: String,
+    },
+    /// It ended before the run did.
+    Ended {
+        /// The node's index.
+        node: usize,
+        /// How, as in "exited with status 1".
+        how: String,
+    },
+}
+
+/// A node has stopped reading: what waits for it, as in "64 MiB wait for it on its stdin".
+#[derive(Debug)]
+pub struct Backlogged(pub String);
+
+/// The nodes of a run.
+#[derive(Debug)]
+pub enum Cluster {
+    /// Each is a process of its own, and time is real.
+    Processes(Processes),
+    /// Each is a task in this process, and time may be virtual.
+    Tasks(Tasks),
+}
+
+impl Cluster {
+    /// Waits for the next thing that a node does.
+    pub async fn next(&mut self) -> NodeEvent {
+        match self {
+            Cluster::Processes(processes) => processes.next().await,
+            Cluster::Tasks(tasks) => tasks.next().await,
+        }
+    }
+
+    /// Sends a message to node number `node`, without waiting. Fails if so much waits for the node that it
+    /// must have stopped reading.
+    pub fn deliver(&mut self, node: usize, envelope: Envelope) -> Result<(), Backlogged> {
+        match self {
+            Cluster::Processes(processes) => processes.deliver(node, envelope),
+            Cluster::Tasks(tasks) => tasks.deliver(node, envelope),
+        }
+    }
+
+    /// Kills a node. It cannot react, and its end is not an event. Gives what that did to its disk, if anything.
+    pub fn kill(&mut self, node: usize) -> Option<&'static str> {
+        match self {
+            Cluster::Processes(processes) => {
+                processes.kill(node);
+                None
+            }
+            Cluster::Tasks(tasks) => tasks.kill(node),
+        }
+    }
+
+    /// Starts a node that was killed. It has its disk, and nothing else.
+    ///
+    /// Fails if its program cannot be run.
+    pub fn restart(&mut self, node: usize) -> Result<(), Error> {
+        match self {
+            Cluster::Processes(processes) => processes.restart(node)?,
+            Cluster::Tasks(tasks) => tasks.restart(node),
+        }
+        Ok(())
+    }
+
+    /// Pauses or resumes a node. Its clock goes on.
+    pub fn set_paused(&self, node: usize, is_paused: bool) {
+        match self {
+            Cluster::Processes(processes) => processes.set_paused(node, is_paused),
+            Cluster::Tasks(tasks) => tasks.set_paused(node, is_paused),
+        }
+    }
+
+    /// Lets nodes send so many messages at one moment. More than that, and as many again as a young run allows, are
+    /// dropped: by then it is a storm.
+    pub fn allow_at_once(&self, messages: usize) {
+        match self {
+            // They are slowed down by their pipes.
+            Cluster::Processes(_) => {}
+            Cluster::Tasks(tasks) => tasks.allow_at_once(messages),
+        }
+    }
+
+    /// The last lines that a node wrote, by stream.
+    pub fn recent_output(&self, node: usize) -> Vec<(&'static str, Vec<String>)> {
+        match self {
+            Cluster::Processes(processes) => processes.recent_output(node),
+            Cluster::Tasks(tasks) => tasks.recent_output(node),
+        }
+    }
+
+    /// What a node has written to stdout without a newline. A simulated node has no stdout.
+    pub fn pending(&self, node: usize) -> Option<Pending> {
+        match self {
+            Cluster::Processes(processes) => processes.pending(node),
+            Cluster::Tasks(_) => None,
+        }
+    }
+
+    /// Ends every node, and waits until they have ended.
+    pub async fn stop(self) {
+        match self {
+            Cluster::Processes(processes) => processes.stop().await,
+            Cluster::Tasks(tasks) => tasks.stop(),
+        }
+    }
+}

@@ -1,0 +1,53 @@
+//! The log of a simulated node.
+
+use std::fs::File;
+use std::io::{BufWriter, Write};
+use std::path::Path;
+use std::sync::Arc;
+
+use common::{Mutex, excerpt};
+use world::error::Error;
+
+use super::recent_lines::RecentLines;
+use crate::console::Console;
+
+/// Where a node's log goes.
+pub struct NodeLog {
+    node: String,
+    file: Option<Mutex<BufWriter<File>>>,
+    recent_lines: RecentLines,
+    console: Option<Arc<Console>>,
+}
+
+impl NodeLog {
+    /// A log that goes to `<node>.log` in `folder`, and to the console, if they are given.
+    pub fn create(
+        node: &str,
+        folder: Option<&Path>,
+        console: Option<Arc<Console>>,
+    ) -> Result<NodeLog, Error> {
+        let create = |folder: &Path| {
+            let path = folder.join(format!("{node}.log"));
+            File::create(&path).map_err(Error::path("create", &path))
+        };
+        let file = folder.map(create).transpose()?.map(|file| Mutex::new(BufWriter::new(file)));
+        Ok(NodeLog { node: node.to_owned(), file, recent_lines: RecentLines::default(), console })
+    }
+
+    /// The last lines.
+    pub fn recent_lines(&self) -> Vec<String> {
+        self.recent_lines.lines()
+    }
+
+    /// Adds a line.
+    pub fn keep(&self, line: &str) {
+        if let Some(file) = &self.file {
+            // A full disk must not stop the node.
+            let _ = writeln!(file.lock(), "{line}");
+        }
+        self.recent_lines.push(excerpt(line));
+        if let Some(console) = &self.console {
+            console.line(&format!("{}: {line}", self.node));
+        }
+    }
+}

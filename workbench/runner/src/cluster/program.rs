@@ -1,0 +1,184 @@
+//! The program that each node runs: which file it is, how the system starts it, and what to do if it cannot.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+
+use rustix::io::Errno;
+use tokio::process::{Child, Command};
+use world::error::Error;
+
+/// What to start as a node.
+#[derive(Debug, Clone)]
+pub struct NodeCommand {
+    /// The file to run. A name without a slash is searched for on the PATH if there is no such file here.
+    pub file: PathBuf,
+    /// Its arguments.
+    pub arguments: Vec<String>,
+}
+
+impl NodeCommand {
+    /// Finds the file.
+    ///
+    /// Nodes run in another folder, so a path is made absolute first. A link to a script leads to the script,
+    /// as under Maelstrom: it may look for its neighbours. A link to any other program is run as a link,
+    /// because such a program may depend on the path by which it was called, as the Python of a virtual
+    /// environment does.
+    pub fn find(&self) -> Result<Executable<'_>, Error> {
+        let is_name = self.file.components().count() == 1;
+        if is_name && !self.file.exists() {
+            let found = on_the_path(&self.file);
+            let is_on_the_path = found.is_some();
+            let file = found.unwrap_or_else(|| self.file.clone());
+            return Ok(Executable { command: self, file, is_on_the_path });
+        }
+        let file = match self.file.is_symlink() && beginning(&self.file).starts_with(b"#!") {
+            true => std::fs::canonicalize(&self.file),
+            false => std::path::absolute(&self.file),
+        };
+        let file = file.map_err(Error::path("find", &self.file))?;
+        if let Some(program) = program_with_carriage_return(&file) {
+            return Err(Error::Asked(format!(
+                "{} has the line ends of Windows, so the system would look for a program called `{program}\\r`: \
+                 save it with those of Unix, or convert it with `dos2unix`",
+                file.display()
+            )));
+        }
+        Ok(Executable { command: self, file, is_on_the_path: false })
+    }
+}
+
+/// A program that has been found, or that the system will not find either.
+#[derive(Debug)]
+pub struct Executable<'a> {
+    command: &'a NodeCommand,
+    file: PathBuf,
+    is_on_the_path: bool,
+}
+
+impl Executable<'_> {
+    /// Starts it with `start`. A script without a first line `#!…` runs under `/bin/sh`, as under Maelstrom:
+    /// some systems see to that themselves, and others refuse to run it.
+    pub fn start(&self, start: impl Fn(&mut Command) -> io::Result<Child>) -> io::Result<Child> {
+        let Executable { command: NodeCommand { arguments, .. }, file, .. } = self;
+        match start(Command::new(file).args(arguments)) {
+            Err(failure) if is_unknown_format(&failure) && is_text(file) => {
+                start(Command::new("/bin/sh").arg(file).args(arguments))
+            }
+            started => started,
+        }
+    }
+
+    /// Which program it was, if that is not clear from `--bin`: to be added to how it ended.
+    pub fn note(&self) -> String {
+        match self.is_on_the_path {
+            true => format!(" (it ran {}, found on the PATH)", self.file.display()),
+            false => String::new(),
+        }
+    }
+
+    /// The file, and what to do about it if it cannot be started.
+    pub fn in_words(&self, failure: &io::Error) -> String {
+        let hint = self.without_arguments(failure);
+        let hint = hint.unwrap_or_else(|| hint_about(&self.file, failure).into());
+        format!("{}{hint}", self.file.display())
+    }
+
+    /// The hint if `--bin` names a program and its arguments.
+    fn without_arguments(&self, failure: &io::Error) -> Option<String> {
+        let text = self.command.file.to_string_lossy();
+        let mut words = text.split_whitespace();
+        let program = words.next()?;
+        let whole = |word: &str| match Path::new(word).exists() {
+            true => {
+                std::path::absolute(word).map_or(word.into(), |path| path.display().to_string())
+            }
+            false => word.to_owned(),
+        };
+        let arguments: Vec<String> = words.map(whole).collect();
+        let is_missing = failure.kind() == io::ErrorKind::NotFound && !self.file.exists();
+        (is_missing && !arguments.is_empty()).then(|| {
+            format!(
+                " (--bin names a program alone, its arguments come after --: `--bin {program} -- {}`)",
+                arguments.join(" ")
+            )
+        })
+    }
+}
+
+/// The first program of that name on the PATH.
+fn on_the_path(name: &Path) -> Option<PathBuf> {
+    let is_program = |path: &PathBuf| {
+        path.metadata().is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
+    };
+    let path = std::env::var_os("PATH")?;
+    let found = std::env::split_paths(&path).map(|folder| folder.join(name)).find(is_program)?;
+    std::path::absolute(found).ok()
+}
+
+fn is_unknown_format(failure: &io::Error) -> bool {
+    Errno::from_io_error(failure) == Some(Errno::NOEXEC)
+}
+
+/// Whether a file may be a script. Like shells, this looks for a zero byte at its beginning.
+fn is_text(file: &Path) -> bool {
+    !beginning(file).contains(&0)
+}
+
+/// The last word of a script's first line, `#!…`, if that ends in a carriage return: the system takes it for a part
+/// of the word.
+fn program_with_carriage_return(file: &Path) -> Option<String> {
+    let beginning = beginning(file);
+    let line = beginning.strip_prefix(b"#!")?.split(|byte| *byte == b'\n').next()?;
+    let line = String::from_utf8_lossy(line.strip_suffix(b"\r")?).into_owned();
+    line.split_whitespace().last().map(str::to_owned)
+}
+
+/// The first bytes of a file; none if it cannot be read.
+fn beginning(file: &Path) -> Vec<u8> {
+    let mut bytes = vec![];
+    // What was read before a failure is enough.
+    let _ = File::open(file).and_then(|file| file.take(80).read_to_end(&mut bytes));
+    bytes
+}
+
+fn hint_about(file: &Path, failure: &io::Error) -> &'static str {
+    match failure.kind() {
+        io::ErrorKind::NotFound if !file.exists() => " (does it exist? has it been built?)",
+        io::ErrorKind::NotFound if !std::env::temp_dir().exists() => {
+            " (nodes run in the system's temporary folder, and TMPDIR names one that does not exist)"
+        }
+        io::ErrorKind::NotFound => " (its first line, `#!…`, names a program that does not exist)",
+        _ if file.is_dir() => " (it is a folder: name the program in it)",
+        io::ErrorKind::PermissionDenied => " (is it a program? A script needs `chmod +x`)",
+        _ if is_unknown_format(failure) => {
+            " (was it built for another system or processor? Build it on this machine)"
+        }
+        _ if Errno::from_io_error(failure) == Some(Errno::MFILE) => {
+            " (each node takes several files: `ulimit -Hn` is how many there may be in all)"
+        }
+        _ => "",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Systems differ in what they do with such a file, so it is not run here.
+    #[test]
+    fn a_program_for_another_system_is_not_taken_for_a_script() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = |name: &str, content: &[u8]| {
+            let path = folder.path().join(name);
+            std::fs::write(&path, content).unwrap();
+            path
+        };
+        assert!(is_text(&path("script", "echo größe\n".as_bytes())));
+        let program = path("program", b"\x7fELF\x02\x01\x01\0\0\0");
+        assert!(!is_text(&program));
+        let hint = hint_about(&program, &Errno::NOEXEC.into());
+        assert!(hint.contains("for another system or processor"), "{hint}");
+    }
+}

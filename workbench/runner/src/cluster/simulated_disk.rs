@@ -1,0 +1,119 @@
+//! The disk of a simulated node: how long it takes to sync, and what a crash leaves on it.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use rand::RngExt;
+use rand::rngs::StdRng;
+use tokio::time::Instant;
+
+/// How long a sync takes.
+const SYNC: Duration = Duration::from_millis(5);
+
+/// How long it takes until the system syncs a write by itself.
+const WRITE_BACK: Duration = Duration::from_secs(1);
+
+/// The bytes on a disk, and those on their way to it.
+#[derive(Debug, Default)]
+pub struct SimulatedDisk {
+    synced: Option<Vec<u8>>,
+    /// Oldest first.
+    unsynced: VecDeque<Unsynced>,
+}
+
+#[derive(Debug)]
+struct Unsynced {
+    bytes: Vec<u8>,
+    synced_at: Instant,
+    may_tear: bool,
+}
+
+impl SimulatedDisk {
+    /// What was written last.
+    pub fn read(&self) -> Option<Vec<u8>> {
+        self.unsynced.back().map(|last| &last.bytes).or(self.synced.as_ref()).cloned()
+    }
+
+    /// Replaces the bytes atomically. Gives the moment from which they are safe.
+    pub fn save(&mut self, bytes: Vec<u8>, now: Instant) -> Instant {
+        self.add(Unsynced { bytes, synced_at: now + SYNC, may_tear: false }, now);
+        now + SYNC
+    }
+
+    /// Overwrites the bytes in place.
+    pub fn write(&mut self, bytes: Vec<u8>, now: Instant) {
+        self.add(Unsynced { bytes, synced_at: now + WRITE_BACK, may_tear: true }, now);
+    }
+
+    /// The power fails. Any number of the writes that were not synced are lost, from the newest back, and the last
+    /// one that is left may be torn. Gives the damage in words, if there is any.
+    pub fn crash(&mut self, now: Instant, rng: &mut StdRng) -> Option<&'static str> {
+        self.settle(now);
+        let mut unsynced = std::mem::take(&mut self.unsynced);
+        let kept = rng.random_range(0..=unsynced.len());
+        let mut damage = (kept < unsynced.len()).then_some("lost a write that was not synced");
+        unsynced.truncate(kept);
+        if let Some(Unsynced { mut bytes, may_tear, .. }) = unsynced.pop_back() {
+            if may_tear && rng.random() {
+                bytes.truncate(rng.random_range(0..bytes.len().max(1)));
+                damage = Some("tore a write that was not synced");
+            }
+            self.synced = Some(bytes);
+        }
+        damage
+    }
+
+    fn add(&mut self, write: Unsynced, now: Instant) {
+        self.settle(now);
+        // Of the writes of one moment, only the last is kept: a loop must not fill the memory.
+        if self.unsynced.back().is_some_and(|last| {
+            (last.synced_at, last.may_tear) == (write.synced_at, write.may_tear)
+        }) {
+            self.unsynced.pop_back();
+        }
+        self.unsynced.push_back(write);
+    }
+
+    /// Completes the syncs that are due.
+    fn settle(&mut self, now: Instant) {
+        if let Some(newest) = self.unsynced.iter().rposition(|write| write.synced_at <= now) {
+            self.synced = self.unsynced.drain(..=newest).next_back().map(|write| write.bytes);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use world::random;
+
+    use super::*;
+
+    /// All that may be on a disk that held `old`, if it crashes so long after a `change`.
+    fn left(change: fn(&mut SimulatedDisk, Instant), after: Duration) -> Vec<String> {
+        let left = (0..100).map(|seed| {
+            let mut disk = SimulatedDisk::default();
+            let now = disk.save("old".into(), Instant::now());
+            change(&mut disk, now);
+            assert_eq!(disk.read().unwrap(), b"new");
+            disk.crash(now + after, &mut random::generator(seed, "disk"));
+            String::from_utf8(disk.read().unwrap()).unwrap()
+        });
+        left.collect::<BTreeSet<_>>().into_iter().collect()
+    }
+
+    #[test]
+    fn a_save_is_whole_and_is_safe_after_its_sync() {
+        let save = |disk: &mut SimulatedDisk, now| _ = disk.save("new".into(), now);
+        assert_eq!(left(save, SYNC / 2), ["new", "old"]);
+        assert_eq!(left(save, SYNC), ["new"]);
+    }
+
+    #[test]
+    fn a_write_may_be_lost_or_torn_until_the_system_has_synced_it() {
+        let write = |disk: &mut SimulatedDisk, now| disk.write("new".into(), now);
+        assert_eq!(left(write, WRITE_BACK / 2), ["", "n", "ne", "new", "old"]);
+        assert_eq!(left(write, WRITE_BACK), ["new"]);
+    }
+}

@@ -1,0 +1,210 @@
+//! Nodes as tasks in this process: the same servers, without pipes, in virtual time.
+
+use std::fmt;
+use std::path::Path;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use common::{Handler, Message, Output, serve};
+use rand::RngExt;
+use rand::rngs::StdRng;
+use tokio::sync::mpsc;
+use tokio::time::Instant;
+use world::error::Error;
+use world::names::NodeNames;
+use world::network::Envelope;
+use world::random;
+
+use super::life::{Life, Unread, Wiring};
+use super::node_log::NodeLog;
+use super::{Backlogged, NodeEvent, RESTARTED, max_messages_at_once};
+use crate::cluster::watchdog::Watchdog;
+use crate::console::Console;
+
+/// Nodes as tasks of the current tokio runtime, which must have a single thread for runs to be
+/// reproducible.
+pub struct Tasks {
+    program: Program,
+    names: NodeNames,
+    nodes: Vec<NodeTask>,
+    events: mpsc::UnboundedReceiver<NodeEvent>,
+    unread: Arc<Unread>,
+}
+
+/// A node, and what it keeps over a restart.
+struct NodeTask {
+    life: Life,
+    restarts: u32,
+    /// Gives each life a seed, and decides what a crash leaves on the disk.
+    rng: StdRng,
+    wiring: Wiring,
+}
+
+/// What runs as each node: a future made from an inbox, an outbox and a seed, which ends when the node
+/// ends.
+#[derive(Clone)]
+pub struct Program(Arc<dyn Fn(Inbox, Outbox, u64) -> NodeFuture + Send + Sync>);
+
+/// The messages for a node.
+pub type Inbox = mpsc::Receiver<Message>;
+
+/// Where a node sends its output.
+pub type Outbox = Box<dyn Fn(Output) + Send + Sync>;
+
+type NodeFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
+
+impl Program {
+    /// Servers of type `H`.
+    pub fn of<H: Handler>() -> Program {
+        Program::new(serve::<H>)
+    }
+
+    /// Any other node, such as one that no [`Handler`] could be.
+    pub fn new<F>(node: impl Fn(Inbox, Outbox, u64) -> F + Send + Sync + 'static) -> Program
+    where
+        F: Future<Output = ()> + Send + 'static,
+    {
+        Program(Arc::new(move |inbox, outbox, seed| Box::pin(node(inbox, outbox, seed))))
+    }
+
+    /// The same program. Its nodes hold `mark` for as long as anything can send messages in their name.
+    pub fn marked(&self, mark: Arc<()>) -> Program {
+        let Program(node) = self.clone();
+        Program(Arc::new(move |inbox, outbox, seed| {
+            let mark = mark.clone();
+            let outbox = move |output| {
+                let _held = &mark;
+                outbox(output);
+            };
+            node(inbox, Box::new(outbox), seed)
+        }))
+    }
+
+    fn begin_life(&self, wiring: &Wiring, restarts: u32, seed: u64) -> Life {
+        Life::begin(wiring, restarts, |inbox, outbox| (self.0)(inbox, outbox, seed))
+    }
+}
+
+impl Tasks {
+    /// Starts a node for each name. Its random numbers come from `seed`, and `watchdog` knows when it is
+    /// working. What it logs goes to `<name>.log` in `logs`, and to the console, if they are given.
+    ///
+    /// Fails if a log cannot be created.
+    pub fn start(
+        program: &Program,
+        names: &NodeNames,
+        seed: u64,
+        watchdog: &Watchdog,
+        logs: Option<&Path>,
+        console: Option<Arc<Console>>,
+    ) -> Result<Tasks, Error> {
+        let (sender, events) = mpsc::unbounded_channel();
+        let most = AtomicUsize::new(2 * max_messages_at_once(names));
+        let unread = Arc::new(Unread { messages: AtomicUsize::new(0), most });
+        let mut nodes = vec![];
+        for (index, name) in names.iter().enumerate() {
+            let wiring = Wiring {
+                node: index,
+                events: sender.clone(),
+                unread: unread.clone(),
+                log: Arc::new(NodeLog::create(name, logs, console.clone())?),
+                disk: Arc::default(),
+                watchdog: watchdog.clone(),
+            };
+            // By its index, so that a seed gives the same run under other names.
+            let mut rng = random::generator(seed, &format!("node n{index}"));
+            let life = program.begin_life(&wiring, 0, rng.random());
+            nodes.push(NodeTask { life, restarts: 0, rng, wiring });
+        }
+        Ok(Tasks { program: program.clone(), names: names.clone(), nodes, events, unread })
+    }
+
+    /// The same as [`Cluster::kill`](super::Cluster::kill). Its disk loses power, too.
+    pub fn kill(&mut self, node: usize) -> Option<&'static str> {
+        let NodeTask { life, rng, wiring, .. } = &mut self.nodes[node];
+        life.kill();
+        wiring.disk.lock().crash(Instant::now(), rng)
+    }
+
+    /// The same as [`Cluster::restart`](super::Cluster::restart).
+    pub fn restart(&mut self, node: usize) {
+        let NodeTask { life, restarts, rng, wiring } = &mut self.nodes[node];
+        wiring.log.keep(RESTARTED);
+        *restarts += 1;
+        *life = self.program.begin_life(wiring, *restarts, rng.random());
+    }
+
+    /// The same as [`Cluster::set_paused`](super::Cluster::set_paused).
+    pub fn set_paused(&self, node: usize, is_paused: bool) {
+        self.nodes[node].life.set_paused(is_paused);
+    }
+
+    /// Waits for the next thing that a node does.
+    pub async fn next(&mut self) -> NodeEvent {
+        let Some(event) = self.events.recv().await else { return std::future::pending().await };
+        if let NodeEvent::Message { .. } = event {
+            self.unread.messages.fetch_sub(1, Ordering::Relaxed);
+        }
+        event
+    }
+
+    /// The same as [`Cluster::allow_at_once`](super::Cluster::allow_at_once).
+    pub fn allow_at_once(&self, messages: usize) {
+        let most = messages + max_messages_at_once(&self.names);
+        self.unread.most.store(most, Ordering::Relaxed);
+    }
+
+    /// Adds a message to a node's inbox. Fails if that is full.
+    pub fn deliver(&mut self, node: usize, envelope: Envelope) -> Result<(), Backlogged> {
+        let Envelope { src, dest, body, .. } = envelope;
+        let [src, dest] = [src, dest].map(|end| self.names.of_endpoint(end).into_owned());
+        self.nodes[node].life.deliver(Message { src, dest, body })
+    }
+
+    /// The last lines that a node logged, if it logged any.
+    pub fn recent_output(&self, node: usize) -> Vec<(&'static str, Vec<String>)> {
+        let lines = self.nodes[node].wiring.log.recent_lines();
+        if lines.is_empty() { vec![] } else { vec![("its log", lines)] }
+    }
+
+    /// Ends every node.
+    pub fn stop(self) {
+        self.nodes.iter().for_each(|node| node.life.stop());
+    }
+}
+
+impl fmt::Debug for Tasks {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Tasks").field("names", &self.names).finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::pending;
+    use std::time::Duration;
+
+    use serde_json::value::to_raw_value;
+    use tokio::time::timeout;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn what_a_node_sends_without_end_is_dropped_once_it_is_a_storm() {
+        let names = NodeNames::numbered(1);
+        let limit = 2 * max_messages_at_once(&names);
+        let program = Program::new(move |_inbox, outbox, _seed| async move {
+            let body = to_raw_value("").unwrap();
+            let message = Message { src: "n0".into(), dest: "n0".into(), body };
+            (0..limit + 1000).for_each(|_| outbox(Output::Message(message.clone())));
+            pending().await
+        });
+        let tasks = Tasks::start(&program, &names, 1, &Watchdog::default(), None, None);
+        let (mut tasks, mut received) = (tasks.unwrap(), 0);
+        while timeout(Duration::from_secs(1), tasks.next()).await.is_ok() {
+            received += 1;
+        }
+        assert_eq!(received, limit);
+    }
+}

@@ -1,0 +1,91 @@
+//! The watchdog of a run: shows another thread whether the event loop is making progress.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+
+use common::Mutex;
+use world::names::NodeNames;
+use world::network::Envelope;
+
+/// Counts the rounds of an event loop, and remembers its last deliveries. Clones share it.
+#[derive(Debug, Clone, Default)]
+pub struct Watchdog {
+    ticks: Arc<AtomicU64>,
+    over: Arc<AtomicBool>,
+    /// The index of the node that is working, plus 1; 0 if none is.
+    current_node: Arc<AtomicUsize>,
+    delivered: Arc<Mutex<VecDeque<Envelope>>>,
+}
+
+impl Watchdog {
+    const MAX_DELIVERED: usize = 8;
+
+    /// The event loop begins a round.
+    pub fn tick(&self) {
+        self.ticks.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// The run is over. What follows, such as writing a long history, has no rounds.
+    pub fn end(&self) {
+        self.over.store(true, Ordering::Relaxed);
+    }
+
+    /// Does work of the workbench within a run that may take long and has no rounds, such as reading all that happened.
+    pub fn without_rounds<T>(&self, work: impl FnOnce() -> T) -> T {
+        self.over.store(true, Ordering::Relaxed);
+        let done = work();
+        self.over.store(false, Ordering::Relaxed);
+        done
+    }
+
+    /// Whether no more rounds are to be expected, for now or for good.
+    pub fn is_over(&self) -> bool {
+        self.over.load(Ordering::Relaxed)
+    }
+
+    /// Remembers a delivered message.
+    pub fn delivered(&self, envelope: &Envelope) {
+        let mut delivered = self.delivered.lock();
+        if delivered.len() == Watchdog::MAX_DELIVERED {
+            delivered.pop_front();
+        }
+        delivered.push_back(envelope.clone());
+    }
+
+    /// Does the work of a node, until it waits.
+    pub fn working<T>(&self, node: usize, work: impl FnOnce() -> T) -> T {
+        self.current_node.store(node + 1, Ordering::Relaxed);
+        let done = work();
+        self.current_node.store(0, Ordering::Relaxed);
+        done
+    }
+
+    /// The node that is working; none if it is the workbench, or a task that a node has spawned.
+    pub fn current_node(&self) -> Option<usize> {
+        self.current_node.load(Ordering::Relaxed).checked_sub(1)
+    }
+
+    /// How many rounds the event loop has begun.
+    pub fn ticks(&self) -> u64 {
+        self.ticks.load(Ordering::Relaxed)
+    }
+
+    /// The last delivered messages, a line each, oldest first.
+    pub fn last_delivered(&self, nodes: &NodeNames) -> Vec<String> {
+        self.delivered.lock().iter().map(|envelope| envelope.in_words(nodes)).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_rounds_are_expected_while_the_workbench_has_work_of_its_own() {
+        let watchdog = Watchdog::default();
+        assert!(!watchdog.is_over());
+        assert!(watchdog.without_rounds(|| watchdog.is_over()));
+        assert!(!watchdog.is_over());
+    }
+}

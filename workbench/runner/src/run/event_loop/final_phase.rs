@@ -1,0 +1,84 @@
+//! The final phase: each worker carries out the workload's final operations, one after the other. If these ask for it,
+//! all workers begin again.
+
+use rand::rngs::StdRng;
+use world::workload::{FinalOperations, Request};
+
+use super::{EventLoop, Scheduled};
+use crate::console::Phase;
+
+/// The state of the final phase.
+pub(super) struct FinalPhase {
+    operations: Box<dyn FinalOperations>,
+    rng: StdRng,
+    /// The workers in the order in which they begin.
+    order: Vec<usize>,
+    /// How many workers are not done.
+    unfinished: usize,
+}
+
+impl EventLoop<'_> {
+    /// Whether the workload has a final phase.
+    pub fn has_final_phase(&self) -> bool {
+        self.session.final_operations().is_some()
+    }
+
+    /// Lets every worker begin its final operations at once, in random order.
+    pub fn begin_final_phase(&mut self) {
+        self.begin_phase(Phase::Final);
+        let Some(mut operations) = self.session.final_operations() else { return };
+        self.watchdog.without_rounds(|| operations.begin(&self.history));
+        let (rng, order) = (self.plan.final_randomness(), self.plan.final_order());
+        self.final_phase = Some(FinalPhase { operations, rng, order, unfinished: 0 });
+        self.begin_final_round();
+    }
+
+    /// Lets every worker begin.
+    pub(super) fn begin_final_round(&mut self) {
+        let Some(phase) = &mut self.final_phase else { return };
+        phase.unfinished = phase.order.len();
+        for worker in phase.order.clone() {
+            self.next_final_operations(worker, false);
+        }
+    }
+
+    /// Whether every worker has carried out its final operations.
+    pub fn is_final_phase_over(&self) -> bool {
+        self.final_phase.as_ref().is_none_or(|phase| phase.unfinished == 0)
+    }
+
+    /// Lets a free worker carry out its next final operations, up to one that takes time. `has_begun` says
+    /// whether the last event of the history is the end of the one before.
+    pub(super) fn next_final_operations(&mut self, worker: usize, mut has_begun: bool) {
+        while let Some(phase) = &mut self.final_phase {
+            let last = self.history.events().last().filter(|_| has_begun);
+            let Some((wait, request)) = phase.operations.next(worker, last, &mut phase.rng) else {
+                phase.unfinished -= 1;
+                if phase.unfinished == 0
+                    && let Some(wait) = phase.operations.next_round()
+                {
+                    phase.unfinished = phase.order.len();
+                    self.queue.add(self.moment + wait, Scheduled::FinalRound);
+                }
+                return;
+            };
+            if !wait.is_zero() {
+                let due = self.moment + wait;
+                return self.queue.add(due, Scheduled::FinalOperation(worker, request));
+            }
+            self.invoke(worker, request, true);
+            if self.workers.is_busy(worker) {
+                return;
+            }
+            has_begun = true;
+        }
+    }
+
+    /// A worker has waited long enough for its next final operation.
+    pub(super) fn begin_final_operation(&mut self, worker: usize, request: Request) {
+        self.invoke(worker, request, true);
+        if !self.workers.is_busy(worker) {
+            self.next_final_operations(worker, true);
+        }
+    }
+}

@@ -1,0 +1,168 @@
+//! Messages in flight: sent, dropped, delivered, answered.
+
+use std::iter;
+use std::time::Duration;
+
+use common::excerpt;
+use serde_json::Value as Json;
+use serde_json::value::RawValue;
+use world::endpoint::Endpoint;
+use world::fields::{Fields, is_whole_number};
+use world::network::{Disposition, Envelope};
+use world::record::journal::Fate;
+use world::record::outages::OutageKind;
+use world::service::Service;
+use world::workload::client::is_ready;
+
+use super::{EventLoop, PendingRequest, Scheduled};
+use crate::run::client::Answer;
+
+impl EventLoop<'_> {
+    /// Puts a message on its way.
+    pub(super) fn send(&mut self, src: Endpoint, dest: Endpoint, body: Box<RawValue>) {
+        let now = self.moment;
+        let (envelope, duplicate) = self.network.send(src, dest, body, now);
+        self.journal.sent(&envelope);
+        self.status.messages += 1;
+        if let Some(error) = self.message_limits.sent(&envelope) {
+            self.failure.get_or_insert(error);
+        }
+        if let Endpoint::Client(_) = src {
+            self.message_limits.asked(self.services.keys());
+            self.cluster.allow_at_once(self.message_limits.max_at_once() as usize);
+        }
+        if self.settings.log_net_send {
+            self.show("sent", &envelope);
+        }
+        for envelope in iter::once(envelope).chain(duplicate) {
+            if envelope.due > now {
+                if let Some(error) = self.message_limits.under_way(&envelope) {
+                    self.failure.get_or_insert(error);
+                }
+                self.queue.add(envelope.due, Scheduled::Arrival(envelope));
+            } else {
+                self.arrive(envelope);
+            }
+        }
+    }
+
+    /// A message arrives at a node, a client or a service, or is dropped.
+    pub(super) fn arrive(&mut self, envelope: Envelope) {
+        let now = self.moment;
+        if let Some(partition) = self.network.blocks(&envelope) {
+            self.journal.ended(&envelope, Fate::Dropped { at: now, partition: partition.number });
+            self.propagation.dropped(&envelope.body, partition.number);
+            return;
+        }
+        if envelope.disposition == Disposition::Lost {
+            self.journal.ended(&envelope, Fate::Lost { at: now });
+            return;
+        }
+        if let Endpoint::Node(node) = envelope.dest
+            && self.nodes[node].outage == Some(OutageKind::Killed)
+        {
+            self.journal.ended(&envelope, Fate::Missed { at: now });
+            return;
+        }
+        self.journal.ended(&envelope, Fate::Delivered { at: now });
+        if self.settings.log_net_recv {
+            self.show("received", &envelope);
+        }
+        match envelope.dest {
+            Endpoint::Node(node) => {
+                self.watchdog.delivered(&envelope);
+                if envelope.is_between_servers() {
+                    self.propagation.delivered(&envelope.body, node, self.now());
+                }
+                self.deliver(node, envelope);
+            }
+            Endpoint::Client(client) => self.answer(client, &envelope),
+            Endpoint::Service(service) => self.serve(service, &envelope),
+        }
+    }
+
+    /// A service receives a request from a node or a client. It replies at once, or not at all if it does
+    /// not know the request.
+    fn serve(&mut self, service: Service, envelope: &Envelope) {
+        let src = self.settings.nodes.of_endpoint(envelope.src);
+        if let Some(reply) = self.services.answer(service, &src, &envelope.body) {
+            self.send(envelope.dest, envelope.src, reply);
+        }
+    }
+
+    /// A client receives a message. Only the reply that it waits for counts.
+    pub(super) fn answer(&mut self, client: u64, envelope: &Envelope) {
+        let written = envelope.body.get();
+        let reply = match Fields::read(written) {
+            Ok(reply) => reply,
+            // It passed for JSON unread: the name of a field is half an emoji, for example.
+            Err(why) => {
+                return self
+                    .record_unexpected_reply(envelope, &format!("it cannot be read: {why}"));
+            }
+        };
+        let Some(in_reply_to) = reply.get("in_reply_to") else {
+            return self.record_unexpected_reply(
+                envelope,
+                "it replies to no request: it has no in_reply_to",
+            );
+        };
+        if !is_whole_number(in_reply_to) {
+            let found = excerpt(in_reply_to.get());
+            let reason = format!(
+                "it replies to no request: its in_reply_to is {found}, which is not a whole number"
+            );
+            return self.record_unexpected_reply(envelope, &reason);
+        }
+        // The ids of requests are 1, 2, 3, …: whatever does not fit is none of them.
+        match self.clients.answer(client, in_reply_to.get().parse().unwrap_or(0)) {
+            Answer::Late => {}
+            Answer::Repeated => self.record_unexpected_reply(
+                envelope,
+                "it replies to a request that already has a reply",
+            ),
+            Answer::Unexpected => self
+                .record_unexpected_reply(envelope, "it replies to a request that was never sent"),
+            Answer::Awaited(PendingRequest::SetUp(node, expected)) => {
+                match is_ready(expected, reply) {
+                    Ok(()) => self.unready -= 1,
+                    Err(why) => {
+                        let reply = excerpt(written);
+                        let what = format!("did not answer with {expected}: {why}");
+                        self.fail(node, format!("{what}\n\nIts answer:\n  {reply}"));
+                    }
+                }
+            }
+            Answer::Awaited(PendingRequest::Operation(operation)) => {
+                self.take_reply(operation, reply, written);
+            }
+        }
+    }
+
+    /// Records a message to a client that no request was waiting for. It does not affect the verdict.
+    pub(super) fn record_unexpected_reply(&mut self, envelope: &Envelope, reason: &str) {
+        let line = excerpt(envelope.body.get());
+        self.unexpected_replies.add(envelope.src, self.moment, reason.into(), line);
+    }
+
+    /// Sends a client's request, and sets a limit to the wait for its answer.
+    pub(super) fn request(
+        &mut self,
+        client: u64,
+        body: Json,
+        purpose: PendingRequest,
+        limit: Duration,
+    ) {
+        if let Some(sending) = self.clients.request(client, body, purpose) {
+            self.queue.add(self.moment + limit, Scheduled::Timeout(client, sending.msg_id));
+            self.send(Endpoint::Client(client), Endpoint::Node(sending.node), sending.body);
+        }
+    }
+
+    pub(super) fn show(&self, what: &str, envelope: &Envelope) {
+        let Envelope { id, src, dest, body, .. } = envelope;
+        let [src, dest] = [src, dest].map(|end| self.settings.nodes.of_endpoint(*end));
+        let (now, body) = (self.now(), excerpt(body.get()));
+        self.console.line(&format!("{now}  #{id} {what}: {src} -> {dest} {body}"));
+    }
+}

@@ -1,0 +1,300 @@
+//! The event loop of a run: handles messages, operations, faults and deadlines, one at a time.
+
+mod final_phase;
+mod messages;
+mod nodes;
+mod operations;
+mod outages;
+mod partitions;
+mod phases;
+
+use std::collections::BTreeSet;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use final_phase::FinalPhase;
+use operations::OpenOperation;
+use outages::NodeState;
+use phases::SET_UP_LIMIT;
+pub(super) use phases::init;
+use tokio::task::coop::consume_budget;
+use tokio::time::{Instant, Sleep, sleep};
+use world::error::Error;
+use world::network::{Envelope, Network};
+use world::plan::Plan;
+use world::plan::generator::{Assignment, ScheduledOperation};
+use world::plan::nemesis::NemesisAction;
+use world::record::history::History;
+use world::record::invalid_output::InvalidOutputLog;
+use world::record::journal::Journal;
+use world::record::partitions::PartitionSpan;
+use world::record::propagation::Propagation;
+use world::service::Services;
+use world::time::Time;
+use world::workload::{Request, Session};
+
+use crate::cluster::watchdog::Watchdog;
+use crate::cluster::{Cluster, NodeEvent};
+use crate::console::{Console, Status};
+use crate::run::client::Clients;
+use crate::run::ctrl_c::CtrlC;
+use crate::run::message_limits::MessageLimits;
+use crate::run::queue::EventQueue;
+use crate::run::settings::RunSettings;
+use crate::run::workers::Workers;
+
+/// What a run needs besides its settings.
+pub struct RunInputs<'a> {
+    /// The seed of latencies and of services.
+    pub seed: u64,
+    /// Which operations there are, and which partitions.
+    pub plan: Plan,
+    /// The nodes, started but not yet initialised.
+    pub cluster: Cluster,
+    /// Where messages are recorded.
+    pub journal: Journal,
+    /// Where the run shows its progress.
+    pub console: Arc<Console>,
+    /// What may end the run early.
+    pub ctrl_c: &'a mut CtrlC,
+    /// What notices that the run is stuck.
+    pub watchdog: Watchdog,
+}
+
+/// A scheduled event.
+#[derive(Debug)]
+enum Scheduled {
+    /// A message arrives, or is dropped.
+    Arrival(Envelope),
+    /// An operation begins.
+    Operation(ScheduledOperation),
+    /// That worker's next final operation begins.
+    FinalOperation(usize, Request),
+    /// All workers begin their final operations again.
+    FinalRound,
+    /// The nemesis acts.
+    NemesisAction(Time, NemesisAction),
+    /// The nemesis does to nodes what is planned up to that time.
+    NodeFaults(Time),
+    /// That restarted node gets `init`.
+    Init(usize),
+    /// That resumed node gets messages that have waited for it.
+    CatchUp(usize),
+    /// That client's request with that message id times out.
+    Timeout(u64, u64),
+    /// The phase is over.
+    PhaseEnd(Time),
+    /// The progress is shown again.
+    Status,
+}
+
+/// The purpose of a client's request.
+#[derive(Debug)]
+enum PendingRequest {
+    /// To set up a node: its index, and the type of the expected reply.
+    SetUp(usize, &'static str),
+    /// An operation of a worker.
+    Operation(OpenOperation),
+}
+
+/// The state of a run in progress.
+pub(crate) struct EventLoop<'a> {
+    settings: &'a RunSettings,
+    cluster: Cluster,
+    nodes: Vec<NodeState>,
+    /// Something that a node did, not yet handled.
+    pending_event: Option<NodeEvent>,
+    journal: Journal,
+    console: Arc<Console>,
+    ctrl_c: &'a mut CtrlC,
+    network: Network,
+    services: Services,
+    queue: EventQueue<Scheduled>,
+    /// Fires when the next scheduled event is due.
+    alarm: Pin<Box<Sleep>>,
+    clients: Clients<PendingRequest>,
+    workers: Workers,
+    session: Box<dyn Session>,
+    /// The final phase, once it has begun.
+    final_phase: Option<FinalPhase>,
+    plan: Plan,
+    /// Whether there is a next operation still to be planned.
+    may_plan: bool,
+    history: History,
+    partitions: Vec<PartitionSpan>,
+    propagation: Propagation,
+    invalid_output: InvalidOutputLog,
+    unexpected_replies: InvalidOutputLog,
+    /// The nodes whose unfinished line has been reported.
+    unfinished: BTreeSet<usize>,
+    message_limits: MessageLimits,
+    watchdog: Watchdog,
+    status: Status,
+    /// The time of the event that is being handled.
+    moment: Instant,
+    /// When the main phase began; before that, when the run did.
+    origin: Instant,
+    /// How many nodes have yet to answer during set-up, or after a restart.
+    unready: usize,
+    /// When the phase ended: as planned, or later if an operation was still open.
+    phase_end: Option<Time>,
+    /// Why the run cannot go on.
+    failure: Option<Error>,
+}
+
+impl<'a> EventLoop<'a> {
+    /// The state at the beginning of a run.
+    pub fn new(settings: &'a RunSettings, inputs: RunInputs<'a>) -> EventLoop<'a> {
+        let RunInputs { seed, mut plan, cluster, journal, console, ctrl_c, watchdog } = inputs;
+        // A small scenario may cost what a run without one does: nodes also talk when no client asks.
+        let operations = settings.operations.max(plan.written_operations() as u64);
+        let message_limits =
+            MessageLimits::new(&settings.nodes, settings.session.workers as u64, operations);
+        let mut network = Network::new(settings.conditions, plan.take_faults(), seed);
+        if let Some(delays) = &plan.delays {
+            network.track_delays(delays);
+        }
+        EventLoop {
+            settings,
+            cluster,
+            nodes: vec![NodeState::default(); settings.nodes.count()],
+            pending_event: None,
+            journal,
+            console,
+            ctrl_c,
+            network,
+            services: Services::new(seed),
+            queue: EventQueue::new(),
+            alarm: Box::pin(sleep(Duration::ZERO)),
+            clients: Clients::new(),
+            workers: Workers::default(),
+            session: settings.workload.session(&settings.session),
+            final_phase: None,
+            plan,
+            may_plan: false,
+            history: History::new(),
+            partitions: vec![],
+            propagation: Propagation::new(settings.nodes.count()),
+            invalid_output: InvalidOutputLog::default(),
+            unexpected_replies: InvalidOutputLog::default(),
+            unfinished: BTreeSet::new(),
+            message_limits,
+            watchdog,
+            status: Status::default(),
+            moment: Instant::now(),
+            origin: Instant::now(),
+            unready: 0,
+            phase_end: None,
+            failure: None,
+        }
+    }
+
+    /// Waits for the next event and handles it. Fails if the run cannot go on, or is interrupted.
+    pub async fn advance(&mut self) -> Result<(), Error> {
+        self.watchdog.tick();
+        self.moment = Instant::now();
+        // Scheduled events come before those of nodes, so that a partition starts on time.
+        if self.queue.next_due().is_some_and(|due| due <= self.moment) {
+            self.handle_due();
+            // In a run that lags behind, something is always due. Ctrl-C must work there, too.
+            tokio::select! {
+                biased;
+                () = self.ctrl_c.pressed() => return Err(Error::Interrupted),
+                () = consume_budget() => {}
+            }
+        } else if let Some(event) = self.pending_event.take() {
+            self.handle_node_event(event);
+        } else {
+            // Reusing the alarm is cheaper than a new one for each message.
+            let next = self.queue.next_due();
+            if let Some(due) = next.filter(|&due| due != self.alarm.deadline()) {
+                self.alarm.as_mut().reset(due);
+            }
+            tokio::select! {
+                biased;
+                () = self.ctrl_c.pressed() => return Err(Error::Interrupted),
+                event = self.cluster.next() => self.pending_event = Some(event),
+                () = &mut self.alarm, if next.is_some() => {}
+            }
+        }
+        if let Some(failure) = self.journal.failure() {
+            return Err(Error::path("write", "journal.jsonl")(failure));
+        }
+        self.failure.take().map_or(Ok(()), Err)
+    }
+
+    /// Handles the events that are due, up to the end of a phase, because the next phase begins before
+    /// anything else happens. The limit is for runs that lag behind, where more and more is due.
+    fn handle_due(&mut self) {
+        const LIMIT: usize = 1000;
+        for _ in 0..LIMIT {
+            let Some(due) = self.queue.take_due(self.moment) else { return };
+            let ends_phase = matches!(due, Scheduled::PhaseEnd(_));
+            self.handle(due);
+            if ends_phase {
+                return;
+            }
+        }
+    }
+
+    fn handle(&mut self, due: Scheduled) {
+        match due {
+            Scheduled::Arrival(envelope) => {
+                self.message_limits.arrived(&envelope);
+                self.arrive(envelope);
+            }
+            Scheduled::Operation(planned) => {
+                // At the same moment, kills and pauses come first.
+                self.inject_node_faults(planned.time);
+                self.may_plan = true;
+                match planned.assignment {
+                    Assignment::Turn(worker) => self.workers.enqueue(worker, planned.request),
+                    Assignment::Node(node) => {
+                        let worker =
+                            self.workers.of_node(node, self.session.as_ref(), &mut self.clients);
+                        self.invoke(worker, planned.request, false);
+                    }
+                }
+                self.plan_operation();
+                self.invoke_next();
+            }
+            Scheduled::FinalOperation(worker, request) => {
+                self.begin_final_operation(worker, request);
+            }
+            Scheduled::FinalRound => self.begin_final_round(),
+            Scheduled::NemesisAction(time, act) => {
+                self.act(time, act);
+                self.show_status();
+                self.plan_act();
+            }
+            Scheduled::NodeFaults(time) => {
+                self.inject_node_faults(time);
+                self.plan_node_faults();
+            }
+            Scheduled::Init(node) => self.init_again(node),
+            Scheduled::CatchUp(node) => self.catch_up(node),
+            Scheduled::Timeout(client, _) if self.is_init_held_up(client) => {
+                self.queue.add(self.moment + SET_UP_LIMIT, due);
+            }
+            Scheduled::Timeout(client, msg_id) => match self.clients.give_up(client, msg_id) {
+                None => {}
+                Some(PendingRequest::SetUp(node, expected)) => {
+                    self.set_up_timed_out(node, expected)
+                }
+                Some(PendingRequest::Operation(operation)) => self.time_out(operation),
+            },
+            Scheduled::PhaseEnd(time) => {
+                self.phase_end = Some(time);
+                self.may_plan = false;
+                self.workers.forget_queue();
+            }
+            Scheduled::Status => {
+                if self.status.elapsed + Console::LIVE <= self.moment - self.origin {
+                    self.show_status();
+                }
+                self.plan_status();
+            }
+        }
+    }
+}

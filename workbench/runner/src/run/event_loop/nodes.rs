@@ -1,0 +1,119 @@
+//! What nodes do: they send messages, write lines that are none, or end.
+
+use common::excerpt;
+use world::endpoint::Endpoint;
+use world::error::Error;
+use world::record::outages::{OutageKind, outages};
+use world::text::wrap;
+
+use super::EventLoop;
+use crate::cluster::recent_lines::Pending;
+use crate::cluster::{Cluster, NodeEvent};
+use crate::console::Phase;
+
+impl EventLoop<'_> {
+    pub(super) fn handle_node_event(&mut self, event: NodeEvent) {
+        match event {
+            NodeEvent::Message { node, message } => {
+                match (self.endpoint(&message.src), self.endpoint(&message.dest)) {
+                    (Ok(src), Ok(dest)) => self.send(src, dest, message.body),
+                    (Err(reason), _) | (_, Err(reason)) => {
+                        self.record_invalid_line(node, reason, excerpt(message.body.get()));
+                    }
+                }
+            }
+            NodeEvent::InvalidLine { node, reason, line } => {
+                self.record_invalid_line(node, reason, line)
+            }
+            NodeEvent::Ended { node, how } => self.fail(node, format!("{how}, {}", self.when())),
+        }
+    }
+
+    /// What may explain a missing reply: output without a newline, an invalid line, or no flush.
+    pub(super) fn why_no_reply(&self, node: usize) -> String {
+        if let Some(Pending { bytes, text }) = self.cluster.pending(node) {
+            return format!(
+                "\n\nIt has written {bytes} bytes without a newline: {text}\n\
+                 A message ends with a newline."
+            );
+        }
+        if let Some((reason, line)) = self.invalid_output.first(Endpoint::Node(node)) {
+            return format!(
+                "\n\nIt printed a line that is not a valid message ({reason}):\n  {line}"
+            );
+        }
+        match self.cluster {
+            Cluster::Processes(_) => {
+                "\n\nIf it has written an answer: does it flush its output?".to_owned()
+            }
+            Cluster::Tasks(_) => String::new(),
+        }
+    }
+
+    /// Records output without a newline, which may be the reply that did not come in time.
+    pub(super) fn look_for_a_newline(&mut self, node: usize) {
+        if let Some(Pending { bytes, text }) = self.cluster.pending(node)
+            && self.nodes[node].outage.is_none()
+            && self.unfinished.insert(node)
+        {
+            let reason = format!("{bytes} bytes without a newline, and no answer in time");
+            self.record_invalid_line(node, reason, text);
+        }
+    }
+
+    /// The current time, as in `3.200 s into the run`.
+    pub(super) fn when(&self) -> String {
+        match self.status.phase {
+            Phase::SetUp => "while the cluster was set up".into(),
+            _ => format!("{} into the run", self.now()),
+        }
+    }
+
+    /// The node, client or service of that name. Fails, in a sentence, if there is none.
+    fn endpoint(&self, name: &str) -> Result<Endpoint, String> {
+        match self.settings.nodes.endpoint(name) {
+            Some(Endpoint::Node(node)) => Ok(Endpoint::Node(node)),
+            Some(Endpoint::Client(number)) if self.clients.exists(number) => {
+                Ok(Endpoint::Client(number))
+            }
+            Some(Endpoint::Service(service)) => Ok(Endpoint::Service(service)),
+            _ => {
+                let name = excerpt(name);
+                Err(format!(
+                    "it names \"{name}\", which is neither a node nor a client nor a service"
+                ))
+            }
+        }
+    }
+
+    /// Records a line that is not a valid message, and shows the first one of each node.
+    fn record_invalid_line(&mut self, node: usize, reason: String, line: String) {
+        let name = &self.settings.nodes[node];
+        let mut told = format!("{name} printed a line that is not a valid message: {reason}");
+        if !line.is_empty() {
+            told += &format!("\n  {line}");
+        }
+        if self.invalid_output.add(Endpoint::Node(node), self.moment, reason, line) {
+            self.console.line(&told);
+        }
+    }
+
+    /// Ends the run because of a node.
+    pub(super) fn fail(&mut self, node: usize, mut what: String) {
+        if self.failure.is_some() {
+            return;
+        }
+        let recent_output = self.cluster.recent_output(node);
+        let node = self.settings.nodes[node].to_owned();
+        let mut ended = outages(&self.history).into_iter().filter(|outage| outage.until.is_some());
+        if let Some(kill) =
+            ended.rfind(|outage| outage.node == node && outage.kind == OutageKind::Killed)
+        {
+            let hint =
+                "A restarted node gets no topology, and other messages can come before its init.";
+            let words = wrap("", "", &format!("{}. {hint}", kill.in_words()));
+            what += &format!("\n\n{}", words.trim_end());
+        }
+        self.failure = Some(Error::Node { node, what, recent_output });
+    }
+}

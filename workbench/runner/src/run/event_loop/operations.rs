@@ -1,0 +1,118 @@
+//! Operations: planned, invoked by workers, and completed.
+
+use serde_json::Value as Json;
+use world::fields::Fields;
+use world::record::history::{Failure, Kind, OperationId, Value};
+use world::workload::client::after_reply;
+use world::workload::{ClientStep, Request};
+
+use super::{EventLoop, PendingRequest, Scheduled};
+
+/// An operation that a worker has begun.
+#[derive(Debug)]
+pub(super) struct OpenOperation {
+    worker: usize,
+    id: OperationId,
+    request: Request,
+}
+
+impl EventLoop<'_> {
+    /// Whether a worker waits for a reply.
+    pub fn any_busy(&self) -> bool {
+        self.workers.any_busy()
+    }
+
+    /// Plans the next operation, unless too many are waiting: a workbench that lags behind would plan and
+    /// plan, and handle no reply.
+    pub(super) fn plan_operation(&mut self) {
+        if !self.may_plan || !self.workers.has_room() {
+            return;
+        }
+        self.may_plan = false;
+        if let Some(planned) = self.plan.next_operation(self.session.as_mut()) {
+            self.queue.add(self.instant(planned.time), Scheduled::Operation(planned));
+        }
+    }
+
+    /// Lets free workers invoke the queued operations, and plans the next one if there is room for it.
+    pub(super) fn invoke_next(&mut self) {
+        while let Some((worker, request)) = self.workers.take_turn() {
+            self.invoke(worker, request, false);
+        }
+        self.plan_operation();
+    }
+
+    pub(super) fn invoke(&mut self, worker: usize, request: Request, is_final: bool) {
+        let (node, process) = self.workers.start(worker);
+        let now = self.now();
+        if self.settings.workload.values().is_some_and(|values| values.f == request.f)
+            && let Some(value) = request.value.as_ref().and_then(Json::as_u64)
+        {
+            self.propagation.broadcast(value as usize, node, now);
+        }
+        let value = request.value.clone().map_or(Value::None, Value::Json);
+        let id = self.history.invoke(now, process, node, request.f, value, is_final);
+        let (client, _) = self.workers.client(worker);
+        let next = client.ask(&request);
+        self.go_on(OpenOperation { worker, id, request }, Ok(next));
+    }
+
+    /// A client has the reply that it waited for.
+    pub(super) fn take_reply(&mut self, operation: OpenOperation, reply: Fields, written: &str) {
+        let (client, _) = self.workers.client(operation.worker);
+        let next = after_reply(client, &operation.request, reply, written);
+        self.resume(operation, next);
+    }
+
+    /// A client has waited in vain.
+    pub(super) fn time_out(&mut self, operation: OpenOperation) {
+        self.look_for_a_newline(self.workers.node(operation.worker));
+        let (client, _) = self.workers.client(operation.worker);
+        let kind = client.after_failure(&operation.request, &Failure::Timeout);
+        self.resume(operation, Err((kind, Failure::Timeout)));
+    }
+
+    fn resume(&mut self, operation: OpenOperation, next: Result<ClientStep, (Kind, Failure)>) {
+        let worker = operation.worker;
+        self.go_on(operation, next);
+        if !self.workers.is_busy(worker) {
+            self.next_final_operations(worker, true);
+            self.invoke_next();
+        }
+    }
+
+    /// Sends the next request of an operation, or completes it.
+    fn go_on(&mut self, operation: OpenOperation, next: Result<ClientStep, (Kind, Failure)>) {
+        let (now, worker, id) = (self.now(), operation.worker, operation.id);
+        let kind = match next {
+            Ok(ClientStep::Send(body)) => {
+                let (_, connection) = self.workers.client(worker);
+                let limit = self.settings.workload.timeout(self.settings.conditions.latency);
+                return self.request(connection, body, PendingRequest::Operation(operation), limit);
+            }
+            Ok(ClientStep::Done(value)) => {
+                self.status.ok += 1;
+                self.history.complete(id, now, Ok(value));
+                Kind::Ok
+            }
+            Ok(ClientStep::Crash) => {
+                self.status.info += 1;
+                self.history.crash(id, now);
+                Kind::Info
+            }
+            Err((kind, failure)) => {
+                let count = match kind {
+                    Kind::Fail => &mut self.status.fail,
+                    _ => &mut self.status.info,
+                };
+                *count += 1;
+                self.history.complete(id, now, Err((kind, failure)));
+                kind
+            }
+        };
+        self.workers.finish(worker, kind, self.session.as_ref(), &mut self.clients);
+        if let Some(end) = &mut self.phase_end {
+            *end = now;
+        }
+    }
+}

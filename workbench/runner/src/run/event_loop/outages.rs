@@ -1,0 +1,166 @@
+//! Outages: kills, restarts, pauses and resumes nodes, and holds the messages for those that are paused.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use serde_json::Value as Json;
+use tokio::time::Instant;
+use world::network::Envelope;
+use world::plan::node_faults::NodeFault;
+use world::record::outages::{OutageKind, Verb, record};
+use world::time::Time;
+
+use super::phases::{SET_UP_LIMIT, init};
+use super::{EventLoop, Scheduled};
+use crate::cluster::Backlogged;
+
+/// From a restart to `init`. As under Maelstrom, other messages can come first.
+const INIT_DELAY: Duration = Duration::from_millis(10);
+
+/// How many of the messages that have waited for it a resumed node gets in a millisecond. After a long pause, all at
+/// once would look like a storm, or like a node that does not read.
+const CATCH_UP: usize = 100;
+
+/// What the nemesis has done to a node.
+#[derive(Debug, Clone, Default)]
+pub(super) struct NodeState {
+    /// Why it is out, if it is.
+    pub outage: Option<OutageKind>,
+    /// When it is to get `init`, if it has been restarted and has not got it.
+    init_due: Option<Instant>,
+    /// The client that has sent that `init`.
+    init_client: Option<u64>,
+    /// When it was last resumed.
+    resumed: Option<Instant>,
+    /// The messages that have arrived, and that it has yet to be given.
+    waiting: VecDeque<Envelope>,
+}
+
+impl EventLoop<'_> {
+    pub(super) fn plan_node_faults(&mut self) {
+        if let Some(time) = self.plan.next_node_fault_time() {
+            self.queue.add(self.instant(time), Scheduled::NodeFaults(time));
+        }
+    }
+
+    /// Does to nodes all that is planned up to `time`.
+    pub(super) fn inject_node_faults(&mut self, time: Time) {
+        while let Some((time, fault)) = self.plan.take_node_fault(time) {
+            self.inject(time, fault);
+        }
+    }
+
+    /// Resumes and restarts every node that is out.
+    pub fn end_outages(&mut self, time: Time) {
+        for (kind, verb) in [(OutageKind::Paused, Verb::Resume), (OutageKind::Killed, Verb::Start)]
+        {
+            if self.nodes.iter().any(|node| node.outage == Some(kind)) {
+                self.inject(time, NodeFault { verb, nodes: (0..self.nodes.len()).collect() });
+            }
+        }
+    }
+
+    /// Whether a restarted node has yet to answer `init`.
+    pub fn any_restarting(&self) -> bool {
+        !self.all_set_up() || self.nodes.iter().any(|node| node.init_due.is_some())
+    }
+
+    fn inject(&mut self, time: Time, NodeFault { verb, nodes }: NodeFault) {
+        let names = &self.settings.nodes;
+        let mut hit = vec![];
+        for &node in &nodes {
+            let mut damage = None;
+            match (verb, self.nodes[node].outage) {
+                (Verb::Kill, None | Some(OutageKind::Paused)) => damage = self.kill(node),
+                (Verb::Start, Some(OutageKind::Killed)) => self.restart(node),
+                (Verb::Pause, None) => self.cluster.set_paused(node, true),
+                (Verb::Resume, Some(OutageKind::Paused)) => {
+                    self.cluster.set_paused(node, false);
+                    self.nodes[node].resumed = Some(self.moment);
+                    self.queue.add(self.moment, Scheduled::CatchUp(node));
+                }
+                _ => continue,
+            }
+            self.nodes[node].outage = verb.begins();
+            hit.push((&names[node], damage));
+        }
+        let meant = match nodes.len() == names.count() {
+            true => Json::from("all"),
+            false => nodes.iter().map(|node| &names[*node]).collect(),
+        };
+        record(&mut self.history, time, verb, meant, &hit);
+        let states = names.iter().zip(&self.nodes);
+        let out =
+            states.filter_map(|(name, node)| Some(format!("{name} {}", node.outage?.state())));
+        self.status.outages = out.collect();
+        self.show_status();
+    }
+
+    fn kill(&mut self, node: usize) -> Option<&'static str> {
+        let NodeState { init_client, waiting, .. } = std::mem::take(&mut self.nodes[node]);
+        waiting.iter().for_each(|envelope| self.message_limits.arrived(envelope));
+        // `init` is that client's first and only request.
+        if init_client.is_some_and(|client| self.clients.give_up(client, 1).is_some()) {
+            self.unready -= 1;
+        }
+        self.cluster.kill(node)
+    }
+
+    fn restart(&mut self, node: usize) {
+        if let Err(error) = self.cluster.restart(node) {
+            self.failure.get_or_insert(error);
+        }
+        let due = self.moment + INIT_DELAY;
+        self.nodes[node].init_due = Some(due);
+        self.queue.add(due, Scheduled::Init(node));
+    }
+
+    /// Sends `init` to a restarted node, unless it has been killed again.
+    pub(super) fn init_again(&mut self, node: usize) {
+        if self.nodes[node].init_due.take_if(|due| *due <= self.moment).is_some() {
+            let client = self.set_up(node, init(&self.settings.nodes, node), "init_ok");
+            self.nodes[node].init_client = Some(client);
+        }
+    }
+
+    /// Whether that client has sent `init` to a node that has been paused for some of its time to answer.
+    pub(super) fn is_init_held_up(&self, client: u64) -> bool {
+        self.unready > 0
+            && self.nodes.iter().any(|node| {
+                let was_paused =
+                    node.resumed.is_some_and(|resumed| self.moment < resumed + SET_UP_LIMIT);
+                node.init_client == Some(client) && (node.outage.is_some() || was_paused)
+            })
+    }
+
+    /// Gives a node a message that has arrived, or keeps it until the node has been resumed and has caught up.
+    pub(super) fn deliver(&mut self, node: usize, envelope: Envelope) {
+        let NodeState { outage, waiting, .. } = &mut self.nodes[node];
+        if outage.is_none() && waiting.is_empty() {
+            return self.hand_over(node, envelope);
+        }
+        if let Some(error) = self.message_limits.under_way(&envelope) {
+            self.failure.get_or_insert(error);
+        }
+        waiting.push_back(envelope);
+    }
+
+    /// Gives a resumed node the next of the messages that have waited for it.
+    pub(super) fn catch_up(&mut self, node: usize) {
+        if self.nodes[node].outage.is_some() {
+            return;
+        }
+        for _ in 0..CATCH_UP {
+            let Some(envelope) = self.nodes[node].waiting.pop_front() else { return };
+            self.message_limits.arrived(&envelope);
+            self.hand_over(node, envelope);
+        }
+        self.queue.add(self.moment + Duration::from_millis(1), Scheduled::CatchUp(node));
+    }
+
+    fn hand_over(&mut self, node: usize, envelope: Envelope) {
+        if let Err(Backlogged(what)) = self.cluster.deliver(node, envelope) {
+            self.fail(node, format!("does not read: {what}, {}", self.when()));
+        }
+    }
+}

@@ -1,0 +1,198 @@
+//! Limits on messages: a run with more of them is a message storm, and ends.
+
+use tokio::time::Instant;
+use world::error::Error;
+use world::names::NodeNames;
+use world::network::Envelope;
+
+use crate::cluster::max_messages_at_once;
+
+/// Counts messages, and reports when there are too many: at one moment, which in virtual time may never
+/// end, or in a whole run.
+///
+/// While it lasts, a lot of work looks like an endless exchange. But there is a limit to work: for each request of a
+/// client, a node may have to fetch all that there is, one thing after the other. So the more clients have asked
+/// for, and the more keys the services hold, the more messages there may be.
+#[derive(Debug)]
+pub struct MessageLimits {
+    nodes: NodeNames,
+    /// How many messages a moment may have at the beginning of the run.
+    first_max_at_once: u64,
+    /// How many clients may wait for a reply at the same time.
+    workers: u64,
+    /// How many requests clients have sent. Each may have left something to fetch.
+    requests: u64,
+    max_in_total: u64,
+    moment: Option<Instant>,
+    at_once: u64,
+    in_total: u64,
+    /// How many bytes are in flight.
+    under_way: usize,
+    /// Messages beyond a limit.
+    examples: Vec<String>,
+    /// How many messages beyond a limit were replies, and so are not among the examples.
+    replies: u64,
+}
+
+impl MessageLimits {
+    const MAX_EXAMPLES: usize = 8;
+    /// Replies say little about a storm, so this many are skipped in favour of requests.
+    const MAX_SKIPPED_REPLIES: u64 = 1000;
+    /// What it takes to fetch one thing from a service through another node: two requests, two replies.
+    const FETCH: u64 = 4;
+    const MAX_BYTES_IN_FLIGHT: usize = 1024 * 1024 * 1024;
+
+    /// The limits of a run with so many workers and operations. Every node may send every other node each value of the
+    /// run forty times.
+    pub fn new(nodes: &NodeNames, workers: u64, operations: u64) -> MessageLimits {
+        let pairs = (nodes.count() * nodes.count()) as u64;
+        MessageLimits {
+            nodes: nodes.clone(),
+            first_max_at_once: max_messages_at_once(nodes) as u64,
+            workers,
+            requests: 0,
+            max_in_total: (40 * pairs).saturating_mul(operations).saturating_add(300_000),
+            moment: None,
+            at_once: 0,
+            in_total: 0,
+            under_way: 0,
+            replies: 0,
+            examples: vec![],
+        }
+    }
+
+    /// How many messages a moment may have by now.
+    pub fn max_at_once(&self) -> u64 {
+        let fetched = MessageLimits::FETCH * self.workers * self.requests;
+        fetched.max(self.first_max_at_once)
+    }
+
+    /// A client sends a request while the services hold so many `keys`.
+    pub fn asked(&mut self, keys: usize) {
+        self.requests += 1;
+        self.max_in_total = self.max_in_total.saturating_add(MessageLimits::FETCH * keys as u64);
+    }
+
+    /// Counts a message that was sent. Gives an error if it is one too many.
+    pub fn sent(&mut self, envelope: &Envelope) -> Option<Error> {
+        if self.moment != Some(envelope.sent) {
+            self.moment = Some(envelope.sent);
+            self.at_once = 0;
+        }
+        self.at_once += 1;
+        self.in_total += 1;
+        let max_at_once = self.max_at_once();
+        let what = if self.at_once > max_at_once {
+            format!("more than {max_at_once} at one moment, and no end in sight")
+        } else if self.in_total > self.max_in_total {
+            format!("more than {} in all", self.max_in_total)
+        } else {
+            return None;
+        };
+        if envelope.body.get().contains("\"in_reply_to\"")
+            && self.replies < MessageLimits::MAX_SKIPPED_REPLIES
+        {
+            self.replies += 1;
+            return None;
+        }
+        self.examples.push(envelope.in_words(&self.nodes));
+        let messages = self.examples.clone();
+        (messages.len() == MessageLimits::MAX_EXAMPLES).then_some(Error::Storm { what, messages })
+    }
+
+    /// Counts a message that has a latency. Gives an error if too many bytes are in flight.
+    pub fn under_way(&mut self, envelope: &Envelope) -> Option<Error> {
+        self.under_way += envelope.body.get().len();
+        (self.under_way > MessageLimits::MAX_BYTES_IN_FLIGHT).then(|| {
+            let most = MessageLimits::MAX_BYTES_IN_FLIGHT >> 20;
+            let what = format!("more than {most} MiB under way");
+            Error::Storm { what, messages: vec![envelope.in_words(&self.nodes)] }
+        })
+    }
+
+    /// A message that had a latency has arrived.
+    pub fn arrived(&mut self, envelope: &Envelope) {
+        self.under_way -= envelope.body.get().len();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use serde_json::value::RawValue;
+    use world::endpoint::Endpoint;
+    use world::network::Disposition;
+
+    use super::*;
+
+    fn envelope(body: &str) -> Envelope {
+        let (src, dest) = (Endpoint::Node(0), Endpoint::Node(1));
+        let body = RawValue::from_string(body.into()).unwrap();
+        let now = Instant::now();
+        Envelope { id: 0, src, dest, body, sent: now, due: now, disposition: Disposition::Carried }
+    }
+
+    fn watch(nodes: usize, workers: u64, operations: u64) -> MessageLimits {
+        MessageLimits::new(&NodeNames::numbered(nodes), workers, operations)
+    }
+
+    #[test]
+    fn the_limits_of_the_largest_run_do_not_overflow() {
+        assert_eq!(watch(1000, 1000, 1_000_000 * 1_000_000).max_in_total, u64::MAX);
+    }
+
+    #[test]
+    fn the_more_there_is_to_fetch_the_more_messages_there_may_be() {
+        let mut watch = watch(2, 6, 10);
+        let mut message = envelope(r#"{"type":"read"}"#);
+        let mut sent_until_refused = |watch: &mut MessageLimits, pause| {
+            let sent = (1..).find(|_| {
+                message.sent += pause;
+                watch.sent(&message).is_some()
+            });
+            message.sent += Duration::from_secs(1);
+            watch.examples.clear();
+            watch.in_total = 0;
+            sent
+        };
+        // The error comes with the eighth example.
+        assert_eq!(sent_until_refused(&mut watch, Duration::ZERO), Some(100_080 + 8));
+        assert_eq!(sent_until_refused(&mut watch, Duration::from_millis(1)), Some(301_600 + 8));
+        (0..10_000).for_each(|_| watch.asked(50));
+        assert_eq!(sent_until_refused(&mut watch, Duration::ZERO), Some(4 * 6 * 10_000 + 8));
+        let total = 301_600 + 4 * 50 * 10_000;
+        assert_eq!(sent_until_refused(&mut watch, Duration::from_millis(1)), Some(total + 8));
+    }
+
+    #[test]
+    fn requests_are_preferred_to_replies_as_examples() {
+        let mut watch = watch(2, 2, 300);
+        let request = envelope(r#"{"type":"broadcast"}"#);
+        let reply = Envelope { sent: request.sent, ..envelope(r#"{"in_reply_to":1}"#) };
+        // Twenty replies for each request.
+        let more = |_| (0..20).find_map(|_| watch.sent(&reply)).or_else(|| watch.sent(&request));
+        let error = (0..10_000).find_map(more);
+        let Some(Error::Storm { messages, .. }) = error else { panic!("{error:?}") };
+        assert!(messages.iter().all(|message| message.contains("broadcast")), "{messages:?}");
+        // If there are only replies, they are the examples.
+        for _ in 0..MessageLimits::MAX_SKIPPED_REPLIES {
+            watch.sent(&reply);
+        }
+        assert_eq!(watch.replies, MessageLimits::MAX_SKIPPED_REPLIES);
+        watch.examples.clear();
+        assert!((0..MessageLimits::MAX_EXAMPLES).any(|_| watch.sent(&reply).is_some()));
+    }
+
+    #[test]
+    fn bytes_in_flight_are_limited() {
+        let mut watch = watch(2, 2, 300);
+        let large = envelope(&format!("\"{}\"", "x".repeat(1 << 20)));
+        for _ in 0..5000 {
+            assert!(watch.under_way(&large).is_none());
+            watch.arrived(&large);
+        }
+        let sent = (1..=2000).find(|_| watch.under_way(&large).is_some());
+        assert_eq!(sent, Some(1024));
+    }
+}

@@ -1,0 +1,114 @@
+//! A run, from `init` to the final read. Only this module knows the order of its phases.
+
+mod client;
+pub mod ctrl_c;
+mod event_loop;
+mod message_limits;
+mod queue;
+mod settings;
+mod workers;
+
+use std::pin::Pin;
+
+pub use event_loop::RunInputs;
+use serde_json::Value as Json;
+pub use settings::RunSettings;
+use world::error::Error;
+use world::plan::nemesis::NemesisAction;
+use world::record::recording::Recording;
+
+use crate::console::Phase;
+use crate::run::event_loop::{EventLoop, init};
+
+/// Runs a cluster through set-up, main phase, recovery and final phase, and ends it. Gives the record,
+/// and why there can be no verdict if a phase failed.
+///
+/// In a box: an `async fn` is compiled where it is awaited, and that may be without the optimiser.
+pub fn run<'a>(settings: &'a RunSettings, inputs: RunInputs<'a>) -> Running<'a> {
+    Box::pin(async {
+        let mut run = Run { settings, events: EventLoop::new(settings, inputs) };
+        let outcome = run.phases().await;
+        let (recording, journal) = run.events.tear_down().await;
+        (recording, outcome.and(journal))
+    })
+}
+
+type Running<'a> = Pin<Box<dyn Future<Output = (Recording, Result<(), Error>)> + 'a>>;
+
+struct Run<'a> {
+    settings: &'a RunSettings,
+    events: EventLoop<'a>,
+}
+
+impl Run<'_> {
+    async fn phases(&mut self) -> Result<(), Error> {
+        self.set_up().await?;
+        self.main_phase().await?;
+        if self.events.has_final_phase() {
+            self.recovery().await?;
+            self.final_phase().await?;
+        }
+        self.events.watch_end().await
+    }
+
+    /// Sends `init` to every node and, for broadcast, its topology.
+    async fn set_up(&mut self) -> Result<(), Error> {
+        self.events.begin_phase(Phase::SetUp);
+        let nodes = &self.settings.nodes;
+        self.ask_every_node(|node| init(nodes, node), "init_ok").await?;
+        if self.events.has_topology() {
+            let topology = self.settings.topology.message(nodes);
+            self.ask_every_node(|_| topology.clone(), "topology_ok").await?;
+        }
+        Ok(())
+    }
+
+    /// Sends each node a request from a client of its own, and waits for all replies.
+    async fn ask_every_node(
+        &mut self,
+        body: impl Fn(usize) -> Json,
+        expected: &'static str,
+    ) -> Result<(), Error> {
+        for node in 0..self.settings.nodes.count() {
+            self.events.set_up(node, body(node), expected);
+        }
+        while !self.events.all_set_up() {
+            self.events.advance().await?;
+        }
+        Ok(())
+    }
+
+    /// Operations and faults, until the time is up and every operation has ended.
+    async fn main_phase(&mut self) -> Result<(), Error> {
+        self.events.begin_main_phase();
+        self.events.end_phase_at(self.events.plan().end());
+        while !self.events.is_phase_over() || self.events.any_busy() {
+            self.events.advance().await?;
+        }
+        Ok(())
+    }
+
+    /// Heals the network, brings back every node, and gives them time to recover.
+    async fn recovery(&mut self) -> Result<(), Error> {
+        let healed = self.events.phase_end();
+        if self.events.plan().has_partitions() {
+            self.events.act(healed, NemesisAction::Stop);
+        }
+        self.events.end_outages(healed);
+        self.events.begin_phase(Phase::Recovery);
+        self.events.end_phase_at(self.events.plan().final_time(healed));
+        while !self.events.is_phase_over() || self.events.any_restarting() {
+            self.events.advance().await?;
+        }
+        Ok(())
+    }
+
+    /// The final operations of every worker.
+    async fn final_phase(&mut self) -> Result<(), Error> {
+        self.events.begin_final_phase();
+        while !self.events.is_final_phase_over() {
+            self.events.advance().await?;
+        }
+        Ok(())
+    }
+}

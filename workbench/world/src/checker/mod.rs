@@ -1,0 +1,22 @@
+//! The checks that workloads share, and how verdicts merge into one. They see only the record of a run.
+
+pub mod availability;
+pub mod exceptions;
+mod finding;
+pub mod net;
+mod quantiles;
+pub mod stats;
+pub mod targets;
+mod unreachable;
+mod verdict;
+
+pub use availability::{Availability, AvailabilityResults};
+pub use exceptions::Exception;
+pub use finding::Finding;
+pub use net::NetResults;
+pub(crate) use quantiles::quantiles;
+pub use quantiles::{QUANTILE_POINTS, Quantiles, at_points, quantile};
+pub use stats::{Counts, Failures, StatsResults};
+pub use targets::{Target, Targets, rounded};
+pub use unreachable::Unreachable;
+pub use verdict::Verdict;

@@ -1,0 +1,53 @@
+//! A message on its way, and what becomes of it.
+
+use serde_json::value::RawValue;
+use tokio::time::Instant;
+
+use crate::endpoint::Endpoint;
+use crate::excerpt::excerpt;
+use crate::names::NodeNames;
+
+/// A message in flight.
+#[derive(Debug, Clone)]
+pub struct Envelope {
+    /// Messages are numbered 0, 1, 2, … in the order of sending.
+    pub id: u64,
+    /// Who sent it.
+    pub src: Endpoint,
+    /// Who receives it.
+    pub dest: Endpoint,
+    /// The body, exactly as its sender wrote it.
+    pub body: Box<RawValue>,
+    /// When it was sent.
+    pub sent: Instant,
+    /// When it arrives, unless a partition blocks it at that moment.
+    pub due: Instant,
+    /// What the network does to it.
+    pub disposition: Disposition,
+}
+
+/// What the network does to a message, apart from partitions.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Disposition {
+    /// It delivers it.
+    Carried,
+    /// It drops it (`--loss`).
+    Lost,
+    /// It delivers it twice (`--duplicate`): this is the second copy.
+    Duplicate,
+}
+
+impl Envelope {
+    /// Whether neither end is a client: both are nodes, or one is a service.
+    pub fn is_between_servers(&self) -> bool {
+        let is_client = |end| matches!(end, Endpoint::Client(_));
+        !is_client(self.src) && !is_client(self.dest)
+    }
+
+    /// `#17 n0 -> n1 {"type":"broadcast","message":3}`, with the body truncated.
+    pub fn in_words(&self, nodes: &NodeNames) -> String {
+        let Envelope { id, src, dest, body, .. } = self;
+        let [src, dest] = [src, dest].map(|end| nodes.of_endpoint(*end));
+        format!("#{id} {src} -> {dest} {}", excerpt(body.get()))
+    }
+}

@@ -1,0 +1,102 @@
+//! Kills and pauses: of which nodes, and when. Depends on the seed only.
+
+use std::time::Duration;
+
+use rand::RngExt;
+use rand::rngs::StdRng;
+use rand::seq::index::sample;
+
+use super::nemesis::gap;
+use crate::random;
+use crate::record::outages::{OutageKind, Verb};
+use crate::time::Time;
+
+/// Something that the nemesis does to nodes. Those to which it does not apply stay as they are.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NodeFault {
+    /// What it does.
+    pub verb: Verb,
+    /// The indices of the nodes, in rising order.
+    pub nodes: Vec<usize>,
+}
+
+/// Kills and pauses in the order of their times, by Jepsen's rules: the first is due at once, kills alternate with
+/// starts of all nodes, pauses with resumptions of all, and each step comes from either series with equal probability.
+#[derive(Debug)]
+pub struct NodeNemesis {
+    rng: StdRng,
+    nodes: usize,
+    interval: Duration,
+    time: Time,
+    /// The next two steps of each series.
+    series: Vec<[Verb; 2]>,
+}
+
+impl NodeNemesis {
+    /// A nemesis for so many `nodes` that causes those `kinds` of outage, and acts every `interval` on average.
+    pub fn new(kinds: &[OutageKind], nodes: usize, interval: Duration, seed: u64) -> NodeNemesis {
+        let series = kinds.iter().map(|kind| match kind {
+            OutageKind::Killed => [Verb::Kill, Verb::Start],
+            OutageKind::Paused => [Verb::Pause, Verb::Resume],
+        });
+        let rng = random::generator(seed, "node nemesis");
+        NodeNemesis { rng, nodes, interval, time: Time::ZERO, series: series.collect() }
+    }
+
+    /// The same with its first step at that time.
+    pub fn beginning_at(self, time: Time) -> NodeNemesis {
+        NodeNemesis { time, ..self }
+    }
+
+    /// Any number of nodes, one, fewer than a third, a minority, a majority, or all. In a small cluster, that may be
+    /// none.
+    fn victims(&mut self) -> Vec<usize> {
+        let all = self.nodes;
+        let counts = [self.rng.random_range(1..=all), 1, (all - 1) / 3, all / 2, all / 2 + 1, all];
+        let count = counts[self.rng.random_range(0..counts.len())];
+        let mut victims = sample(&mut self.rng, all, count).into_vec();
+        victims.sort_unstable();
+        victims
+    }
+}
+
+impl Iterator for NodeNemesis {
+    type Item = (Time, NodeFault);
+
+    fn next(&mut self) -> Option<(Time, NodeFault)> {
+        while !self.series.is_empty() {
+            let time = self.time;
+            self.time = time + gap(self.interval, &mut self.rng);
+            let series = self.rng.random_range(0..self.series.len());
+            let [verb, _] = self.series[series];
+            self.series[series].reverse();
+            let nodes =
+                if verb.begins().is_some() { self.victims() } else { (0..self.nodes).collect() };
+            if !nodes.is_empty() {
+                return Some((time, NodeFault { verb, nodes }));
+            }
+        }
+        None
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn kills_hit_as_many_nodes_as_under_maelstrom_and_alternate_with_starts_of_all() {
+        let nemesis = NodeNemesis::new(&[OutageKind::Killed], 25, Duration::from_secs(1), 1);
+        let faults: Vec<_> = nemesis.take(1200).collect();
+        assert_eq!(faults[0].0, Time::ZERO);
+        assert!((1100.0..1300.0).contains(&faults[1199].0.seconds()));
+        let mut kills_by_size = [0; 26];
+        for pair in faults.chunks(2) {
+            let (kill, start) = (&pair[0].1, &pair[1].1);
+            assert_eq!((kill.verb, start.verb, start.nodes.len()), (Verb::Kill, Verb::Start, 25));
+            kills_by_size[kill.nodes.len()] += 1;
+        }
+        let frequent: Vec<usize> = (0..26).filter(|size| kills_by_size[*size] > 70).collect();
+        assert_eq!(frequent, [1, 8, 12, 13, 25]);
+    }
+}

@@ -1,0 +1,100 @@
+//! The text of a scenario and its TOML, and errors that point to a line of it.
+
+use std::ops::Range;
+
+use toml::de::{DeTable, DeValue};
+
+use crate::encoding::{convert_from, utf_16};
+use crate::text::{escape_control, truncate};
+
+/// How much of a line an error shows.
+const MAX_LINE_CHARS: usize = 100;
+
+/// A value of the file, with its place in the text.
+pub type Item<'a> = toml::Spanned<DeValue<'a>>;
+
+/// What is wrong in a scenario: the place in the text, a sentence, and what to write instead.
+#[derive(Debug)]
+pub struct Mistake {
+    pub place: Range<usize>,
+    pub what: String,
+}
+
+impl Mistake {
+    pub fn new(place: Range<usize>, what: impl Into<String>) -> Mistake {
+        Mistake { place, what: what.into() }
+    }
+
+    /// The same for people: the file, the number of the line, what is wrong, and the line itself.
+    pub fn in_words(&self, file: &str, text: &str) -> String {
+        let start = self.place.start.min(text.len());
+        let number = text[..start].matches('\n').count() + 1;
+        let line = text.lines().nth(number - 1).unwrap_or_default().trim();
+        let (what, line) = (escape_control(&self.what), truncate(line, MAX_LINE_CHARS));
+        format!("{file}, line {number}: {what}\n\n  {line}")
+    }
+}
+
+/// Decodes UTF-8. Fails if a file is in another encoding: names it, and says how to convert the file.
+pub fn decode(bytes: Vec<u8>) -> Result<String, String> {
+    if let Some(what) = utf_16(&bytes) {
+        return Err(what);
+    }
+    String::from_utf8(bytes).map_err(|error| {
+        let is_binary = |byte: &u8| byte.is_ascii_control() && !byte.is_ascii_whitespace();
+        if error.as_bytes().iter().any(is_binary) {
+            return "is not a text file: is it a scenario?".into();
+        }
+        let valid = &error.as_bytes()[..error.utf8_error().valid_up_to()];
+        let line = valid.iter().filter(|&&byte| byte == b'\n').count() + 1;
+        let convert = convert_from("CP1252");
+        format!(
+            "is not in UTF-8 but, judging by line {line}, in Latin-1 or Windows-1252: {convert}"
+        )
+    })
+}
+
+/// Parses the TOML of a scenario.
+pub fn parse(text: &str) -> Result<DeTable<'_>, Mistake> {
+    match DeTable::parse(text) {
+        Ok(table) => Ok(table.into_inner()),
+        Err(error) => {
+            let place = error.span().unwrap_or_default();
+            let why = typographic(text, &place).unwrap_or_else(|| error.message().to_owned());
+            Err(Mistake::new(place, format!("this is not valid TOML: {why}")))
+        }
+    }
+}
+
+/// What web pages, chats and word processors make of typed characters, and what to type. No one sees the difference
+/// between the spaces.
+const TYPOGRAPHIC: [(&[char], &str, &str); 4] = [
+    (&['\u{a0}', '\u{2007}', '\u{202f}', '\u{3000}'], "a no-break space", "a space"),
+    (&['“', '”', '„', '″'], "a typographic quote", "\""),
+    (&['‘', '’', '′'], "a typographic quote", "'"),
+    (&['‐', '‑', '–', '—', '−'], "a typographic dash", "-"),
+];
+
+/// Whether the line of a mistake has, up to the mistake's end, a character that was not typed: then that is the reason.
+fn typographic(text: &str, place: &Range<usize>) -> Option<String> {
+    let start = text.get(..place.start)?.rfind('\n').map_or(0, |end| end + 1);
+    let part = text.get(start..place.end.max(place.start + 1))?;
+    part.chars().find_map(|character| {
+        let (_, what, typed) = TYPOGRAPHIC.iter().find(|(all, ..)| all.contains(&character))?;
+        Some(format!(
+            "there is {what} here, as in text copied from a web page. Type {typed} instead"
+        ))
+    })
+}
+
+/// `a string`, `a number`, …: what a value is, for an error.
+pub fn kind(value: &DeValue) -> &'static str {
+    match value {
+        DeValue::String(_) => "a string",
+        DeValue::Integer(_) | DeValue::Float(_) => "a number",
+        DeValue::Boolean(_) => "true or false",
+        DeValue::Datetime(_) => "a date",
+        DeValue::Array(_) => "a list",
+        DeValue::Table(_) => "a table",
+    }
+}

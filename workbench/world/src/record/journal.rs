@@ -1,0 +1,284 @@
+//! The journal: every message of a run, when it was sent, and what became of it.
+
+use std::borrow::Cow;
+use std::io::{self, BufRead, Write};
+
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+use tokio::time::Instant;
+
+use crate::json_file::read_lines;
+use crate::names::NodeNames;
+use crate::network::{Disposition, Envelope};
+use crate::time::Time;
+
+/// What became of a message, and when.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(tag = "fate", rename_all = "kebab-case")]
+pub enum Fate<T = Time> {
+    /// It arrived.
+    Delivered {
+        /// When.
+        at: T,
+    },
+    /// A partition stood in its way.
+    Dropped {
+        /// When it was due.
+        at: T,
+        /// The number of the partition.
+        partition: usize,
+    },
+    /// The network lost it (`--loss`).
+    Lost {
+        /// When it was due.
+        at: T,
+    },
+    /// Its receiver was down.
+    Missed {
+        /// When it was due.
+        at: T,
+    },
+    /// The run ended before it arrived.
+    UnderWay,
+}
+
+/// How many messages were sent, delivered, and how many different ones there were (the checker
+/// `net`'s send-count, recv-count and msg-count).
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MessageCounts {
+    /// Messages sent, including those dropped later.
+    pub sent: u64,
+    /// Messages delivered.
+    pub received: u64,
+    /// Different messages.
+    pub messages: u64,
+}
+
+/// The messages of a run, by the kind of their ends.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TrafficByKind {
+    /// Every message.
+    pub all: MessageCounts,
+    /// Messages with a client at either end.
+    pub clients: MessageCounts,
+    /// Messages between servers.
+    pub servers: MessageCounts,
+}
+
+/// Writes a [`JournalLine`] for each message as soon as its fate is known, so that a long run needs no
+/// more memory than a short one, and counts the messages.
+pub struct Journal {
+    /// Where it is written, and the names of the nodes; none if messages are only counted.
+    out: Option<(Box<dyn Write + Send>, NodeNames)>,
+    /// When the main phase began. Entries are held back until then, because their times count from it.
+    origin: Option<Instant>,
+    held: Vec<(Envelope, Fate<Instant>)>,
+    held_bytes: usize,
+    traffic: TrafficByKind,
+    failure: Option<io::Error>,
+}
+
+/// A line of the journal: a JSON object with these fields in this order. A message has `delivered`,
+/// or `dropped` and `partition`, or `lost`, or `missed`, or none of them if the run ended first. The second copy
+/// of a message (`--duplicate`) has a line of its own. Times are nanoseconds since the main phase
+/// began.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct JournalLine<'a> {
+    /// Messages are numbered in the order of sending.
+    pub id: u64,
+    /// Who sent it: `n0`, `c0`, …
+    #[serde(borrow)]
+    pub src: Cow<'a, str>,
+    /// Who receives it.
+    #[serde(borrow)]
+    pub dest: Cow<'a, str>,
+    /// When it was sent.
+    pub sent: Time,
+    /// When it arrived.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub delivered: Option<Time>,
+    /// When a partition dropped it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub dropped: Option<Time>,
+    /// The number of that partition.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub partition: Option<usize>,
+    /// When it would have arrived, had it not been lost (`--loss`).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lost: Option<Time>,
+    /// When it found its receiver down.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub missed: Option<Time>,
+    /// Whether this is the second copy (`--duplicate`).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub duplicate: bool,
+    /// The body, exactly as its sender wrote it.
+    #[serde(borrow)]
+    pub body: &'a RawValue,
+}
+
+/// Reads a journal from its beginning, and hands on a line at a time.
+///
+/// Fails if it cannot be read, or is not a journal.
+pub fn read_journal(
+    mut journal: impl BufRead,
+    mut take: impl FnMut(JournalLine),
+) -> io::Result<()> {
+    /// Compiled once, and optimised, whoever calls it.
+    fn read(journal: &mut dyn BufRead, take: &mut dyn FnMut(JournalLine)) -> io::Result<()> {
+        read_lines(journal, |text| serde_json::from_str(text).map(&mut *take))
+    }
+    read(&mut journal, &mut take)
+}
+
+/// Counts the messages of a journal, and how many copies of them were delivered.
+///
+/// Fails as [`read_journal`] does.
+pub fn count_messages(journal: impl BufRead) -> io::Result<MessageCounts> {
+    let mut counts = MessageCounts::default();
+    read_journal(journal, |line| {
+        counts.messages += u64::from(!line.duplicate);
+        counts.received += u64::from(line.delivered.is_some());
+    })?;
+    Ok(MessageCounts { sent: counts.messages, ..counts })
+}
+
+impl<T> Fate<T> {
+    /// When it was delivered, dropped, missed or found lost.
+    pub fn time(self) -> Option<T> {
+        match self {
+            Fate::Delivered { at }
+            | Fate::Dropped { at, .. }
+            | Fate::Lost { at }
+            | Fate::Missed { at } => Some(at),
+            Fate::UnderWay => None,
+        }
+    }
+}
+
+impl JournalLine<'_> {
+    /// What became of the message.
+    pub fn fate(&self) -> Fate {
+        match *self {
+            JournalLine { delivered: Some(at), .. } => Fate::Delivered { at },
+            JournalLine { dropped: Some(at), partition: Some(partition), .. } => {
+                Fate::Dropped { at, partition }
+            }
+            JournalLine { lost: Some(at), .. } => Fate::Lost { at },
+            JournalLine { missed: Some(at), .. } => Fate::Missed { at },
+            _ => Fate::UnderWay,
+        }
+    }
+}
+
+impl Journal {
+    /// How many bytes of messages are held back at most.
+    const MAX_HELD_BYTES: usize = 64 * 1024 * 1024;
+
+    /// A journal of messages among `nodes` and clients that is written to `out`.
+    pub fn new(out: impl Write + Send + 'static, nodes: &NodeNames) -> Journal {
+        Journal { out: Some((Box::new(out), nodes.clone())), ..Journal::counting() }
+    }
+
+    /// A journal that only counts messages.
+    pub fn counting() -> Journal {
+        let traffic = TrafficByKind::default();
+        Journal { out: None, origin: None, held: vec![], held_bytes: 0, traffic, failure: None }
+    }
+
+    /// The main phase begins: times count from here.
+    pub fn begin(&mut self, origin: Instant) {
+        self.origin = Some(origin);
+        for (envelope, fate) in std::mem::take(&mut self.held) {
+            self.write(origin, &envelope, fate);
+        }
+    }
+
+    /// Counts a message that has been sent.
+    pub fn sent(&mut self, envelope: &Envelope) {
+        for traffic in self.traffic_of(envelope) {
+            traffic.sent += 1;
+            traffic.messages += 1;
+        }
+    }
+
+    /// Records what became of a message.
+    pub fn ended(&mut self, envelope: &Envelope, fate: Fate<Instant>) {
+        if let Fate::Delivered { .. } = fate {
+            self.traffic_of(envelope).into_iter().for_each(|traffic| traffic.received += 1);
+        }
+        match self.origin {
+            _ if self.out.is_none() => {}
+            Some(origin) => self.write(origin, envelope, fate),
+            None => self.hold(envelope.clone(), fate),
+        }
+    }
+
+    fn hold(&mut self, envelope: Envelope, fate: Fate<Instant>) {
+        self.held_bytes += envelope.body.get().len();
+        if self.held_bytes <= Journal::MAX_HELD_BYTES {
+            self.held.push((envelope, fate));
+        } else {
+            let most = Journal::MAX_HELD_BYTES >> 20;
+            let words = format!("the nodes sent more than {most} MiB while they were set up");
+            self.failure.get_or_insert(io::Error::other(words));
+        }
+    }
+
+    /// How many messages there have been.
+    pub fn traffic(&self) -> &TrafficByKind {
+        &self.traffic
+    }
+
+    /// Takes the error that the journal could not be written with, if there is one.
+    pub fn failure(&mut self) -> Option<io::Error> {
+        self.failure.take()
+    }
+
+    /// Writes what is still held back, with times counted from `now` if the main phase never began.
+    pub fn finish(&mut self, now: Instant) -> io::Result<()> {
+        if self.origin.is_none() {
+            self.begin(now);
+        }
+        match self.failure.take() {
+            Some(failure) => Err(failure),
+            None => self.out.as_mut().map_or(Ok(()), |(out, _)| out.flush()),
+        }
+    }
+
+    fn traffic_of(&mut self, envelope: &Envelope) -> [&mut MessageCounts; 2] {
+        let TrafficByKind { all, clients, servers } = &mut self.traffic;
+        [all, if envelope.is_between_servers() { servers } else { clients }]
+    }
+
+    fn write(&mut self, origin: Instant, envelope: &Envelope, fate: Fate<Instant>) {
+        let Some((out, nodes)) = &mut self.out else { return };
+        let time = |instant| Time::between(origin, instant);
+        let mut line = JournalLine {
+            id: envelope.id,
+            src: nodes.of_endpoint(envelope.src),
+            dest: nodes.of_endpoint(envelope.dest),
+            sent: time(envelope.sent),
+            delivered: None,
+            dropped: None,
+            partition: None,
+            lost: None,
+            missed: None,
+            duplicate: envelope.disposition == Disposition::Duplicate,
+            body: &envelope.body,
+        };
+        match fate {
+            Fate::Delivered { at } => line.delivered = Some(time(at)),
+            Fate::Dropped { at, partition } => {
+                (line.dropped, line.partition) = (Some(time(at)), Some(partition));
+            }
+            Fate::Lost { at } => line.lost = Some(time(at)),
+            Fate::Missed { at } => line.missed = Some(time(at)),
+            Fate::UnderWay => {}
+        }
+        let written = serde_json::to_writer(&mut *out, &line).map_err(io::Error::from);
+        if let Err(failure) = written.and_then(|()| out.write_all(b"\n")) {
+            self.failure.get_or_insert(failure);
+        }
+    }
+}

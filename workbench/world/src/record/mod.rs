@@ -1,0 +1,12 @@
+//! What a run leaves behind: operations, messages, partitions and outages.
+
+pub mod history;
+pub mod invalid_output;
+pub mod jepsen;
+pub mod journal;
+pub mod outages;
+pub mod partitions;
+pub mod propagation;
+pub mod recording;
+pub mod value_set;
+pub mod values_in;

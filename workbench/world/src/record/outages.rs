@@ -1,0 +1,200 @@
+//! Outages: the times in which a node was down or paused. The history is their only record.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
+
+use crate::record::history::{History, Process, Value};
+use crate::text::joined;
+use crate::time::Time;
+
+/// What the nemesis can do to a node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Verb {
+    /// Ends it, running or paused. It loses its memory.
+    Kill,
+    /// Starts it again, if it was killed.
+    Start,
+    /// Stops it, if it is running.
+    Pause,
+    /// Lets it go on, if it is paused.
+    Resume,
+}
+
+impl Verb {
+    /// All of them.
+    pub const ALL: [Verb; 4] = [Verb::Kill, Verb::Start, Verb::Pause, Verb::Resume];
+
+    /// Its name in histories and scenarios.
+    pub fn name(self) -> &'static str {
+        match self {
+            Verb::Kill => "kill",
+            Verb::Start => "start",
+            Verb::Pause => "pause",
+            Verb::Resume => "resume",
+        }
+    }
+
+    /// What a node is afterwards.
+    pub fn done(self) -> &'static str {
+        match self {
+            Verb::Kill => "killed",
+            Verb::Start => "restarted",
+            Verb::Pause => "paused",
+            Verb::Resume => "resumed",
+        }
+    }
+
+    /// The outage that it begins, if it begins one.
+    pub fn begins(self) -> Option<OutageKind> {
+        match self {
+            Verb::Kill => Some(OutageKind::Killed),
+            Verb::Pause => Some(OutageKind::Paused),
+            Verb::Start | Verb::Resume => None,
+        }
+    }
+}
+
+/// Why a node was out.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum OutageKind {
+    /// It was killed.
+    Killed,
+    /// It was paused.
+    Paused,
+}
+
+impl OutageKind {
+    /// What a node is meanwhile: `down` or `paused`.
+    pub fn state(self) -> &'static str {
+        match self {
+            OutageKind::Killed => "down",
+            OutageKind::Paused => "paused",
+        }
+    }
+}
+
+/// A time in which a node was down or paused.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Outage {
+    /// The node's name.
+    pub node: String,
+    /// Why it was out.
+    pub kind: OutageKind,
+    /// When it began.
+    pub from: Time,
+    /// When the node was restarted or resumed, or killed in its pause; none if the run ended first.
+    pub until: Option<Time>,
+    /// What a simulated kill did to its disk, if anything: `lost a write that was not synced`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub disk: Option<String>,
+}
+
+impl Outage {
+    /// Whether it overlaps the time from one moment to another.
+    pub fn meets(&self, from: Time, to: Time) -> bool {
+        self.from <= to && self.until.is_none_or(|until| until >= from)
+    }
+
+    /// `n1 was killed at 3.100 s and restarted at 5.000 s`
+    pub fn in_words(&self) -> String {
+        let Outage { node, kind, from, until, disk } = self;
+        let words = match (kind, until) {
+            (OutageKind::Killed, Some(until)) => {
+                format!("killed at {from} and restarted at {until}")
+            }
+            (OutageKind::Killed, None) => format!("killed at {from}"),
+            (OutageKind::Paused, Some(until)) => format!("paused from {from} to {until}"),
+            (OutageKind::Paused, None) => format!("paused from {from} on"),
+        };
+        let disk = disk.as_ref().map(|damage| format!("; its disk {damage}"));
+        format!("{node} was {words}{}", disk.unwrap_or_default())
+    }
+}
+
+/// Records what the nemesis did, in two events as Jepsen does: whom it was `meant` for, and whom it `hit`, each with
+/// the damage to its disk.
+pub fn record(
+    history: &mut History,
+    time: Time,
+    verb: Verb,
+    meant: Json,
+    hit: &[(&str, Option<&str>)],
+) {
+    let result = |&(node, damage): &(&str, Option<&str>)| match damage {
+        None => (node.to_owned(), Json::from(verb.done())),
+        Some(damage) => (node.to_owned(), Json::from([verb.done(), damage])),
+    };
+    history.nemesis(time, verb.name(), Value::Json(meant));
+    history.nemesis(time, verb.name(), Value::Json(hit.iter().map(result).collect()));
+}
+
+/// The outages of a run, in the order in which they began.
+pub fn outages(history: &History) -> Vec<Outage> {
+    let mut outages: Vec<Outage> = vec![];
+    let mut open: BTreeMap<&str, usize> = BTreeMap::new();
+    for event in history.events().iter().filter(|event| event.process == Process::Nemesis) {
+        let verb = Verb::ALL.into_iter().find(|verb| verb.name() == event.f);
+        let (Some(verb), Value::Json(Json::Object(hit))) = (verb, &event.value) else { continue };
+        for (node, result) in hit {
+            if let Some(ended) = open.remove(node.as_str()) {
+                outages[ended].until = Some(event.time);
+            }
+            if let Some(kind) = verb.begins() {
+                open.insert(node, outages.len());
+                let disk = result[1].as_str().map(str::to_owned);
+                outages.push(Outage {
+                    node: node.clone(),
+                    kind,
+                    from: event.time,
+                    until: None,
+                    disk,
+                });
+            }
+        }
+    }
+    outages
+}
+
+/// The first kill of `node` from one moment to another.
+pub fn kill_between<'a>(
+    outages: &'a [Outage],
+    node: &str,
+    from: Time,
+    to: Time,
+) -> Option<&'a Outage> {
+    let mut kills = outages.iter().filter(|outage| outage.kind == OutageKind::Killed);
+    kills.find(|kill| kill.node == node && (from..=to).contains(&kill.from))
+}
+
+/// Outages that differ only in their node: one of them, and all names, as in `n0 and n2`.
+pub fn grouped(outages: &[Outage]) -> impl Iterator<Item = (&Outage, String)> {
+    let span = |outage: &Outage| (outage.kind, outage.from, outage.until);
+    let groups = outages.chunk_by(move |one, other| span(one) == span(other));
+    groups.map(|group| (&group[0], joined(group.iter().map(|outage| &outage.node), "and")))
+}
+
+/// When outages began and ended, in order, a sentence each: `n0 and n2 are killed`.
+pub fn changes(outages: &[Outage]) -> Vec<(Time, String)> {
+    let mut changes: Vec<(Time, Verb, &str)> = vec![];
+    for Outage { node, kind, from, until, .. } in outages {
+        let (begin, end) = match kind {
+            OutageKind::Killed => (Verb::Kill, Verb::Start),
+            OutageKind::Paused => (Verb::Pause, Verb::Resume),
+        };
+        changes.push((*from, begin, node));
+        let is_back =
+            |at: &Time| end == Verb::Start || kill_between(outages, node, *at, *at).is_none();
+        changes.extend(until.filter(is_back).map(|until| (until, end, node.as_str())));
+    }
+    changes.sort_by_key(|(time, ..)| *time);
+    let groups = changes.chunk_by(|one, other| (one.0, one.1) == (other.0, other.1));
+    let sentences = groups.map(|group| {
+        let (time, verb, _) = group[0];
+        let nodes = joined(group.iter().map(|(.., node)| node), "and");
+        (time, format!("{nodes} {} {}", if group.len() == 1 { "is" } else { "are" }, verb.done()))
+    });
+    sentences.collect()
+}

@@ -1,0 +1,251 @@
+//! Text made fit for people: counted, wrapped, truncated, and with invisible characters escaped, so that
+//! nothing that a node writes can move a cursor or reverse a line.
+
+use std::borrow::Cow;
+use std::fmt::{self, Display, Write};
+use std::os::unix::ffi::OsStrExt;
+use std::path::Path;
+
+use crate::excerpt::is_invisible;
+
+/// `1 run`, `2 runs`, `1.5 runs`.
+pub fn counted<N: Display + PartialEq + From<u8>>(number: N, noun: &str) -> String {
+    if number == N::from(1) {
+        format!("{number} {noun}")
+    } else {
+        format!("{number} {}", plural(noun))
+    }
+}
+
+/// A noun that ends in `o` takes `es`, one in `y` after a consonant `ies`, and any other an `s`.
+pub fn plural(noun: &str) -> String {
+    match noun.strip_suffix('y') {
+        Some(stem) if !stem.ends_with(['a', 'e', 'o', 'u']) => format!("{stem}ies"),
+        _ if noun.ends_with('o') => format!("{noun}es"),
+        _ => format!("{noun}s"),
+    }
+}
+
+/// The width of a line, which fits every terminal in use.
+const LINE_WIDTH: usize = 80;
+
+/// Wraps `words` into lines, each with its line end. The first line begins with `first`, the others with
+/// `rest`. Only a word that is longer than a line is broken.
+pub fn wrap(first: &str, rest: &str, words: &str) -> String {
+    wrap_to(LINE_WIDTH, first, rest, words)
+}
+
+/// The same with lines of that `width`.
+pub fn wrap_to(width: usize, first: &str, rest: &str, words: &str) -> String {
+    let mut text = String::new();
+    let mut line = first.to_owned();
+    let mut end_line = |line: &mut String| text += &(std::mem::replace(line, rest.into()) + "\n");
+    for (index, word) in words.split(' ').enumerate() {
+        let is_full = line.chars().count() + 1 + word.chars().count() > width;
+        if index > 0 && is_full && !line.trim().is_empty() {
+            end_line(&mut line);
+        } else if index > 0 {
+            line.push(' ');
+        }
+        for character in word.chars() {
+            if line.chars().count() == width {
+                end_line(&mut line);
+            }
+            line.push(character);
+        }
+    }
+    end_line(&mut line);
+    text
+}
+
+/// Escapes invisible characters, except line ends and tabs.
+pub fn escape_control(text: &str) -> Cow<'_, str> {
+    let is_kept = |character| matches!(character, '\n' | '\t') || !is_invisible(character);
+    if text.chars().all(is_kept) {
+        return Cow::Borrowed(text);
+    }
+    let escape = |character: char| match is_kept(character) {
+        true => character.to_string(),
+        false => character.escape_default().to_string(),
+    };
+    Cow::Owned(text.chars().map(escape).collect())
+}
+
+/// Text for a place in HTML or XML: what would be markup is escaped, a control character is a space, and
+/// what XML forbids is left out.
+pub struct Escaped<'a>(pub &'a str);
+
+impl fmt::Display for Escaped<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.chars().try_for_each(|character| match character {
+            '&' => f.write_str("&amp;"),
+            '<' => f.write_str("&lt;"),
+            '>' => f.write_str("&gt;"),
+            '"' => f.write_str("&quot;"),
+            '\u{fffe}' | '\u{ffff}' => Ok(()),
+            character if character.is_control() => f.write_char(' '),
+            character => f.write_char(character),
+        })
+    }
+}
+
+/// A path as part of a URL, percent-encoded (RFC 3986).
+pub fn percent_encoded(path: &Path) -> String {
+    let mut url = String::new();
+    for &byte in path.as_os_str().as_bytes() {
+        if byte.is_ascii_alphanumeric() || b"/-._~".contains(&byte) {
+            url.push(byte.into());
+        } else {
+            url += &format!("%{byte:02X}");
+        }
+    }
+    url
+}
+
+/// A word as it is typed: quoted for the shell, if necessary.
+pub fn quoted(word: impl Display) -> String {
+    let word = word.to_string();
+    let is_plain = |c: char| c.is_alphanumeric() || "-_./,:=@%+".contains(c);
+    if !word.is_empty() && word.chars().all(is_plain) {
+        return word;
+    }
+    format!("'{}'", word.replace('\'', r"'\''"))
+}
+
+/// The first `max` characters of `text`, and the number of further ones.
+pub fn prefix(text: &str, max: usize) -> (&str, usize) {
+    match text.char_indices().nth(max) {
+        Some((end, _)) => (&text[..end], text[end..].chars().count()),
+        None => (text, 0),
+    }
+}
+
+/// The first `max` characters of `text`, escaped, with `…` if there are more.
+pub fn truncate(text: &str, max: usize) -> String {
+    let (text, more) = prefix(text, max);
+    escape_control(text).into_owned() + if more > 0 { "…" } else { "" }
+}
+
+/// How much of an id or a payload is shown, in characters.
+pub const ID: usize = 32;
+
+/// The text of a value on one line, of fewer than `max` characters with its escapes, with `…` if there is
+/// more.
+pub fn cut(value: impl Display, max: usize) -> String {
+    let mut cut = String::new();
+    let mut length = 0;
+    for character in value.to_string().chars() {
+        let shown = match is_invisible(character) {
+            true => character.escape_default().to_string(),
+            false => character.to_string(),
+        };
+        length += shown.chars().count();
+        if length >= max {
+            return cut + "…";
+        }
+        cut.push_str(&shown);
+    }
+    cut
+}
+
+/// How many items a line lists before it says how many more there are.
+pub const MAX_LISTED: usize = 8;
+
+/// How many characters of items a line lists, if they are long: with a few words around them, they fit into the two
+/// lines that an entry of a summary may have.
+const MAX_LISTED_CHARS: usize = 95;
+
+/// The first few of `items`, and how many more there are: `1, 2, 3 and 7 more`.
+pub fn listed<T: Display>(mut items: impl Iterator<Item = T>) -> String {
+    let mut list = items.next().map_or_else(String::new, |first| first.to_string());
+    let mut shown = 1;
+    while let Some(item) = items.next() {
+        let item = item.to_string();
+        let length = list.chars().count() + item.chars().count();
+        if shown == MAX_LISTED || length > MAX_LISTED_CHARS {
+            return format!("{list} and {} more", 1 + items.count());
+        }
+        list = format!("{list}, {item}");
+        shown += 1;
+    }
+    list
+}
+
+/// All of `items`, with a word before the last: `n0, n1 and n4`.
+pub fn joined<T: ToString>(items: impl Iterator<Item = T>, word: &str) -> String {
+    let items: Vec<String> = items.map(|item| item.to_string()).collect();
+    match items.as_slice() {
+        [] => String::new(),
+        [item] => item.clone(),
+        [first @ .., last] => format!("{} {word} {last}", first.join(", ")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_one_is_singular() {
+        let nouns = ["run", "echo", "copy", "key"];
+        let count = |number: u64| nouns.map(|noun| counted(number, noun)).join(", ");
+        assert_eq!(count(0), "0 runs, 0 echoes, 0 copies, 0 keys");
+        assert_eq!(count(1), "1 run, 1 echo, 1 copy, 1 key");
+        assert_eq!(count(2), "2 runs, 2 echoes, 2 copies, 2 keys");
+        assert_eq!([counted(0.5, "run"), counted(1.0, "run")], ["0.5 runs", "1 run"]);
+    }
+
+    #[test]
+    fn a_list_ends_before_it_gets_long() {
+        assert_eq!(listed(1..=8), "1, 2, 3, 4, 5, 6, 7, 8");
+        assert_eq!(listed(1..=10), "1, 2, 3, 4, 5, 6, 7, 8 and 2 more");
+        let [short, long] = ["lost update", &"x".repeat(90)];
+        assert_eq!(listed([short, long, short].into_iter()), "lost update and 2 more");
+        assert_eq!(listed([long, short].into_iter()), format!("{long} and 1 more"));
+    }
+
+    #[test]
+    fn long_text_is_wrapped_between_words() {
+        let words = ["word"; 16].join(" ");
+        assert_eq!(wrap("", "  ", &words), format!("{words}\n"), "79 characters fit");
+        let more = wrap("> ", "  ", &words);
+        assert_eq!(more, format!("> {}\n  word\n", ["word"; 15].join(" ")));
+        let long = "x".repeat(100);
+        let expected = format!("    {}\nb {} y\n", &long[..76], &long[76..]);
+        assert_eq!(wrap("  ", "b ", &format!("  {long} y")), expected);
+    }
+
+    #[test]
+    fn characters_that_control_a_terminal_are_escaped() {
+        assert_eq!(escape_control("plain\n\ttext, ключ"), "plain\n\ttext, ключ");
+        assert_eq!(escape_control("\u{1b}[2J\r\u{9b}1A\0"), "\\u{1b}[2J\\r\\u{9b}1A\\u{0}");
+        assert_eq!(escape_control("a\u{202e}b\u{2028}c\u{feff}"), "a\\u{202e}b\\u{2028}c\\u{feff}");
+    }
+
+    #[test]
+    fn markup_is_text_and_what_xml_forbids_is_gone() {
+        let hostile = "</title><script>alert(\"&\")</script>\u{1b}[31m\n\u{ffff}é";
+        let expected = "&lt;/title&gt;&lt;script&gt;alert(&quot;&amp;&quot;)&lt;/script&gt; [31m é";
+        assert_eq!(Escaped(hostile).to_string(), expected);
+    }
+
+    #[test]
+    fn only_words_with_special_characters_are_quoted() {
+        for (word, typed) in [
+            ("--nemesis=partition", "--nemesis=partition"),
+            ("../my node", "'../my node'"),
+            ("", "''"),
+            ("it's", r"'it'\''s'"),
+            ("$HOME", "'$HOME'"),
+            ("größe", "größe"),
+        ] {
+            assert_eq!(quoted(word), typed);
+        }
+    }
+
+    #[test]
+    fn a_prefix_ends_between_characters() {
+        assert_eq!(prefix("äöü", 2), ("äö", 1));
+        assert_eq!(prefix("äöü", 3), ("äöü", 0));
+    }
+}

@@ -1,0 +1,351 @@
+//! A client: turns operations into requests, and replies into results. It may remember what it was told.
+
+use std::fmt;
+
+use serde::Deserialize;
+use serde_json::Value as Json;
+use serde_json::value::RawValue;
+
+use super::Request;
+use crate::excerpt::excerpt;
+use crate::fields::{Fields, is_whole_number, string, value_in_words};
+use crate::json_key::JsonValue;
+use crate::record::history::{Failure, Kind, Value};
+
+/// The client of one process. After an operation of unknown outcome, a new one takes its place, which
+/// remembers nothing.
+pub trait Client {
+    /// Begins an operation.
+    fn ask(&mut self, request: &Request) -> ClientStep;
+
+    /// Goes on after a reply that is not an error. Fails if the reply does not fit.
+    fn reply(&mut self, request: &Request, reply: Fields) -> Result<ClientStep, Misfit>;
+
+    /// How an operation ends that was answered with an error, or not in time.
+    fn after_failure(&mut self, _request: &Request, failure: &Failure) -> Kind {
+        failure.ending()
+    }
+}
+
+/// What a client does next in an operation.
+#[derive(Debug, PartialEq)]
+pub enum ClientStep {
+    /// It sends its node a request with that body, which still lacks the `msg_id`, and waits for the reply.
+    Send(Json),
+    /// The operation has succeeded, with that result; with none, the history repeats the argument.
+    Done(Value),
+    /// The client crashes: the outcome is unknown.
+    Crash,
+}
+
+/// A client whose operations are one request and one reply each, and which remembers nothing.
+pub trait Exchange {
+    /// The body of the request.
+    fn body(&self, request: &Request) -> Json;
+
+    /// What the reply to an operation named `f` brings, or what is wrong with it.
+    fn accept(&self, f: &str, reply: Fields) -> Result<Value, Misfit>;
+
+    /// The same as [`Client::after_failure`], of an operation named `f`.
+    fn after_failure(&self, _f: &str, failure: &Failure) -> Kind {
+        failure.ending()
+    }
+}
+
+impl<T: Exchange> Client for T {
+    fn ask(&mut self, request: &Request) -> ClientStep {
+        ClientStep::Send(self.body(request))
+    }
+
+    fn reply(&mut self, request: &Request, reply: Fields) -> Result<ClientStep, Misfit> {
+        self.accept(request.f, reply).map(ClientStep::Done)
+    }
+
+    fn after_failure(&mut self, request: &Request, failure: &Failure) -> Kind {
+        Exchange::after_failure(self, request.f, failure)
+    }
+}
+
+/// What is wrong with an answer that does not fit the workload.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Misfit {
+    kind: String,
+    found: String,
+}
+
+impl Misfit {
+    /// What should be, in a sentence, and what is instead, to be said after it.
+    pub(super) fn new(kind: impl Into<String>, found: impl Into<String>) -> Misfit {
+        Misfit { kind: kind.into(), found: found.into() }
+    }
+}
+
+impl fmt::Display for Misfit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}{}", self.kind, self.found)
+    }
+}
+
+/// How `client` goes on with an operation after `reply` (Maelstrom's rules): after an error, as the client
+/// says; after a reply that does not fit the workload, the operation ends in an `info`. `written` is the
+/// reply as its sender wrote it.
+pub fn after_reply(
+    client: &mut dyn Client,
+    request: &Request,
+    reply: Fields,
+    written: &str,
+) -> Result<ClientStep, (Kind, Failure)> {
+    if reply.is("type", "error") {
+        let code = reply.get("code").and_then(|code| serde_json::from_str(code.get()).ok());
+        let text = reply.get("text").and_then(string).unwrap_or_default().into_owned();
+        let failure = Failure::Reply { code: code.unwrap_or_default(), text };
+        return Err((client.after_failure(request, &failure), failure));
+    }
+    client.reply(request, reply).map_err(|misfit| {
+        let (text, body) = (misfit.to_string(), excerpt(written));
+        (Kind::Info, Failure::Malformed { text, kind: misfit.kind, body })
+    })
+}
+
+/// Takes the reply apart: it must be of type `kind` and hold the fields named, and no others.
+pub(super) fn fields<'a, const N: usize>(
+    mut reply: Fields<'a>,
+    kind: &str,
+    names: [&str; N],
+) -> Result<[&'a RawValue; N], Misfit> {
+    let found = reply.take("type");
+    if found.and_then(string).is_none_or(|found| found != kind) {
+        let found = found.map_or("none".into(), |found| excerpt(found.get()));
+        let should = format!("its type should be \"{kind}\"");
+        return Err(Misfit::new(should, format!(" and is {found}")));
+    }
+    // Maelstrom refuses `"msg_id":null`, which serde writes for an `Option` that is not skipped.
+    if let Some(msg_id) = reply.take("msg_id").filter(|msg_id| !is_whole_number(msg_id)) {
+        let should = "its \"msg_id\" should be a whole number or left out";
+        return Err(Misfit::new(should, format!(" and is {}", excerpt(msg_id.get()))));
+    }
+    reply.take("in_reply_to");
+    let mut values = [RawValue::NULL; N];
+    for (value, name) in values.iter_mut().zip(names) {
+        let missing = || Misfit::new(format!("the field \"{name}\" is missing from {kind}"), "");
+        *value = reply.take(name).ok_or_else(missing)?;
+    }
+    match reply.iter().next() {
+        Some((name, _)) => {
+            let name = excerpt(name);
+            Err(Misfit::new(format!("{kind} has no field"), format!(" \"{name}\"")))
+        }
+        None => Ok(values),
+    }
+}
+
+/// Reads the field `name` of a reply, which may be any JSON.
+pub(super) fn read(name: &str, value: &RawValue) -> Result<Value, Misfit> {
+    let read = JsonValue::read(value).map(Value::from);
+    read.map_err(|error| unreadable(name, &error))
+}
+
+/// What is wrong with a field that may be any JSON, and cannot be read nevertheless.
+pub(super) fn unreadable(name: &str, error: &serde_json::Error) -> Misfit {
+    Misfit::new(format!("\"{name}\" cannot be read"), format!(": {}", value_in_words(error)))
+}
+
+/// Reads a field of a reply as a `T`. `should` says what it should be: `"offset" should be a whole number`.
+pub(super) fn read_as<'a, T: Deserialize<'a>>(
+    value: &'a RawValue,
+    should: impl Into<String>,
+) -> Result<T, Misfit> {
+    serde_json::from_str(value.get()).map_err(|error| {
+        let found = match value.get().as_bytes().first() {
+            // Something inside is wrong, and there may be much around it.
+            Some(b'[' | b'{') if error.column() > 0 => format!(": {}", value_in_words(&error)),
+            Some(b'[') => " and is an array".to_owned(),
+            Some(b'{') => " and is an object".to_owned(),
+            _ => format!(" and is {}", excerpt(value.get())),
+        };
+        Misfit::new(should, found)
+    })
+}
+
+/// Whether `reply` is the answer of type `kind` that says that a node is ready; fails with what is
+/// wrong with it, in a sentence. Of `init_ok`, Maelstrom looks at the type alone; `topology_ok` must
+/// fit as every answer must.
+pub fn is_ready(kind: &str, reply: Fields) -> Result<(), Misfit> {
+    if kind == "init_ok" && reply.is("type", kind) {
+        return Ok(());
+    }
+    if reply.is("type", "error") {
+        let code = reply.get("code").map_or_else(String::new, |code| format!(" {code}"));
+        let text = reply.get("text").and_then(string).unwrap_or_else(|| "no text".into());
+        return Err(Misfit::new(format!("it sent error{code}"), format!(": {}", excerpt(&*text))));
+    }
+    fields(reply, kind, []).map(|[]| ())
+}
+
+/// How an operation of `workload` ends that is answered with `reply`: `ok [1, 2]`, `info error 13: no disk`.
+#[cfg(test)]
+pub(super) fn ending(workload: super::WorkloadKind, request: &Request, reply: &str) -> String {
+    let mut client = workload.session(&super::SessionOptions::default()).client();
+    match after_reply(&mut *client, request, Fields::read(reply).unwrap(), reply) {
+        Ok(ClientStep::Done(Value::None)) => "ok".to_owned(),
+        Ok(ClientStep::Done(value)) => format!("ok {value}"),
+        Ok(next) => format!("{next:?}"),
+        Err((kind, failure)) => format!("{} {}", kind.name(), failure.in_words()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::workload::{SessionOptions, WorkloadKind};
+
+    fn ending(f: &'static str, reply: Json) -> String {
+        let kind = if f == "generate" { WorkloadKind::UniqueIds } else { WorkloadKind::Broadcast };
+        super::ending(kind, &Request { f, value: None }, &reply.to_string())
+    }
+
+    #[test]
+    fn errors_end_operations_as_maelstrom_has_it() {
+        let definite = json!({"type": "error", "code": 11, "text": "later", "in_reply_to": 1});
+        let indefinite = json!({"type": "error", "code": 13});
+        let custom = json!({"type": "error", "code": 1000});
+        assert_eq!(ending("broadcast", definite), "fail error 11: later");
+        assert_eq!(ending("broadcast", indefinite.clone()), "info error 13");
+        assert_eq!(ending("broadcast", custom.clone()), "info error 1000");
+        assert_eq!(ending("read", indefinite), "fail error 13", "a read changes nothing");
+        assert_eq!(ending("read", custom), "fail error 1000");
+        let mut client = WorkloadKind::Broadcast.session(&SessionOptions::default()).client();
+        let mut after_silence = |f| {
+            let request = Request { f, value: None };
+            client.after_failure(&request, &Failure::Timeout)
+        };
+        assert_eq!(after_silence("read"), Kind::Fail);
+        assert_eq!(after_silence("broadcast"), Kind::Info);
+    }
+
+    #[test]
+    fn a_node_is_ready_when_its_answer_has_the_type_and_for_a_topology_nothing_else() {
+        let is_ready = |kind: &str, fields: &str| {
+            let reply = format!(r#"{{"type":"{kind}"{fields}}}"#);
+            is_ready(kind, Fields::read(&reply).unwrap()).map_err(|misfit| misfit.to_string())
+        };
+        let extra = r#","msg_id":1,"in_reply_to":1,"extra":1"#;
+        assert_eq!(is_ready("init_ok", extra), Ok(()));
+        let refused = is_ready("topology_ok", extra).unwrap_err();
+        assert_eq!(refused, "topology_ok has no field \"extra\"");
+        assert_eq!(is_ready("topology_ok", ""), Ok(()));
+        let refusal = r#"{"type":"error","code":13,"text":"no disk"}"#;
+        let refused = super::is_ready("init_ok", Fields::read(refusal).unwrap()).unwrap_err();
+        assert_eq!(refused.to_string(), "it sent error 13: no disk");
+    }
+
+    #[test]
+    fn an_answer_that_does_not_fit_leaves_the_operation_open_and_says_why() {
+        for (f, reply, expected) in [
+            (
+                "read",
+                json!({"type": "read_ok"}),
+                "info the field \"messages\" is missing from read_ok",
+            ),
+            (
+                "read",
+                json!({"type": "read_ok", "messages": 1}),
+                "info \"messages\" should be an array and is 1",
+            ),
+            (
+                "broadcast",
+                json!({"type": "broadcast_ok", "extra": 1}),
+                "info broadcast_ok has no field \"extra\"",
+            ),
+            (
+                "broadcast",
+                json!({"type": "read_ok"}),
+                "info its type should be \"broadcast_ok\" and is \"read_ok\"",
+            ),
+            (
+                "broadcast",
+                json!({"type": "broadcast_ok", "msg_id": null}),
+                "info its \"msg_id\" should be a whole number or left out and is null",
+            ),
+            ("broadcast", json!({"type": "broadcast_ok", "msg_id": -7}), "ok"),
+            ("generate", json!({"id": 1}), "info its type should be \"generate_ok\" and is none"),
+            ("generate", json!({"type": "error"}), "info an error without a code"),
+            (
+                "generate",
+                json!({"type": "error", "code": "11", "text": "no"}),
+                "info error \"11\": no",
+            ),
+            ("read", json!({"type": "error"}), "fail an error without a code"),
+        ] {
+            assert_eq!(ending(f, reply), expected);
+        }
+    }
+
+    /// Whoever wrote the node may not know Rust.
+    #[test]
+    fn a_value_that_does_not_fit_is_named_with_what_it_should_be_in_terms_of_json() {
+        let txn = "\"txn\" should be an array like [[\"r\", 1, null], [\"w\", 2, 5]]";
+        let msgs = "\"msgs\" should be an object like {\"7\": [[0, 5], [1, 6]]}";
+        for (workload, f, value, expected) in [
+            (WorkloadKind::TxnRwRegister, "txn", r#"{"r":1}"#, format!("{txn} and is an object")),
+            (WorkloadKind::TxnRwRegister, "txn", "null", format!("{txn} and is null")),
+            (
+                WorkloadKind::TxnRwRegister,
+                "txn",
+                r#"[{"f":"r"}]"#,
+                format!("{txn}: expected an array of 3, found an object"),
+            ),
+            (
+                WorkloadKind::TxnListAppend,
+                "txn",
+                r#"[["r",1]]"#,
+                format!("{txn}: expected an array of 3, found one of 2")
+                    .replace("\"w\"", "\"append\""),
+            ),
+            (WorkloadKind::Kafka, "poll", "[]", format!("{msgs} and is an array")),
+            (
+                WorkloadKind::Kafka,
+                "poll",
+                r#"{"7":[["0",5]]}"#,
+                format!("{msgs}: expected a whole number, found the string \"0\""),
+            ),
+            (
+                WorkloadKind::Broadcast,
+                "read",
+                r#"{"0":true}"#,
+                "\"messages\" should be an array and is an object".to_owned(),
+            ),
+        ] {
+            let name = if f == "read" { "messages" } else { expected.split('"').nth(1).unwrap() };
+            let reply = format!(r#"{{"type":"{f}_ok","{name}":{value}}}"#);
+            let ending = super::ending(workload, &Request { f, value: None }, &reply);
+            assert_eq!(ending.split_once(' ').unwrap().1, expected, "{reply}");
+        }
+    }
+
+    #[test]
+    fn replies_that_are_wrong_alike_are_of_one_kind_whatever_they_say() {
+        let mut client = WorkloadKind::Echo.session(&SessionOptions::default()).client();
+        let request = Request { f: "echo", value: None };
+        for (reply, expected) in [
+            (r#"{"type":"ok COUNT"}"#, "its type should be \"echo_ok\""),
+            (
+                r#"{"type":"echo_ok","msg_id":"COUNT"}"#,
+                "its \"msg_id\" should be a whole number or left out",
+            ),
+            (r#"{"type":"echo_ok","echo":1,"COUNT":1}"#, "echo_ok has no field"),
+        ] {
+            for reply in ["1", "2"].map(|count| reply.replace("COUNT", count)) {
+                let fields = Fields::read(&reply).unwrap();
+                match after_reply(&mut *client, &request, fields, &reply) {
+                    Err((Kind::Info, Failure::Malformed { kind, .. })) => {
+                        assert_eq!(kind, expected)
+                    }
+                    other => panic!("{other:?}"),
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,84 @@
+//! The workload `kafka`: logs that clients send messages to and poll.
+
+mod anomaly;
+mod check;
+mod client;
+mod commits;
+mod excerpt;
+mod explanation;
+mod final_polls;
+mod known_log;
+mod lag;
+mod log_history;
+mod message;
+mod offsets;
+mod overwrite;
+mod results;
+mod rules;
+mod session;
+mod shown;
+mod words;
+
+use std::sync::Arc;
+
+pub use check::{KafkaResults, check};
+pub use excerpt::LogExcerpt;
+pub use explanation::{Answered, BrokenLog, LogAnswer};
+pub use lag::PollLag;
+pub use message::LogMessage;
+pub use overwrite::Overwrite;
+
+use super::{Input, ReadOffsets, Session, SessionOptions, Workload, WorkloadResults};
+use crate::edn::Edn;
+use crate::fields::Fields;
+use crate::json_key::JsonValue;
+use crate::record::history::{Event, Value};
+use crate::record::jepsen;
+
+/// Logs that only grow: every poll goes on where the last one of its client ended.
+pub struct Kafka;
+
+impl Workload for Kafka {
+    fn name(&self) -> &'static str {
+        "kafka"
+    }
+
+    fn operations(&self) -> &'static [&'static str] {
+        &["send", "poll", "assign", "crash"]
+    }
+
+    fn flags(&self) -> &'static [&'static str] {
+        &["key-count", "max-writes-per-key", "committed-offsets", "strict"]
+    }
+
+    fn must_succeed(&self, f: &str) -> bool {
+        f != "crash"
+    }
+
+    fn value_to_edn(&self, event: &Event) -> Edn {
+        jepsen::steps(event)
+    }
+
+    fn value_in_words(&self, value: &Value) -> String {
+        words::value(value)
+    }
+
+    /// The message of a `send`, its offset in the reply, and what a poll asks for and gets.
+    fn content(&self, body: &Fields) -> Option<JsonValue> {
+        let content =
+            ["msg", "offset", "msgs", "offsets"].into_iter().find_map(|name| body.get(name))?;
+        JsonValue::read(content).ok()
+    }
+
+    fn logs(&self) -> Option<ReadOffsets> {
+        Some(offsets::read)
+    }
+
+    fn session(&self, options: &SessionOptions) -> Box<dyn Session> {
+        Box::new(session::LogSession::new(options))
+    }
+
+    fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
+        Arc::new(check(input.history, input.nodes, input.strict))
+    }
+}

@@ -1,0 +1,63 @@
+//! The workload `lin-kv`: a linearizable store, of which clients read keys, write them, and compare and set them.
+
+mod check;
+mod contradiction;
+mod explanation;
+mod key_history;
+mod knossos;
+mod results;
+mod search;
+mod session;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+pub use check::{KeyResults, LinKvResults, check};
+use session::KeySession;
+
+use super::{Input, Session, SessionOptions, Workload, WorkloadResults};
+use crate::fields::Fields;
+use crate::json_key::JsonValue;
+
+/// A linearizable store.
+pub struct LinKvWorkload;
+
+impl Workload for LinKvWorkload {
+    fn name(&self) -> &'static str {
+        "lin-kv"
+    }
+
+    fn operations(&self) -> &'static [&'static str] {
+        &["read", "write", "cas"]
+    }
+
+    fn flags(&self) -> &'static [&'static str] {
+        &["max-search-steps"]
+    }
+
+    fn worker_group(&self, nodes: usize) -> usize {
+        2 * nodes
+    }
+
+    fn results_repeat_requests(&self) -> bool {
+        true
+    }
+
+    /// What is written or read.
+    fn content(&self, body: &Fields) -> Option<JsonValue> {
+        JsonValue::read(body.get("value").or_else(|| body.get("to"))?).ok()
+    }
+
+    /// A second, or ten times the latency if that is more.
+    fn timeout(&self, latency: Duration) -> Duration {
+        Duration::from_secs(1).max(latency * 10)
+    }
+
+    fn session(&self, options: &SessionOptions) -> Box<dyn Session> {
+        Box::new(KeySession::new(options.workers / self.worker_group(options.nodes)))
+    }
+
+    fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
+        Arc::new(check(input.history, input.options.max_search_steps()))
+    }
+}

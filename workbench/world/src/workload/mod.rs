@@ -1,0 +1,261 @@
+//! The workloads: what clients ask, what must hold, and why it did not. Each has a folder of its own.
+
+pub mod broadcast;
+pub mod client;
+mod costs;
+pub mod counter;
+mod echo;
+pub mod explanation;
+mod g_set;
+pub mod grid;
+pub mod kafka;
+pub mod lin_kv;
+mod options;
+pub mod results;
+mod results_edn;
+mod service_requests;
+pub mod session;
+pub mod shown_offset;
+mod txn;
+mod unique_ids;
+pub mod values;
+
+use std::ops::Deref;
+use std::sync::Arc;
+use std::time::Duration;
+
+use clap::ValueEnum;
+pub use client::{Client, ClientStep, Exchange, Misfit};
+pub use echo::{EchoResults, WrongEcho};
+pub use explanation::{Explanation, Paragraph};
+pub use options::{SessionOptions, WorkloadOptions};
+pub use results::{Input, Results, WorkloadResults, check};
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+pub use session::{FinalOperations, Request, Session};
+pub use shown_offset::{OffsetContent, ReadOffsets, ShownOffset};
+pub use unique_ids::{DuplicatedId, UniqueIdsResults};
+pub use values::ValueOperation;
+
+use crate::edn::Edn;
+use crate::fields::Fields;
+use crate::json_key::JsonValue;
+use crate::record::history::{Event, Value};
+use crate::record::jepsen;
+
+/// Makes [`WorkloadKind`] of the list of workloads.
+macro_rules! workloads {
+    ($($(#[$meta:meta])* $kind:ident => $workload:expr,)*) => {
+        /// All workloads.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
+        #[serde(rename_all = "kebab-case")]
+        pub enum WorkloadKind {
+            $($(#[$meta])* $kind,)*
+        }
+
+        impl Deref for WorkloadKind {
+            type Target = dyn Workload;
+
+            fn deref(&self) -> &(dyn Workload + 'static) {
+                match self {
+                    $(WorkloadKind::$kind => &$workload,)*
+                }
+            }
+        }
+    };
+}
+
+workloads! {
+    /// Every echo returns what was sent.
+    Echo => echo::Echo,
+    /// No two generated ids are equal.
+    UniqueIds => unique_ids::UniqueIds,
+    /// Every broadcast value reaches every node, in the end.
+    Broadcast => broadcast::BROADCAST,
+    /// Every final read of a counter that only grows returns the sum.
+    GCounter => counter::Counter::GROW_ONLY,
+    /// Every final read of a counter that goes up and down returns the sum.
+    PnCounter => counter::Counter::POSITIVE_NEGATIVE,
+    /// Every element that was added stays in the set, and reaches every node in the end.
+    GSet => g_set::G_SET,
+    /// Every message of a log is read, in order, and no poll skips any.
+    Kafka => kafka::Kafka,
+    /// Some order of the operations on a key explains all their results.
+    LinKv => lin_kv::LinKvWorkload,
+    /// Transactions on registers keep to a consistency model.
+    TxnRwRegister => txn::REGISTERS,
+    /// Transactions on lists keep to a consistency model.
+    TxnListAppend => txn::LISTS,
+}
+
+/// One workload.
+pub trait Workload: Sync {
+    /// Maelstrom's name for it, as `--workload` takes it.
+    fn name(&self) -> &'static str;
+
+    /// The names of its operations in the history.
+    fn operations(&self) -> &'static [&'static str];
+
+    /// The operation by which clients hand values to the cluster, if there is one.
+    fn values(&self) -> Option<ValueOperation> {
+        None
+    }
+
+    /// Whether nodes receive a topology before it begins.
+    fn has_topology(&self) -> bool {
+        false
+    }
+
+    /// The flags that it takes and not every workload does, without dashes: those of [`WorkloadOptions`], and
+    /// `strict`.
+    fn flags(&self) -> &'static [&'static str] {
+        &[]
+    }
+
+    /// Whether a run is invalid if operations named `f` were tried, and none was ever ok.
+    fn must_succeed(&self, _f: &str) -> bool {
+        true
+    }
+
+    /// The value of an event as Jepsen writes it.
+    fn value_to_edn(&self, event: &Event) -> Edn {
+        jepsen::value(event)
+    }
+
+    /// An argument or a result for people. It may begin with the operation's name.
+    fn value_in_words(&self, value: &Value) -> String {
+        value.to_string()
+    }
+
+    /// Whether the result of an operation is its argument, with what was read filled in.
+    fn results_repeat_requests(&self) -> bool {
+        false
+    }
+
+    /// The result of an operation named `f`, as it was before `history.json` was written. Of a list, the last
+    /// `never_broadcast` values had not been broadcast. None if it cannot be one.
+    fn reread(&self, _f: &str, value: &RawValue, _never_broadcast: usize) -> Option<Value> {
+        JsonValue::read(value).ok().map(Value::from)
+    }
+
+    /// What a client hands over or gets in a message with that body, for a picture; none if the values that are
+    /// in it, or its type, say as much.
+    fn content(&self, _body: &Fields) -> Option<JsonValue> {
+        None
+    }
+
+    /// How to read what a reply shows of the logs that the nodes keep, if they keep any.
+    fn logs(&self) -> Option<ReadOffsets> {
+        None
+    }
+
+    /// How many workers share a key, in a cluster of so many nodes. Maelstrom refuses other numbers of workers than
+    /// multiples of that.
+    fn worker_group(&self, _nodes: usize) -> usize {
+        1
+    }
+
+    /// How long a client waits for each reply. `latency` is the mean one between nodes.
+    fn timeout(&self, _latency: Duration) -> Duration {
+        Duration::from_secs(5)
+    }
+
+    /// The clients' side of a run, at its beginning.
+    fn session(&self, options: &SessionOptions) -> Box<dyn Session>;
+
+    /// The workload's own check.
+    fn check(&self, input: &Input) -> Arc<dyn WorkloadResults>;
+}
+
+/// A number shown on its own.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Tile {
+    /// What is counted.
+    pub label: &'static str,
+    /// The number, with its unit.
+    pub number: String,
+    /// What else there is to say about it.
+    pub words: String,
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value as Json, json};
+
+    use super::WorkloadKind::{
+        Broadcast, Echo, GCounter, GSet, PnCounter, TxnListAppend, TxnRwRegister, UniqueIds,
+    };
+    use super::*;
+    use crate::random;
+    use crate::time::Time;
+
+    #[test]
+    fn every_workload_asks_for_each_of_its_operations_in_maelstroms_share() {
+        for (workload, name, shares) in [
+            (Echo, "echo", &[("echo", 1.0)][..]),
+            (UniqueIds, "unique-ids", &[("generate", 1.0)]),
+            (Broadcast, "broadcast", &[("broadcast", 0.5), ("read", 0.5)]),
+            (GCounter, "g-counter", &[("add", 1.0 / 3.0), ("read", 2.0 / 3.0)]),
+            (PnCounter, "pn-counter", &[("add", 0.5), ("read", 0.5)]),
+            (GSet, "g-set", &[("add", 0.5), ("read", 0.5)]),
+            (TxnRwRegister, "txn-rw-register", &[("txn", 1.0)]),
+            (TxnListAppend, "txn-list-append", &[("txn", 1.0)]),
+        ] {
+            assert_eq!(workload.name(), name);
+            let operations: Vec<&str> = shares.iter().map(|(f, _)| *f).collect();
+            assert_eq!(workload.operations(), operations, "{name}");
+            let mut rng = random::generator(1, "test");
+            let mut session = workload.session(&SessionOptions::default());
+            let asked: Vec<&str> =
+                (0..10_000).map(|_| session.next(Time::ZERO, &mut rng).f).collect();
+            for (f, share) in shares {
+                let count = asked.iter().filter(|asked| *asked == f).count();
+                let is_near = (count as f64 / 10_000.0 - share).abs() < 0.02;
+                assert!(is_near, "{name}: {count} of 10000 are {f}");
+            }
+            let last = session.final_operations().and_then(|mut last| last.next(0, None, &mut rng));
+            let last = last.map(|(_, request)| request.f);
+            assert_eq!(last, operations.contains(&"read").then_some("read"), "{name}");
+        }
+    }
+
+    #[test]
+    fn a_scenario_may_ask_for_what_fits_the_workload() {
+        let asked = |workload: WorkloadKind, f: &str, value| -> Result<ClientStep, String> {
+            let mut session = workload.session(&SessionOptions::default());
+            let request = session.request(f, Some(&value))?;
+            Ok(session.client().ask(&request))
+        };
+        let billion = 1_000_000_000;
+        let body = json!({"type": "add", "delta": 0});
+        assert_eq!(asked(GCounter, "add", json!(0)), Ok(ClientStep::Send(body)));
+        assert!(asked(GCounter, "add", json!(billion)).is_ok());
+        let refusal = "add takes a value: a whole number from 0 to 1000000000";
+        assert_eq!(asked(GCounter, "add", json!(billion + 1)).unwrap_err(), refusal);
+        assert_eq!(asked(GCounter, "add", json!(-1)).unwrap_err(), refusal);
+        let refusal = "add takes a value: a whole number from -1000000000 to 1000000000";
+        assert!(asked(PnCounter, "add", json!(-billion)).is_ok());
+        assert_eq!(asked(PnCounter, "add", json!(-billion - 1)).unwrap_err(), refusal);
+        for workload in [Broadcast, GCounter, PnCounter, GSet] {
+            assert_eq!(asked(workload, "read", json!(1)).unwrap_err(), "read takes no value");
+            assert_eq!(
+                workload.session(&SessionOptions::default()).request("read", None).unwrap().f,
+                "read"
+            );
+        }
+    }
+
+    #[test]
+    fn a_scenario_hands_over_one_value_after_the_other() {
+        for (workload, f) in [(Broadcast, "broadcast"), (GSet, "add")] {
+            let mut session = workload.session(&SessionOptions::default());
+            let mut given = |value: Option<Json>| session.request(f, value.as_ref()).ok()?.value;
+            assert_eq!(given(None), Some(json!(0)));
+            assert_eq!(given(Some(json!(1))), Some(json!(1)));
+            for other in [json!(1), json!(3), json!("2"), json!(2.0)] {
+                assert_eq!(given(Some(other)), None, "the next one is 2");
+            }
+            assert_eq!(given(None), Some(json!(2)));
+        }
+    }
+}

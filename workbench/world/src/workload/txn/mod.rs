@@ -1,0 +1,94 @@
+//! The workloads `txn-rw-register` and `txn-list-append`: transactions that read and write several keys.
+
+mod analysis;
+mod anomaly;
+mod cycles;
+mod endings;
+mod evidence;
+mod final_reads;
+mod graph;
+mod judgement;
+mod levels;
+mod lists;
+mod model;
+mod reads;
+mod registers;
+mod replication;
+mod results;
+mod search;
+mod session;
+mod story;
+mod teller;
+mod transaction;
+
+use std::sync::Arc;
+
+pub use model::Model;
+
+use self::analysis::Objects;
+use self::session::TransactionSession;
+use super::{Input, Session, SessionOptions, Workload, WorkloadResults};
+use crate::edn::Edn;
+use crate::fields::Fields;
+use crate::json_key::JsonValue;
+use crate::record::history::Event;
+use crate::record::jepsen;
+
+/// Transactions on registers or on lists.
+pub struct Transactional {
+    name: &'static str,
+    objects: Objects,
+}
+
+/// `txn-rw-register`
+pub const REGISTERS: Transactional =
+    Transactional { name: "txn-rw-register", objects: Objects::Registers };
+
+/// `txn-list-append`
+pub const LISTS: Transactional = Transactional { name: "txn-list-append", objects: Objects::Lists };
+
+impl Workload for Transactional {
+    fn name(&self) -> &'static str {
+        self.name
+    }
+
+    fn operations(&self) -> &'static [&'static str] {
+        &["txn"]
+    }
+
+    fn flags(&self) -> &'static [&'static str] {
+        &[
+            "key-count",
+            "max-writes-per-key",
+            "max-txn-length",
+            "min-txn-length",
+            "consistency-models",
+            "max-staleness",
+            "final-reads",
+            "strict",
+        ]
+    }
+
+    fn value_to_edn(&self, event: &Event) -> Edn {
+        jepsen::steps(event)
+    }
+
+    fn results_repeat_requests(&self) -> bool {
+        true
+    }
+
+    fn content(&self, body: &Fields) -> Option<JsonValue> {
+        body.get("txn").and_then(|transaction| JsonValue::read(transaction).ok())
+    }
+
+    fn session(&self, options: &SessionOptions) -> Box<dyn Session> {
+        Box::new(TransactionSession::new(self.objects, options))
+    }
+
+    fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
+        Arc::new(results::check(self.objects, input))
+    }
+}
+
+#[cfg(test)]
+mod tests;
