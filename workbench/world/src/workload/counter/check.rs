@@ -2,7 +2,6 @@
 
 use std::fmt;
 
-use super::clue::Clue;
 use crate::checker::Verdict;
 use crate::names::NodeNames;
 use crate::record::history::{Event, History, Kind, Value};
@@ -51,7 +50,7 @@ pub struct Range {
 }
 
 impl Range {
-    fn contains(self, value: i64) -> bool {
+    pub(super) fn contains(self, value: i64) -> bool {
         (self.low..=self.high).contains(&value)
     }
 }
@@ -166,12 +165,6 @@ impl CounterResults {
         let is_any =
             |holds: fn(&Range, i64) -> bool| self.acceptable.iter().any(|r| holds(r, value));
         is_any(|range, value| range.high < value) && is_any(|range, value| value < range.low)
-    }
-
-    /// Whether a read may return the sum that `value` becomes with what it lacks because of the `clues`.
-    pub fn is_accounted_for(&self, value: i64, clues: &[Clue]) -> bool {
-        let sum = i128::from(value) + clues.iter().map(Clue::lacking).sum::<i128>();
-        i64::try_from(sum).is_ok_and(|sum| self.acceptable.iter().any(|range| range.contains(sum)))
     }
 
     /// What a read may return, in words: `118`, `111 to 142`.

@@ -1,9 +1,10 @@
 //! What there is to say of a counter that was checked.
 
-use std::io::{self, BufRead};
+use std::io;
+use std::io::BufRead;
 
 use super::check::CounterResults;
-use super::explanation;
+use super::why;
 use crate::checker::{Finding, StatsResults, Verdict};
 use crate::edn::Edn;
 use crate::names::NodeNames;
@@ -85,7 +86,7 @@ impl WorkloadResults for CounterResults {
         history: &History,
         journal: &mut dyn BufRead,
     ) -> io::Result<Explanation> {
-        let wrong = explanation::explain(self, nodes, history, journal)?;
+        let wrong = why::explain(self, nodes, history, journal)?;
         let count = wrong.len();
         Ok(Explanation::new(wrong, [("wrong sum", count)]))
     }

@@ -1,33 +1,21 @@
 //! The workload `kafka`: logs that clients send messages to and poll.
 
-mod anomaly;
+mod ask;
 mod check;
-mod client;
-mod commits;
-mod excerpt;
-mod explanation;
-mod final_polls;
-mod known_log;
-mod lag;
 mod log_history;
 mod message;
-mod offsets;
-mod overwrite;
 mod results;
-mod rules;
-mod session;
-mod shown;
+mod why;
 mod words;
 
 use std::sync::Arc;
 
-pub use check::{KafkaResults, check};
-pub use excerpt::LogExcerpt;
-pub use explanation::{Answered, BrokenLog, LogAnswer};
-pub use lag::PollLag;
-pub use message::LogMessage;
-pub use overwrite::Overwrite;
-
+pub use self::check::lag::PollLag;
+pub use self::check::{KafkaResults, check};
+pub use self::message::LogMessage;
+pub use self::why::excerpt::LogExcerpt;
+pub use self::why::overwrite::Overwrite;
+pub use self::why::{Answered, BrokenLog, LogAnswer};
 use super::{Input, ReadOffsets, Session, SessionOptions, Workload, WorkloadResults};
 use crate::edn::Edn;
 use crate::fields::Fields;
@@ -71,11 +59,11 @@ impl Workload for Kafka {
     }
 
     fn logs(&self) -> Option<ReadOffsets> {
-        Some(offsets::read)
+        Some(words::offsets::read)
     }
 
     fn session(&self, options: &SessionOptions) -> Box<dyn Session> {
-        Box::new(session::LogSession::new(options))
+        Box::new(ask::LogSession::new(options))
     }
 
     fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {

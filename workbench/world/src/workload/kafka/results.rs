@@ -1,10 +1,13 @@
 //! What there is to say of logs that were checked.
 
-use std::io::{self, BufRead};
+use std::io;
+use std::io::BufRead;
 
+use super::check::anomaly::noun;
 use super::check::{KafkaResults, MORE_SHOWN};
 use super::message::LogMessage;
-use super::{explanation, overwrite, words};
+use super::why;
+use super::why::overwrite;
 use crate::checker::{Finding, StatsResults, Verdict};
 use crate::edn::Edn;
 use crate::names::NodeNames;
@@ -16,7 +19,7 @@ impl KafkaResults {
     /// `1 aborted read (G1a), 12 poll-skip, 2 unseen`
     fn anomalies_in_words(&self) -> String {
         let counts = self.counts.iter().map(|(name, count)| match name.starts_with('G') {
-            true => format!("{} ({name})", counted(*count, words::noun(name))),
+            true => format!("{} ({name})", counted(*count, noun(name))),
             false => format!("{count} {name}"),
         });
         listed(counts)
@@ -81,7 +84,7 @@ impl WorkloadResults for KafkaResults {
             let is_invalid = self.verdict() == Verdict::Invalid;
             return is_invalid.then(|| "Some nodes never returned what others did".to_owned());
         }
-        let counts = self.counts.iter().map(|(name, count)| counted(*count, words::noun(name)));
+        let counts = self.counts.iter().map(|(name, count)| counted(*count, noun(name)));
         Some(format!("The logs have {}", joined(counts, "and")))
     }
 
@@ -117,6 +120,6 @@ impl WorkloadResults for KafkaResults {
         if self.counts.is_empty() && self.incomplete.is_empty() {
             return Ok(Explanation::default());
         }
-        Ok(explanation::explain(nodes, history, &overwrite::find(nodes, journal)?))
+        Ok(why::explain(nodes, history, &overwrite::find(nodes, journal)?))
     }
 }

@@ -1,20 +1,16 @@
 //! The workload `lin-kv`: a linearizable store, of which clients read keys, write them, and compare and set them.
 
+mod ask;
 mod check;
-mod contradiction;
-mod explanation;
-mod key_history;
-mod knossos;
 mod results;
-mod search;
-mod session;
+mod why;
+mod words;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-pub use check::{KeyResults, LinKvResults, check};
-use session::KeySession;
-
+use self::ask::KeySession;
+pub use self::check::{KeyResults, LinKvResults, check};
 use super::{Input, Session, SessionOptions, Workload, WorkloadResults};
 use crate::fields::Fields;
 use crate::json_key::JsonValue;

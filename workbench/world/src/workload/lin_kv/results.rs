@@ -1,9 +1,10 @@
 //! What there is to say of keys that were checked.
 
-use std::io::{self, BufRead};
+use std::io;
+use std::io::BufRead;
 
 use super::check::LinKvResults;
-use super::explanation::explain;
+use super::why::explain;
 use crate::checker::{Finding, StatsResults, Verdict};
 use crate::edn::Edn;
 use crate::names::NodeNames;

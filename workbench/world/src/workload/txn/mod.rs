@@ -1,32 +1,18 @@
 //! The workloads `txn-rw-register` and `txn-list-append`: transactions that read and write several keys.
 
-mod analysis;
-mod anomaly;
-mod cycles;
-mod endings;
-mod evidence;
-mod final_reads;
-mod graph;
-mod judgement;
-mod levels;
-mod lists;
+mod ask;
+mod check;
 mod model;
-mod reads;
-mod registers;
-mod replication;
+mod objects;
 mod results;
-mod search;
-mod session;
-mod story;
-mod teller;
-mod transaction;
+mod why;
+mod words;
 
 use std::sync::Arc;
 
-pub use model::Model;
-
-use self::analysis::Objects;
-use self::session::TransactionSession;
+use self::ask::TransactionSession;
+pub use self::model::Model;
+use self::objects::Objects;
 use super::{Input, Session, SessionOptions, Workload, WorkloadResults};
 use crate::edn::Edn;
 use crate::fields::Fields;
@@ -86,9 +72,6 @@ impl Workload for Transactional {
     }
 
     fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
-        Arc::new(results::check(self.objects, input))
+        Arc::new(check::check(self.objects, input))
     }
 }
-
-#[cfg(test)]
-mod tests;

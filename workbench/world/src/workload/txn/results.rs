@@ -1,93 +1,21 @@
 //! What there is to say of transactions that were checked.
 
-use std::io::{self, BufRead};
-use std::sync::OnceLock;
-use std::time::Duration;
+use std::io;
+use std::io::BufRead;
 
-use super::analysis::{Analysis, Contradiction, Objects, analyse};
-use super::anomaly::{Anomaly, CycleKind};
-use super::endings;
-use super::evidence::{Evidence, Writer};
-use super::judgement::{Judgement, judge, order};
-use super::levels::Levels;
+use super::check::TransactionResults;
+use super::check::anomaly::Anomaly;
+use super::check::evidence::{Contradiction, Evidence};
+use super::check::levels::Levels;
 use super::model::Model;
-use super::replication::{self, Replication};
-use super::teller::Teller;
+use super::objects::Objects;
+use super::words::Teller;
 use crate::checker::{Finding, StatsResults, Verdict};
 use crate::edn::Edn;
 use crate::names::NodeNames;
 use crate::record::history::History;
 use crate::text::{ID, counted, cut, joined, listed};
-use crate::workload::{Explanation, Input, Tile, WorkloadResults};
-
-/// How many entries of each anomaly are in `results.edn`.
-const MAX_ENTRIES: usize = 32;
-
-/// What the check of transactions found.
-#[derive(Debug)]
-pub struct TransactionResults {
-    objects: Objects,
-    models: Vec<Model>,
-    analysis: Analysis,
-    judgement: Judgement,
-    /// Looked for when somebody wants to know.
-    levels: OnceLock<Levels>,
-    /// What the final reads returned, in words, if there were any.
-    final_reads: Option<String>,
-    /// For how long a node could have known of a write at most, and still returned null.
-    staleness: Duration,
-    /// Who never showed whose writes, by name.
-    never_shown: Vec<(String, String)>,
-    /// `:anomalies` in `results.edn`.
-    entries: Edn,
-}
-
-/// Checks the transactions of a run.
-pub fn check(objects: Objects, input: &Input) -> TransactionResults {
-    let models = input.options.consistency_models();
-    let mut analysis = analyse(input.history, objects, order(&models));
-    let max_staleness = input.options.max_staleness.map(Duration::from_millis);
-    let Replication { anomalies, staleness, never_shown } =
-        replication::check(input.history, &analysis.transactions, objects, max_staleness);
-    let endings =
-        endings::check(input.history, &analysis.transactions, objects, input.nodes.count());
-    let final_reads = (endings.read + endings.unread > 0).then(|| endings.to_string());
-    for (anomaly, evidence) in anomalies.into_iter().chain(endings.anomalies) {
-        if !evidence.is_empty() {
-            analysis.anomalies.entry(anomaly).or_default().extend(evidence);
-        }
-    }
-    if analysis.anomalies.contains_key(&Anomaly::Cycle(CycleKind::Writes, None)) {
-        analysis.anomalies.remove(&Anomaly::CycleExists(CycleKind::Writes, None));
-    }
-    let judgement = judge(&analysis, objects, &models, input.strict);
-    let (nodes, history, transactions) = (input.nodes, input.history, &analysis.transactions);
-    let writer = Writer { nodes, history, transactions, objects };
-    let entries = judgement.reported.iter().map(|anomaly| {
-        let evidence = &analysis.anomalies[anomaly];
-        let entries =
-            evidence.iter().take(MAX_ENTRIES).map(|evidence| writer.write(*anomaly, evidence));
-        (
-            anomaly.name(),
-            if *anomaly == Anomaly::EmptyGraph { Edn::Bool(true) } else { Edn::list(entries) },
-        )
-    });
-    let entries = Edn::map(entries);
-    let name = |node: usize| nodes[node].to_owned();
-    let never_shown = never_shown.into_iter().map(|(writer, reader)| (name(writer), name(reader)));
-    let never_shown = never_shown.collect();
-    TransactionResults {
-        objects,
-        models,
-        analysis,
-        judgement,
-        levels: OnceLock::new(),
-        final_reads,
-        staleness,
-        never_shown,
-        entries,
-    }
-}
+use crate::workload::{Explanation, Tile, WorkloadResults};
 
 impl TransactionResults {
     /// How often each anomaly was found that made the verdict so: `3 aborted reads (G1a)`. First those that a model

@@ -1,10 +1,13 @@
 //! The values of a run checked, and what there is to say of them.
 
-use std::io::{self, BufRead};
+use std::io;
+use std::io::BufRead;
 
-use super::{
-    OddReads, Outcome, SetFullResults, StaleElement, ValueOperation, ValuesResults, missing,
-};
+use super::ask::ValueOperation;
+use super::check::ValuesResults;
+use super::check::odd_reads::OddReads;
+use super::check::set_full::{Outcome, SetFullResults, StaleElement};
+use super::why;
 use crate::checker::{Finding, Quantiles, StatsResults, Verdict};
 use crate::edn::Edn;
 use crate::json_key::JsonValue;
@@ -12,7 +15,7 @@ use crate::names::NodeNames;
 use crate::record::history::{Event, History};
 use crate::record::jepsen::{operation, value};
 use crate::text::{ID, counted, cut, listed};
-use crate::workload::{Explanation, Input, Tile, WorkloadResults};
+use crate::workload::{Explanation, Tile, WorkloadResults};
 
 /// Keys of quantile maps, as Maelstrom writes [`crate::checker::QUANTILE_POINTS`].
 const QUANTILE_KEYS: [Edn; 5] =
@@ -27,14 +30,8 @@ const HAS_NOT_RECOVERED: &str = "and after a kill or a pause, that makes the run
 /// What became of the values that an operation handed over.
 #[derive(Debug, Clone)]
 pub struct CheckedValues {
-    operation: ValueOperation,
-    values: ValuesResults,
-}
-
-/// Checks the values that `operation` handed over.
-pub fn check(operation: ValueOperation, input: &Input) -> CheckedValues {
-    let values = super::check::check(input.history, input.nodes, operation.f, input.strict);
-    CheckedValues { operation, values }
+    pub operation: ValueOperation,
+    pub values: ValuesResults,
 }
 
 impl WorkloadResults for CheckedValues {
@@ -127,7 +124,7 @@ impl WorkloadResults for CheckedValues {
         history: &History,
         journal: &mut dyn BufRead,
     ) -> io::Result<Explanation> {
-        missing::explain(nodes, history, self.operation.f, &self.values, journal)
+        why::explain(nodes, history, self.operation.f, &self.values, journal)
     }
 }
 

@@ -2,7 +2,8 @@
 
 use std::cmp::Ordering;
 
-use super::{MissingOn, MissingValue, NodeAt, Proof, SentCopy};
+use super::why::copies::SentCopy;
+use super::why::{MissingOn, MissingValue, NodeAt, Proof};
 use crate::json_key::JsonValue;
 use crate::record::journal::Fate;
 use crate::record::outages::Outage;

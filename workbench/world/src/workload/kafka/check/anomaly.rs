@@ -1,0 +1,287 @@
+//! What can be wrong with a log, with the names and the fields that Jepsen's check gives it.
+
+use super::known_log::KnownLog;
+use crate::edn::Edn;
+use crate::record::jepsen;
+use crate::workload::kafka::log_history::{LogAction, LogOperation};
+use crate::workload::kafka::message::LogMessage;
+
+/// Something that is wrong with a log.
+#[derive(Debug)]
+pub struct LogAnomaly<'a> {
+    /// The log's key.
+    pub key: usize,
+    /// What is wrong.
+    pub fault: LogFault<'a>,
+}
+
+/// What is wrong with a log.
+#[derive(Debug)]
+pub enum LogFault<'a> {
+    /// Different messages are at one offset.
+    InconsistentOffsets {
+        /// The offset's index.
+        index: usize,
+    },
+    /// One message is at several offsets.
+    Duplicate(&'a LogMessage),
+    /// A message was acknowledged, and no poll returned it.
+    Unseen {
+        /// The message.
+        message: &'a LogMessage,
+        /// The operation that sent it.
+        writer: &'a LogOperation<'a>,
+    },
+    /// A message was acknowledged, and no poll of one node returned it. Jepsen's check does not ask.
+    Incomplete {
+        /// The message.
+        message: &'a LogMessage,
+        /// The operation that sent it.
+        writer: &'a LogOperation<'a>,
+        /// The place of the node.
+        node: usize,
+    },
+    /// A message was acknowledged, and no poll returned it, though one returned a message at the same
+    /// offset or a higher one.
+    LostWrite {
+        /// The message.
+        message: &'a LogMessage,
+        /// The operation that sent it.
+        writer: &'a LogOperation<'a>,
+        /// The highest index that was read.
+        max_read_index: usize,
+        /// A poll that read it.
+        max_read: &'a LogOperation<'a>,
+    },
+    /// A message was read that cannot have been there.
+    Impossible {
+        /// The message.
+        message: &'a LogMessage,
+        /// Where it was read.
+        offset: i64,
+        /// The poll that returned it.
+        reader: &'a LogOperation<'a>,
+        /// Why it cannot have been there.
+        why: Impossible<'a>,
+    },
+    /// Two successive messages are not neighbours in the log.
+    Jump {
+        /// Which two.
+        step: Succession,
+        /// The first.
+        from: Entry<'a>,
+        /// The second.
+        to: Entry<'a>,
+        /// How much higher the second one's index is: it should be 1, or anything above 0 for sends.
+        delta: i64,
+        /// The operations that they belong to: twice the same for a [`Succession::WithinPoll`].
+        operations: [&'a LogOperation<'a>; 2],
+    },
+    /// A committed offset was forgotten or made up. Jepsen's check does not ask.
+    WrongCommit(WrongCommit<'a>),
+}
+
+/// A message after its offset, if that is known.
+pub type Entry<'a> = (Option<i64>, &'a LogMessage);
+
+/// Why a message cannot have been in a log.
+#[derive(Debug, Clone, Copy)]
+pub enum Impossible<'a> {
+    /// Its `send` failed.
+    Failed(&'a LogOperation<'a>),
+    /// Its `send` had not begun.
+    NotYetSent(&'a LogOperation<'a>),
+    /// No client ever sent it to this key.
+    NeverSent,
+}
+
+/// Which messages follow each other.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Succession {
+    /// Neighbours in the reply to one poll.
+    WithinPoll,
+    /// The last message of a poll, and the first of the next poll of the same process.
+    BetweenPolls,
+    /// Two messages that the same process sent.
+    BetweenSends,
+}
+
+impl LogAnomaly<'_> {
+    /// The type's name.
+    pub fn name(&self) -> &'static str {
+        match &self.fault {
+            LogFault::InconsistentOffsets { .. } => "inconsistent-offsets",
+            LogFault::Duplicate(_) => "duplicate",
+            LogFault::Unseen { .. } => "unseen",
+            LogFault::Incomplete { .. } => "incomplete",
+            LogFault::LostWrite { .. } => "lost-write",
+            LogFault::Impossible { why: Impossible::Failed(_), .. } => "G1a",
+            LogFault::Impossible { why: Impossible::NotYetSent(_), .. } => "G1c-realtime",
+            // Here, Jepsen's check itself fails.
+            LogFault::Impossible { why: Impossible::NeverSent, .. } => "never-sent",
+            LogFault::Jump { step: Succession::WithinPoll, delta: 2.., .. } => "int-poll-skip",
+            LogFault::Jump { step: Succession::WithinPoll, .. } => "int-nonmonotonic-poll",
+            LogFault::Jump { step: Succession::BetweenPolls, delta: 2.., .. } => "poll-skip",
+            LogFault::Jump { step: Succession::BetweenPolls, .. } => "nonmonotonic-poll",
+            LogFault::Jump { step: Succession::BetweenSends, .. } => "nonmonotonic-send",
+            LogFault::WrongCommit(wrong) if wrong.is_forgotten() => "forgotten-commit",
+            LogFault::WrongCommit(_) => "made-up-commit",
+        }
+    }
+
+    /// How bad it is, compared with others of its type.
+    pub fn size(&self, log: &KnownLog) -> i64 {
+        let length = |messages: Option<usize>| messages.map_or(0, |messages| messages as i64);
+        match &self.fault {
+            LogFault::InconsistentOffsets { index } => {
+                length(log.offsets.get(*index).map(|(_, messages)| messages.len()))
+            }
+            LogFault::Duplicate(message) => length(log.indices.get(message).map(Vec::len)),
+            LogFault::Jump { delta, .. } => delta.abs(),
+            _ => 0,
+        }
+    }
+
+    /// Its fields, with whole operations.
+    pub fn to_edn(&self, key: &str, log: &KnownLog) -> Edn {
+        let place = |index: usize| log.offsets.get(index);
+        let fields = match &self.fault {
+            LogFault::InconsistentOffsets { index } => {
+                let (offset, messages) = place(*index).cloned().unwrap_or_default();
+                let messages = messages.into_iter().map(Edn::from).collect();
+                let (offset, index) = (offset.into(), (*index).into());
+                vec![("offset", offset), ("index", index), ("values", Edn::Set(messages))]
+            }
+            LogFault::Duplicate(message) => {
+                let indices = log.indices.get(message).into_iter().flatten();
+                let offsets = indices.filter_map(|index| Some(Edn::Int(place(*index)?.0)));
+                let offsets: Vec<Edn> = offsets.collect();
+                let (value, count) = (Edn::from(*message), offsets.len().into());
+                vec![("value", value), ("count", count), ("offsets", Edn::Vector(offsets))]
+            }
+            LogFault::Unseen { message, writer } | LogFault::Incomplete { message, writer, .. } => {
+                let writer = operation(writer);
+                vec![("value", Edn::from(*message)), ("writer", writer)]
+            }
+            LogFault::LostWrite { message, writer, max_read_index, max_read } => {
+                let first = log.indices.get(message).and_then(|indices| indices.first());
+                vec![
+                    ("value", Edn::from(*message)),
+                    ("index", first.map_or(Edn::Nil, |index| (*index).into())),
+                    ("max-read-index", (*max_read_index).into()),
+                    ("writer", operation(writer)),
+                    ("max-read", operation(max_read)),
+                ]
+            }
+            LogFault::Impossible { message, reader, why, .. } => {
+                let writer = match why {
+                    Impossible::Failed(writer) | Impossible::NotYetSent(writer) => {
+                        operation(writer)
+                    }
+                    Impossible::NeverSent => Edn::Nil,
+                };
+                let reader = operation(reader);
+                vec![("value", Edn::from(*message)), ("writer", writer), ("reader", reader)]
+            }
+            LogFault::WrongCommit(wrong) => wrong.to_edn(),
+            LogFault::Jump { step, from, to, delta, operations } => {
+                let mut ops = operations.map(operation);
+                let skipped = log.between(from.1, to.1).iter().map(|(_, messages)| messages[0]);
+                let mut fields = vec![];
+                // Jepsen does not name them where they are of two polls with a gap between them.
+                if *step != Succession::BetweenPolls || *delta <= 1 {
+                    fields.push(("values", Edn::Vector(vec![Edn::from(from.1), Edn::from(to.1)])));
+                }
+                fields.push(("delta", Edn::Int(*delta)));
+                if *delta > 1 {
+                    fields.push(("skipped", Edn::list(skipped)));
+                }
+                fields.push(match step {
+                    Succession::WithinPoll => ("op", std::mem::replace(&mut ops[1], Edn::Nil)),
+                    Succession::BetweenPolls | Succession::BetweenSends => {
+                        ("ops", Edn::Vector(ops.into()))
+                    }
+                });
+                fields
+            }
+        };
+        Edn::map([("key", Edn::from(key))]).with(fields)
+    }
+}
+
+/// How many messages a poll may have to be shown. One of the final phase returns every message of the run, and
+/// many anomalies may refer to it.
+const LONG_POLL: usize = 1_000;
+
+/// An operation as Jepsen writes it. In place of the value of a long poll is the number of its `:messages`:
+/// `history.json` has them under the same `:index`.
+fn operation(operation: &LogOperation) -> Edn {
+    let event = operation.completion;
+    let polled = if let LogAction::Poll(polled) = &operation.action { &**polled } else { &[] };
+    let messages: usize = polled.iter().map(|(_, entries)| entries.len()).sum();
+    if messages <= LONG_POLL {
+        return jepsen::operation(event, jepsen::steps(event));
+    }
+    match jepsen::operation(event, Edn::Nil) {
+        Edn::Tagged(tag, fields) => {
+            Edn::Tagged(tag, Box::new(fields.with([("messages", Edn::from(messages))])))
+        }
+        other => other,
+    }
+}
+
+/// A node listed a committed offset that it cannot have been.
+#[derive(Debug, Clone, Copy)]
+pub struct WrongCommit<'a> {
+    /// The `assign` whose client asked for the committed offsets.
+    pub asked: &'a LogOperation<'a>,
+    /// What the node listed; none if it left the key out.
+    pub listed: Option<i64>,
+    /// The last acknowledged commit before that or, if the listed offset is too high, the highest commit; none if
+    /// there was none.
+    pub commit: Option<Commit<'a>>,
+}
+
+/// A poll that returned messages, and then committed the highest of their offsets.
+#[derive(Debug, Clone, Copy)]
+pub struct Commit<'a> {
+    /// The poll. It ended ok when the commit was acknowledged.
+    pub poll: &'a LogOperation<'a>,
+    /// The offset. Of a poll whose outcome is unknown, it is the lowest that it can have committed.
+    pub offset: i64,
+}
+
+impl WrongCommit<'_> {
+    /// Whether less was listed than was committed.
+    pub fn is_forgotten(&self) -> bool {
+        self.commit.is_some_and(|commit| self.listed.is_none_or(|listed| listed < commit.offset))
+    }
+
+    /// Its fields in `results.edn`.
+    pub fn to_edn(self) -> Vec<(&'static str, Edn)> {
+        let offset = |offset: Option<i64>| offset.map_or(Edn::Nil, Edn::Int);
+        let committed = self.commit.map(|commit| commit.offset);
+        vec![("listed", offset(self.listed)), ("committed", offset(committed))]
+    }
+}
+
+/// What an anomaly is called when it is counted: its name, as words.
+pub fn noun(anomaly: &str) -> &'static str {
+    match anomaly {
+        "inconsistent-offsets" => "inconsistent offset",
+        "duplicate" => "duplicated message",
+        "lost-write" => "lost write",
+        "unseen" => "unseen message",
+        "incomplete" => "incomplete message",
+        "G1a" => "aborted read",
+        "G1c-realtime" => "premature read",
+        "never-sent" => "never-sent message",
+        "int-poll-skip" => "int poll skip",
+        "poll-skip" => "poll skip",
+        "int-nonmonotonic-poll" => "int nonmonotonic poll",
+        "nonmonotonic-poll" => "nonmonotonic poll",
+        "nonmonotonic-send" => "nonmonotonic send",
+        "forgotten-commit" => "forgotten commit",
+        _ => "made-up commit",
+    }
+}

@@ -1,0 +1,93 @@
+//! Committed offsets: every node lists what clients have committed. Jepsen's check does not look at them, so this rule
+//! counts only where clients go on from what is listed.
+
+use std::collections::BTreeMap;
+
+use super::anomaly::{Commit, LogAnomaly, LogFault, WrongCommit};
+use crate::record::history::{Kind, Process};
+use crate::workload::kafka::log_history::{LogAction, LogHistory, LogOperation};
+
+/// Finds every listed offset that is lower than what any client can have committed last, or higher than what any has
+/// committed at all. So it may be the last one that counts, or the highest one.
+pub fn find<'a>(history: &'a LogHistory<'a>) -> Vec<LogAnomaly<'a>> {
+    let listings = history.operations.iter().filter_map(|asked| match &asked.action {
+        LogAction::Assign { keys, committed: Some(listed) } => Some((asked, keys, listed)),
+        _ => None,
+    });
+    let mut commits = None;
+    let mut wrong = vec![];
+    for (asked, keys, listed) in listings {
+        let commits = commits.get_or_insert_with(|| all(history));
+        for key in keys {
+            let of_key = commits.get(key).map_or(&[][..], Vec::as_slice);
+            let fault = judge(asked, listed.get(key).copied(), of_key).map(LogFault::WrongCommit);
+            wrong.extend(fault.map(|fault| LogAnomaly { key: *key, fault }));
+        }
+    }
+    wrong
+}
+
+/// What is wrong with an offset that was `listed`, given all `commits` of its key, in the order in which they ended.
+fn judge<'a>(
+    asked: &'a LogOperation<'a>,
+    listed: Option<i64>,
+    commits: &[Commit<'a>],
+) -> Option<WrongCommit<'a>> {
+    let is_done = |commit: &&Commit| {
+        let poll = commit.poll;
+        poll.ending() == Kind::Ok && poll.completion.index < asked.invocation.index
+    };
+    let has_begun = |commit: &&Commit| commit.poll.invocation.index < asked.completion.index;
+    let done = || commits.iter().filter(is_done);
+    let under_way = || commits.iter().filter(|commit| has_begun(commit) && !is_done(commit));
+    let mut last: BTreeMap<Process, i64> = BTreeMap::new();
+    last.extend(done().map(|commit| (commit.poll.process, commit.offset)));
+    let least = last.into_values().chain(under_way().map(|commit| commit.offset)).min();
+    if let Some(commit) = done().next_back()
+        && listed < least
+    {
+        return Some(WrongCommit { asked, listed, commit: Some(*commit) });
+    }
+    if under_way().any(|commit| commit.poll.ending() != Kind::Ok) {
+        // It may have committed any offset.
+        return None;
+    }
+    // Whoever lists 0 for a key without commits does no harm.
+    let highest = done().chain(under_way()).max_by_key(|commit| commit.offset).copied();
+    let is_too_high = listed > Some(highest.map_or(0, |commit| commit.offset));
+    is_too_high.then_some(WrongCommit { asked, listed, commit: highest })
+}
+
+/// All commits by key, in the order in which they ended.
+fn all<'a>(history: &'a LogHistory<'a>) -> BTreeMap<usize, Vec<Commit<'a>>> {
+    let mut commits: BTreeMap<usize, Vec<Commit>> = BTreeMap::new();
+    // The next offset that each process wants of its keys.
+    let mut positions: BTreeMap<Process, BTreeMap<usize, i64>> = BTreeMap::new();
+    for poll in &history.operations {
+        let positions = positions.entry(poll.process).or_default();
+        match &poll.action {
+            LogAction::Assign { keys, committed } if poll.ending() == Kind::Ok => {
+                let after = |key| Some(committed.as_ref()?.get(key)?.saturating_add(1));
+                let position =
+                    |key| positions.get(key).copied().or_else(|| after(key)).unwrap_or(0);
+                *positions = keys.iter().map(|key| (*key, position(key))).collect();
+            }
+            LogAction::Poll(polled) if poll.ending() == Kind::Ok => {
+                for (key, entries) in polled {
+                    let highest = entries.iter().map(|(offset, _)| *offset).max();
+                    let Some(offset) = highest.map(|highest| highest.max(0)) else { continue };
+                    commits.entry(*key).or_default().push(Commit { poll, offset });
+                    let position = positions.entry(*key).or_default();
+                    *position = offset.saturating_add(1).max(*position);
+                }
+            }
+            LogAction::Poll(_) if poll.ending() == Kind::Info => {
+                for (key, offset) in positions {
+                    commits.entry(*key).or_default().push(Commit { poll, offset: *offset });
+                }
+            }
+            _ => {}
+        }
+    }
+    commits
+}

@@ -1,0 +1,90 @@
+//! What is known of one log: who sent its messages, where they are, and who read them.
+
+use std::collections::BTreeMap;
+
+use crate::record::history::Kind;
+use crate::workload::kafka::log_history::{LogAction, LogHistory, LogOperation};
+use crate::workload::kafka::message::LogMessage;
+
+/// What is known of one log.
+///
+/// Offsets may begin anywhere and have gaps. Without the offsets at which no message is known to be, those
+/// that remain are numbered 0, 1, 2, …: a message's *index*.
+#[derive(Debug, Default)]
+pub struct KnownLog<'a> {
+    /// The operation that sent each message.
+    pub sends: BTreeMap<&'a LogMessage, &'a LogOperation<'a>>,
+    /// The first poll that returned each message.
+    pub reads: BTreeMap<&'a LogMessage, &'a LogOperation<'a>>,
+    /// The messages at each offset, by index. Each offset should have one.
+    pub offsets: Vec<(i64, Vec<&'a LogMessage>)>,
+    /// The operation that first showed a message at an offset.
+    pub sightings: BTreeMap<(i64, &'a LogMessage), &'a LogOperation<'a>>,
+    /// All indices of each message, in rising order. Each message should have one.
+    pub indices: BTreeMap<&'a LogMessage, Vec<usize>>,
+}
+
+impl<'a> KnownLog<'a> {
+    /// The log of each key.
+    pub fn all(history: &'a LogHistory<'a>) -> Vec<KnownLog<'a>> {
+        let mut logs: Vec<KnownLog> = history.keys.iter().map(|_| KnownLog::default()).collect();
+        for operation in &history.operations {
+            match &operation.action {
+                LogAction::Send { key, message, offset } => {
+                    logs[*key].sends.insert(message, operation);
+                    if let Some(offset) = offset {
+                        logs[*key].sightings.entry((*offset, message)).or_insert(operation);
+                    }
+                }
+                LogAction::Poll(polled) => {
+                    for (key, entries) in polled {
+                        for (offset, message) in entries {
+                            logs[*key].reads.entry(message).or_insert(operation);
+                            logs[*key].sightings.entry((*offset, message)).or_insert(operation);
+                        }
+                    }
+                }
+                LogAction::Assign { .. } | LogAction::Crash => {}
+            }
+        }
+        logs.iter_mut().for_each(KnownLog::number);
+        logs
+    }
+
+    /// Numbers the offsets with messages.
+    fn number(&mut self) {
+        for &(offset, message) in self.sightings.keys() {
+            match self.offsets.last_mut() {
+                Some((last, messages)) if *last == offset => messages.push(message),
+                _ => self.offsets.push((offset, vec![message])),
+            }
+            self.indices.entry(message).or_default().push(self.offsets.len() - 1);
+        }
+    }
+
+    /// The index of a message, if it has one: the last at which it is the first message.
+    pub fn index(&self, message: &LogMessage) -> Option<usize> {
+        let indices = self.indices.get(message)?;
+        indices.iter().rev().copied().find(|index| self.offsets[*index].1[0] == message)
+    }
+
+    /// How far it is from one message to another; none if that is unknown.
+    pub fn distance(&self, from: &LogMessage, to: &LogMessage) -> Option<i64> {
+        let [from, to] = [from, to].map(|message| self.index(message).map(|index| index as i64));
+        Some(to? - from?)
+    }
+
+    /// The messages between these two, if the second comes later.
+    pub fn between(&self, from: &LogMessage, to: &LogMessage) -> &[(i64, Vec<&'a LogMessage>)] {
+        let places = self.index(from).zip(self.index(to));
+        let inner = places.and_then(|(from, to)| self.offsets.get(from + 1..to));
+        inner.unwrap_or_default()
+    }
+
+    /// The messages that were acknowledged and never read, with the operations that sent them.
+    pub fn unseen(&self) -> impl Iterator<Item = (&'a LogMessage, &'a LogOperation<'a>)> {
+        let sends = self.sends.iter().map(|(message, send)| (*message, *send));
+        let acknowledged = sends.filter(|(_, send)| send.ending() == Kind::Ok);
+        acknowledged.filter(|(message, _)| !self.reads.contains_key(message))
+    }
+}

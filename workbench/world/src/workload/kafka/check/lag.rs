@@ -1,0 +1,97 @@
+//! How far polls lagged behind (Jepsen's `realtime-lag`). It has no part in the verdict.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use crate::edn::Edn;
+use crate::record::history::{Kind, Process};
+use crate::time::Time;
+use crate::workload::kafka::log_history::{LogAction, LogHistory};
+
+/// The poll that was most out of date.
+#[derive(Debug, Clone, PartialEq)]
+pub struct PollLag {
+    /// When it began.
+    pub time: Time,
+    /// Who polled.
+    pub process: Process,
+    /// The key.
+    pub key: String,
+    /// For how long, by then, something had been known to be above the highest offset that this process has
+    /// polled.
+    pub lag: Duration,
+}
+
+/// The worst lag of all polls and keys, the first of equal ones; none if nothing was polled.
+pub fn worst(history: &LogHistory) -> Option<PollLag> {
+    let known = known(history);
+    let mut offsets: BTreeMap<Process, BTreeMap<usize, i64>> = BTreeMap::new();
+    let mut worst: Option<PollLag> = None;
+    for operation in history.operations.iter().filter(|operation| operation.ending() == Kind::Ok) {
+        let (process, time) = (operation.process, operation.invocation.time);
+        let offsets = offsets.entry(process).or_default();
+        match &operation.action {
+            LogAction::Assign { keys, committed } => {
+                let committed = |key| committed.as_ref()?.get(key).copied();
+                let begins_after =
+                    |key| offsets.get(key).copied().or_else(|| committed(key)).unwrap_or(-1);
+                *offsets = keys.iter().map(|key| (*key, begins_after(key))).collect();
+            }
+            LogAction::Poll(polled) => {
+                for (key, entries) in polled {
+                    let offset = offsets.entry(*key).or_insert(-1);
+                    *offset = entries.iter().map(|(offset, _)| *offset).fold(*offset, i64::max);
+                }
+                for (key, offset) in offsets {
+                    let newer = known[*key].partition_point(|(known, _)| known <= offset);
+                    let since = known[*key].get(newer).map(|(_, since)| *since);
+                    let lag = since.map_or(Duration::ZERO, |since| time.since(since));
+                    if worst.as_ref().is_none_or(|worst| lag > worst.lag) {
+                        let key = history.keys[*key].clone();
+                        worst = Some(PollLag { time, process, key, lag });
+                    }
+                }
+            }
+            LogAction::Send { .. } | LogAction::Crash => {}
+        }
+    }
+    worst
+}
+
+/// For each key, the highest offset that was known, each time that it rose, and since when.
+fn known(history: &LogHistory) -> Vec<Vec<(i64, Time)>> {
+    let mut known: Vec<Vec<(i64, Time)>> = vec![vec![]; history.keys.len()];
+    for operation in &history.operations {
+        let mut add = |key: usize, offset: i64| {
+            if known[key].last().is_none_or(|(highest, _)| *highest < offset) {
+                known[key].push((offset, operation.completion.time));
+            }
+        };
+        match &operation.action {
+            LogAction::Send { key, offset: Some(offset), .. } => add(*key, *offset),
+            LogAction::Poll(polled) => {
+                for (key, entries) in polled {
+                    let highest = entries.iter().map(|(offset, _)| *offset).max();
+                    highest.into_iter().for_each(|highest| add(*key, highest));
+                }
+            }
+            LogAction::Send { offset: None, .. } | LogAction::Assign { .. } | LogAction::Crash => {}
+        }
+    }
+    known
+}
+
+impl From<&PollLag> for Edn {
+    fn from(PollLag { time, process, key, lag }: &PollLag) -> Edn {
+        let process = match process {
+            Process::Client(number) => Edn::from(*number),
+            Process::Nemesis => Edn::keyword("nemesis"),
+        };
+        Edn::map([
+            ("time", Edn::Float(time.seconds())),
+            ("process", process),
+            ("key", Edn::from(key.as_str())),
+            ("lag", Edn::Float(lag.as_secs_f64())),
+        ])
+    }
+}

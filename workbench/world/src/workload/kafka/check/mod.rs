@@ -1,0 +1,151 @@
+//! Judges a history as Jepsen's check does (`jepsen.tests.kafka`), in time and memory that do not depend on
+//! how high offsets are.
+
+pub mod anomaly;
+mod commits;
+pub mod known_log;
+pub mod lag;
+pub mod rules;
+pub mod shown;
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use self::anomaly::{LogAnomaly, LogFault};
+use self::known_log::KnownLog;
+use self::lag::PollLag;
+use self::shown::ShownLogs;
+use super::log_history::{LogAction, LogHistory};
+use super::message::LogMessage;
+use crate::checker::Verdict;
+use crate::edn::Edn;
+use crate::names::NodeNames;
+use crate::record::history::{Failure, History, Kind};
+use crate::record::jepsen;
+
+/// How many anomalies of a type `results.edn` shows, the worst ones.
+const SHOWN: usize = 8;
+/// How many it shows of a type whose number is itself a sign; also how many unseen messages of a key.
+pub const MORE_SHOWN: usize = 32;
+
+/// What is wrong with the logs of a run.
+#[derive(Debug, Clone, PartialEq)]
+pub struct KafkaResults {
+    /// Invalid if there is an anomaly.
+    pub verdict: Verdict,
+    /// How many anomalies there are of each type, by Jepsen's names.
+    pub counts: BTreeMap<&'static str, usize>,
+    /// The acknowledged messages that a node never showed, though others did: by node and key.
+    pub incomplete: BTreeMap<String, BTreeMap<String, Vec<LogMessage>>>,
+    /// Whether they make the run invalid (`--strict`). Maelstrom does not ask.
+    pub strict: bool,
+    /// The worst of each type, as `results.edn` has them.
+    pub worst: Vec<(&'static str, Edn)>,
+    /// The poll that was most out of date.
+    pub lag: Option<PollLag>,
+    /// The different errors of sends and polls whose outcome is unknown.
+    pub causes: Vec<Edn>,
+    /// How many keys have an acknowledged message.
+    pub keys: usize,
+    /// How many messages were acknowledged.
+    pub acknowledged: usize,
+}
+
+/// Judges the logs of a run of `nodes`.
+pub fn check(history: &History, nodes: &NodeNames, strict: bool) -> KafkaResults {
+    let history = LogHistory::read(history);
+    let logs = KnownLog::all(&history);
+    let mut incomplete: BTreeMap<String, BTreeMap<String, Vec<LogMessage>>> = BTreeMap::new();
+    for LogAnomaly { key, fault } in rules::incomplete(&history, &logs, &ShownLogs::new(&history)) {
+        if let LogFault::Incomplete { message, node, .. } = fault {
+            let of_node = incomplete.entry(nodes[node].to_owned()).or_default();
+            of_node.entry(history.keys[key].clone()).or_default().push(message.clone());
+        }
+    }
+    let mut by_name: BTreeMap<&'static str, Vec<LogAnomaly>> = BTreeMap::new();
+    for anomaly in rules::find(&history, &logs) {
+        by_name.entry(anomaly.name()).or_default().push(anomaly);
+    }
+    let ended_ok = history.operations.iter().filter(|operation| operation.ending() == Kind::Ok);
+    let acknowledged = ended_ok.filter_map(|operation| match operation.action {
+        LogAction::Send { key, .. } => Some(key),
+        _ => None,
+    });
+    let acknowledged: Vec<usize> = acknowledged.collect();
+    KafkaResults {
+        verdict: Verdict::from_bool(by_name.is_empty()),
+        incomplete,
+        strict,
+        counts: by_name.iter().map(|(name, anomalies)| (*name, anomalies.len())).collect(),
+        keys: acknowledged.iter().collect::<BTreeSet<_>>().len(),
+        acknowledged: acknowledged.len(),
+        lag: lag::worst(&history),
+        causes: causes(&history),
+        worst: by_name
+            .into_iter()
+            .map(|(name, anomalies)| (name, worst(name, anomalies, &history, &logs)))
+            .collect(),
+    }
+}
+
+/// The worst anomalies of a type, with their number.
+fn worst(
+    name: &str,
+    mut anomalies: Vec<LogAnomaly>,
+    history: &LogHistory,
+    logs: &[KnownLog],
+) -> Edn {
+    if name == "unseen" {
+        return unseen(&anomalies, history);
+    }
+    let count = anomalies.len();
+    anomalies.sort_by_key(|anomaly| Reverse(anomaly.size(&logs[anomaly.key])));
+    let has_operations =
+        anomalies.iter().any(|anomaly| matches!(anomaly.fault, LogFault::Jump { .. }));
+    anomalies.truncate(if has_operations { SHOWN } else { MORE_SHOWN });
+    let errors = anomalies
+        .iter()
+        .map(|anomaly| anomaly.to_edn(&history.keys[anomaly.key], &logs[anomaly.key]));
+    Edn::map([("count", Edn::from(count)), ("errs", Edn::list(errors))])
+}
+
+/// How many messages of each key were never read, and the first of them.
+fn unseen(anomalies: &[LogAnomaly], history: &LogHistory) -> Edn {
+    let mut by_key: BTreeMap<&str, Vec<&LogMessage>> = BTreeMap::new();
+    for anomaly in anomalies {
+        if let LogFault::Unseen { message, .. } = anomaly.fault {
+            by_key.entry(&history.keys[anomaly.key]).or_default().push(message);
+        }
+    }
+    let last = history
+        .operations
+        .iter()
+        .rfind(|operation| operation.is_read_or_write() && operation.ending() == Kind::Ok);
+    let counts = by_key.iter().map(|(key, messages)| (Edn::from(*key), messages.len().into()));
+    let counts = Edn::Map(counts.collect());
+    let messages = by_key
+        .into_iter()
+        .map(|(key, messages)| (Edn::from(key), Edn::list(messages.into_iter().take(MORE_SHOWN))));
+    Edn::map([
+        ("time", last.map_or(Edn::Nil, |last| last.completion.time.nanos().into())),
+        ("unseen", counts),
+        ("messages", Edn::Map(messages.collect())),
+    ])
+}
+
+/// Why sends and polls ended without a known outcome, each reason once.
+fn causes(history: &LogHistory) -> Vec<Edn> {
+    let mut causes = vec![];
+    for operation in &history.operations {
+        let cause = match &operation.completion.failure {
+            Some(Failure::Malformed { kind, .. }) => Edn::from(kind.as_str()),
+            Some(failure) => jepsen::error(failure),
+            None => continue,
+        };
+        let counts = operation.is_read_or_write() && operation.ending() == Kind::Info;
+        if counts && causes.len() < MORE_SHOWN && !causes.contains(&cause) {
+            causes.push(cause);
+        }
+    }
+    causes
+}

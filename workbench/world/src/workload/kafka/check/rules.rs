@@ -1,0 +1,172 @@
+//! The rules of a log, by which Jepsen's check judges it: one function a rule.
+
+use std::cell::LazyCell;
+use std::collections::BTreeMap;
+
+use super::anomaly::{Entry, Impossible, LogAnomaly, LogFault, Succession};
+use super::commits;
+use super::known_log::KnownLog;
+use super::shown::ShownLogs;
+use crate::record::history::{Kind, Process};
+use crate::workload::kafka::log_history::{LogAction, LogHistory, LogOperation};
+use crate::workload::kafka::message::{Entries, LogMessage};
+
+/// Finds everything that is wrong with the `logs`, which are those of the `history`.
+pub fn find<'a>(history: &'a LogHistory<'a>, logs: &[KnownLog<'a>]) -> Vec<LogAnomaly<'a>> {
+    let mut anomalies = vec![];
+    for rule in [shared_offsets, repeated, lost, unseen] {
+        for (key, log) in logs.iter().enumerate() {
+            anomalies.extend(rule(log).into_iter().map(|fault| LogAnomaly { key, fault }));
+        }
+    }
+    anomalies.extend(impossible(history, logs));
+    anomalies.extend(jumps(history, logs));
+    anomalies.extend(commits::find(history));
+    anomalies
+}
+
+/// No two messages share an offset.
+fn shared_offsets<'a>(log: &KnownLog<'a>) -> Vec<LogFault<'a>> {
+    let offsets = log.offsets.iter().enumerate();
+    let shared = offsets.filter(|(_, (_, messages))| messages.len() > 1);
+    shared.map(|(index, _)| LogFault::InconsistentOffsets { index }).collect()
+}
+
+/// Each message has one offset.
+fn repeated<'a>(log: &KnownLog<'a>) -> Vec<LogFault<'a>> {
+    let repeated = log.indices.iter().filter(|(_, indices)| indices.len() > 1);
+    repeated.map(|(message, _)| LogFault::Duplicate(message)).collect()
+}
+
+/// Each acknowledged message is read at least once, by anybody.
+fn unseen<'a>(log: &KnownLog<'a>) -> Vec<LogFault<'a>> {
+    log.unseen().map(|(message, writer)| LogFault::Unseen { message, writer }).collect()
+}
+
+/// In the end, each node has shown each acknowledged message, unless nobody has ever seen it. Jepsen's check does
+/// not ask for that.
+pub fn incomplete<'a>(
+    history: &'a LogHistory<'a>,
+    logs: &[KnownLog<'a>],
+    shown: &ShownLogs<'a>,
+) -> Vec<LogAnomaly<'a>> {
+    let mut incomplete = vec![];
+    // A message that is at another offset than the acknowledged one breaks another rule.
+    let anywhere = LazyCell::new(|| shown.anywhere());
+    for writer in &history.operations {
+        if let LogAction::Send { key, message, offset: Some(offset) } = &writer.action
+            && logs[*key].reads.contains_key(message)
+        {
+            let nodes = shown.without(*key, *offset, message);
+            let nodes = nodes.filter(|node| !anywhere.contains(&(*key, *node, message)));
+            let faults = nodes.map(|node| LogFault::Incomplete { message, writer, node });
+            incomplete.extend(faults.map(|fault| LogAnomaly { key: *key, fault }));
+        }
+    }
+    incomplete
+}
+
+/// Whoever reads on to a message has read those before it. Of a message at several offsets, the last one
+/// counts if it is missing, and the first one if it was read.
+fn lost<'a>(log: &KnownLog<'a>) -> Vec<LogFault<'a>> {
+    let first = |message: &LogMessage| log.indices.get(message)?.first().copied();
+    let last = |message: &LogMessage| log.indices.get(message)?.last().copied();
+    let read = log.reads.iter().filter_map(|(message, reader)| Some((first(message)?, *reader)));
+    let Some((max_read_index, max_read)) = read.max_by_key(|(index, _)| *index) else {
+        return vec![];
+    };
+    let lost = log.unseen().filter(|(message, _)| last(message) <= Some(max_read_index));
+    let fault =
+        |(message, writer)| LogFault::LostWrite { message, writer, max_read_index, max_read };
+    lost.map(fault).collect()
+}
+
+/// Whatever is read was sent before, and not refused. A message can break both.
+fn impossible<'a>(
+    history: &'a LogHistory<'a>,
+    logs: &[KnownLog<'a>],
+) -> impl Iterator<Item = LogAnomaly<'a>> {
+    polls(history).flat_map(move |(reader, key, entries)| {
+        entries.iter().flat_map(move |(offset, message)| {
+            let reasons = match logs[key].sends.get(message).copied() {
+                None => [Some(Impossible::NeverSent), None],
+                Some(send) => {
+                    let failed = send.ending() == Kind::Fail;
+                    let not_yet_sent = reader.completion.index < send.invocation.index;
+                    [
+                        failed.then_some(Impossible::Failed(send)),
+                        not_yet_sent.then_some(Impossible::NotYetSent(send)),
+                    ]
+                }
+            };
+            reasons.into_iter().flatten().map(move |why| {
+                let fault = LogFault::Impossible { message, offset: *offset, reader, why };
+                LogAnomaly { key, fault }
+            })
+        })
+    })
+}
+
+/// Every poll that ended ok, with each key that it listed.
+fn polls<'a>(
+    history: &'a LogHistory<'a>,
+) -> impl Iterator<Item = (&'a LogOperation<'a>, usize, &'a Entries)> {
+    history.operations.iter().flat_map(|operation| {
+        let polled = if let LogAction::Poll(polled) = &operation.action { &**polled } else { &[] };
+        polled.iter().map(move |(key, entries)| (operation, *key, entries))
+    })
+}
+
+/// Where a process is in the logs that it was assigned, by key.
+#[derive(Default)]
+struct ProcessProgress<'a> {
+    /// The last poll that listed the key, and its last message, if it had one.
+    polled: BTreeMap<usize, (Option<Entry<'a>>, &'a LogOperation<'a>)>,
+    /// The last message that it sent to the key.
+    sent: BTreeMap<usize, (Entry<'a>, &'a LogOperation<'a>)>,
+}
+
+/// Polls go on where they were, one message after the other, and sends never go back.
+fn jumps<'a>(history: &'a LogHistory<'a>, logs: &[KnownLog<'a>]) -> Vec<LogAnomaly<'a>> {
+    let mut jumps = vec![];
+    let mut compare = |key: usize, step, from: Entry<'a>, to: Entry<'a>, operations| {
+        let delta = logs[key].distance(from.1, to.1).unwrap_or(1);
+        if delta < 1 || (delta > 1 && step != Succession::BetweenSends) {
+            let fault = LogFault::Jump { step, from, to, delta, operations };
+            jumps.push(LogAnomaly { key, fault });
+        }
+    };
+    let mut processes: BTreeMap<Process, ProcessProgress> = BTreeMap::new();
+    for operation in &history.operations {
+        let progress = processes.entry(operation.process).or_default();
+        match &operation.action {
+            LogAction::Send { key, message, offset } if operation.ending() != Kind::Fail => {
+                let sent = (*offset, message);
+                if let Some((last, earlier)) = progress.sent.insert(*key, (sent, operation)) {
+                    compare(*key, Succession::BetweenSends, last, sent, [earlier, operation]);
+                }
+            }
+            LogAction::Poll(polled) => {
+                for (key, entries) in polled {
+                    let entries =
+                        || entries.iter().map(|(offset, message)| (Some(*offset), message));
+                    let now = (entries().next_back(), operation);
+                    let before = progress.polled.insert(*key, now);
+                    if let (Some((Some(last), earlier)), Some(first)) = (before, entries().next()) {
+                        let operations = [earlier, operation];
+                        compare(*key, Succession::BetweenPolls, last, first, operations);
+                    }
+                    for (one, next) in entries().zip(entries().skip(1)) {
+                        compare(*key, Succession::WithinPoll, one, next, [operation, operation]);
+                    }
+                }
+            }
+            LogAction::Assign { keys, .. } if operation.ending() != Kind::Fail => {
+                progress.polled.retain(|key, _| keys.contains(key));
+                progress.sent.retain(|key, _| keys.contains(key));
+            }
+            LogAction::Send { .. } | LogAction::Assign { .. } | LogAction::Crash => {}
+        }
+    }
+    jumps
+}

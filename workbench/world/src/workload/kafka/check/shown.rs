@@ -1,0 +1,65 @@
+//! What each node has shown of each log. One reader anywhere is enough for Jepsen's check, so it passes a node
+//! that never shows what another one took in.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::record::history::Kind;
+use crate::workload::kafka::log_history::{LogAction, LogHistory};
+use crate::workload::kafka::message::LogMessage;
+
+/// What the polls of each node returned.
+#[derive(Debug)]
+pub struct ShownLogs<'a> {
+    /// By key and node, each message after its offset.
+    messages: BTreeMap<(usize, usize), BTreeSet<(i64, &'a LogMessage)>>,
+    /// The nodes that answered a poll of the final phase. What others would have shown is unknown.
+    pub nodes: BTreeSet<usize>,
+}
+
+impl<'a> ShownLogs<'a> {
+    /// Goes through the polls of `history`.
+    pub fn new(history: &'a LogHistory<'a>) -> ShownLogs<'a> {
+        let mut shown = ShownLogs { messages: BTreeMap::new(), nodes: BTreeSet::new() };
+        for operation in &history.operations {
+            let LogAction::Poll(polled) = &operation.action else { continue };
+            for (key, entries) in polled {
+                let entries = entries.iter().map(|(offset, message)| (*offset, message));
+                shown.messages.entry((*key, operation.node)).or_default().extend(entries);
+            }
+            if operation.invocation.is_final && operation.ending() == Kind::Ok {
+                shown.nodes.insert(operation.node);
+            }
+        }
+        shown
+    }
+
+    /// What a node has shown at an offset.
+    pub fn at(&self, key: usize, node: usize, offset: i64) -> impl Iterator<Item = &'a LogMessage> {
+        static LEAST: LogMessage = LogMessage::Number(0);
+        let messages = self.messages.get(&(key, node)).into_iter();
+        let messages = messages.flat_map(move |messages| messages.range((offset, &LEAST)..));
+        messages.take_while(move |(other, _)| *other == offset).map(|(_, message)| *message)
+    }
+
+    /// Every message with its key and a node that has shown it.
+    pub fn anywhere(&self) -> BTreeSet<(usize, usize, &'a LogMessage)> {
+        let shown = self.messages.iter().flat_map(|((key, node), messages)| {
+            messages.iter().map(|(_, message)| (*key, *node, *message))
+        });
+        shown.collect()
+    }
+
+    /// The nodes that never showed a message at that offset.
+    pub fn without(
+        &self,
+        key: usize,
+        offset: i64,
+        message: &'a LogMessage,
+    ) -> impl Iterator<Item = usize> {
+        let lacks = move |node: &usize| {
+            let messages = self.messages.get(&(key, *node));
+            !messages.is_some_and(|messages| messages.contains(&(offset, message)))
+        };
+        self.nodes.iter().copied().filter(lacks)
+    }
+}

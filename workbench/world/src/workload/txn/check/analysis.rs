@@ -1,0 +1,151 @@
+//! The check of a history of transactions: what it found, and what shows it.
+
+use std::collections::BTreeMap;
+
+use super::anomaly::{Anomaly, CycleKind, TransactionOrder};
+use super::cycles::CycleName;
+use super::evidence::{Contradiction, Dependency, Evidence, Findings};
+use super::graph::{Relation, Version};
+use super::transaction::{Access, StepId, Transactions};
+use super::{cycles, graph, lists, registers};
+use crate::record::history::History;
+use crate::workload::txn::objects::Objects;
+
+/// What a check of transactions found.
+#[derive(Debug)]
+pub struct Analysis {
+    /// The transactions that were checked.
+    pub transactions: Transactions,
+    /// Each anomaly with all that shows it.
+    pub anomalies: BTreeMap<Anomaly, Vec<Evidence>>,
+    /// Why there is no verdict, if the replies contradict what the check relies on.
+    pub contradiction: Option<Contradiction>,
+}
+
+/// Finds the anomalies of `history`. Cycles may be closed by that `order`.
+pub fn analyse(history: &History, objects: Objects, order: Option<TransactionOrder>) -> Analysis {
+    let transactions = Transactions::of(history, objects == Objects::Lists);
+    let findings = match objects {
+        Objects::Registers => registers::check(&transactions),
+        Objects::Lists => lists::check(&transactions),
+    };
+    let mut anomalies = BTreeMap::new();
+    let contradiction = match findings {
+        Ok(Findings { anomalies: found, versions }) => {
+            let found = found.into_iter().filter(|(_, cases)| !cases.is_empty());
+            anomalies.extend(found);
+            Dependencies { transactions: &transactions, versions, objects, order }
+                .check(&mut anomalies);
+            None
+        }
+        Err(contradiction) => Some(contradiction),
+    };
+    Analysis { transactions, anomalies, contradiction }
+}
+
+/// What makes transactions depend on each other.
+struct Dependencies<'a> {
+    transactions: &'a Transactions,
+    versions: Vec<Version>,
+    objects: Objects,
+    order: Option<TransactionOrder>,
+}
+
+impl Dependencies<'_> {
+    /// Adds the cycles, and what there is to say if there is nothing to look at.
+    fn check(&self, anomalies: &mut BTreeMap<Anomaly, Vec<Evidence>>) {
+        let all = &self.transactions.all;
+        let graph = graph::build(all, &self.versions, self.objects, self.order);
+        let is_ordered = self.order == Some(TransactionOrder::Realtime)
+            && self.transactions.ok().next().is_some();
+        if !is_ordered && graph.edge_weights().all(Option::is_none) {
+            anomalies.insert(Anomaly::EmptyGraph, vec![Evidence::Certain]);
+        }
+        let name_of = |cycle: &[usize]| name(&self.links(cycle));
+        let cycles = cycles::find(&graph, all.len(), self.order, &name_of);
+        for cycle in cycles.found {
+            let links = self.links(&cycle);
+            let (kind, order) = name(&links);
+            anomalies.entry(Anomaly::Cycle(kind, order)).or_default().push(Evidence::Cycle(links));
+        }
+        for (kind, order) in cycles.exist {
+            let anomaly = Anomaly::CycleExists(kind, order);
+            let is_ruled_out = |model| anomalies.keys().any(|found| found.is_forbidden_by(model));
+            if !anomaly.forbidden_by().iter().copied().all(is_ruled_out) {
+                anomalies.insert(anomaly, vec![Evidence::Certain]);
+            }
+        }
+        if cycles.is_cut_short {
+            anomalies.insert(Anomaly::SearchLimit, vec![Evidence::Certain]);
+        }
+    }
+
+    /// Why each transaction of a cycle comes before the next.
+    fn links(&self, cycle: &[usize]) -> Vec<Dependency> {
+        let next = cycle.iter().cycle().skip(1);
+        cycle.iter().zip(next).filter_map(|(before, after)| self.link(*before, *after)).collect()
+    }
+
+    /// Why a transaction comes before another, if it does. Of several reasons, the first counts in the order
+    /// in which Elle looks for them.
+    fn link(&self, before: usize, after: usize) -> Option<Dependency> {
+        let mut links = vec![];
+        for (step, operation) in self.transactions.all[before].steps().iter().enumerate() {
+            let place = StepId { transaction: before, step };
+            let mut add = |relation, own: &[StepId], others: &[StepId]| {
+                let first = others.partition_point(|other| other.transaction < after);
+                let other = others.get(first).filter(|other| other.transaction == after);
+                if let Some(&after) = other.filter(|_| own.binary_search(&place).is_ok()) {
+                    links.push(Dependency { relation, before: place, after });
+                }
+            };
+            match &operation.access {
+                Access::Write(value) => {
+                    let Version { writers, readers, overwriters } = &self.versions[*value];
+                    add(Relation::WriteRead, writers, readers);
+                    add(Relation::WriteWrite, writers, overwriters);
+                }
+                Access::Read(shown) => {
+                    let version = self.transactions.known.version(operation.key, shown);
+                    let Version { readers, overwriters, .. } = &self.versions[version];
+                    add(Relation::ReadWrite, readers, overwriters);
+                }
+            }
+        }
+        let is_later = |link: &Dependency| match (self.objects, link.relation) {
+            (_, Relation::ReadWrite) => 2,
+            (Objects::Registers, Relation::WriteWrite) | (Objects::Lists, Relation::WriteRead) => 1,
+            _ => 0,
+        };
+        links
+            .into_iter()
+            .min_by_key(|link| (is_later(link), *link))
+            .or_else(|| self.ordered(before, after))
+    }
+
+    /// The order of two transactions that has nothing to do with what they did, if it counts.
+    fn ordered(&self, before: usize, after: usize) -> Option<Dependency> {
+        let [first, second] = [before, after].map(|place| &self.transactions.all[place]);
+        let relation = Relation::Ordered(self.order.filter(|_| first.is_before(second))?);
+        let place = |transaction| StepId { transaction, step: 0 };
+        Some(Dependency { relation, before: place(before), after: place(after) })
+    }
+}
+
+/// What a cycle is that is made of these links.
+fn name(links: &[Dependency]) -> CycleName {
+    let is_read = |link: &Dependency| link.relation == Relation::ReadWrite;
+    let mut pairs = links.iter().zip(links.iter().cycle().skip(1));
+    let kind = match links.iter().copied().filter(is_read).count() {
+        0 if links.iter().any(|link| link.relation == Relation::WriteRead) => CycleKind::Flow,
+        0 => CycleKind::Writes,
+        1 => CycleKind::OneOverwritten,
+        _ if pairs.any(|(link, next)| is_read(link) && is_read(next)) => CycleKind::Overwritten,
+        _ => CycleKind::SomeOverwritten,
+    };
+    let orders = links.iter().filter_map(|link| match link.relation {
+        Relation::Ordered(order) => Some(order),
+        _ => None,
+    });
+    (kind, orders.max())
+}

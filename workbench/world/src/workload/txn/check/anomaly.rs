@@ -1,0 +1,233 @@
+//! The anomalies that transactions can show, by their names in Elle, and which models forbid them.
+
+use CycleKind::*;
+use TransactionOrder::*;
+
+use crate::workload::txn::model::Model;
+use crate::workload::txn::model::Model::*;
+
+/// Something that some model forbids. What is easiest to understand comes first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Anomaly {
+    /// A read of what an aborted transaction wrote.
+    AbortedRead,
+    /// A read of what its writer overwrote in the same transaction.
+    IntermediateRead,
+    /// A read that does not fit what its own transaction read or wrote before.
+    Internal,
+    /// A read of what its own transaction appends only later.
+    FutureRead,
+    /// A list has an element twice.
+    DuplicateElements,
+    /// Two lists read of one key, of which neither is the beginning of the other.
+    IncompatibleOrder,
+    /// An element of an aborted transaction before one of a committed one. Never alone: the list that shows it
+    /// is an aborted read, too. Registers have no order that could show it.
+    DirtyUpdate,
+    /// Two transactions that both read the same value of a key, and then wrote that key.
+    LostUpdate,
+    /// The values of one key follow each other in a circle.
+    CyclicVersions,
+    /// Transactions that each come before the next, in a circle.
+    Cycle(CycleKind, Option<TransactionOrder>),
+    /// A circle of this kind, where none was found that could be named so.
+    CycleExists(CycleKind, Option<TransactionOrder>),
+    /// A reply with other keys, or other writes, than its request. Maelstrom does not ask, nor about the next two.
+    AlteredReply,
+    /// A read of a value that no client had asked to be written.
+    UnwrittenValue,
+    /// A read of null, though a write of the key had been acknowledged.
+    MissingWrite,
+    /// A key that nodes return with different values in the end. Maelstrom reads nothing then.
+    Diverged,
+    /// An acknowledged write that is gone in the end, though its node had seen what is there instead.
+    LostWrite,
+    /// No transaction depends on another: there is nothing to judge.
+    EmptyGraph,
+    /// The search for cycles was given up.
+    SearchLimit,
+}
+
+/// What a cycle consists of, from the gravest on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum CycleKind {
+    /// Of writes alone.
+    Writes,
+    /// Of writes, and reads of what was written.
+    Flow,
+    /// The same, and a single read of what was then overwritten.
+    OneOverwritten,
+    /// Several such reads, no two of which follow each other.
+    SomeOverwritten,
+    /// Such reads in any number and place.
+    Overwritten,
+}
+
+/// An order that transactions have without regard to what they do.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum TransactionOrder {
+    /// That of each client's process.
+    Process,
+    /// That of time: one had ended before the other began.
+    Realtime,
+}
+
+impl CycleKind {
+    /// All of them, in order.
+    pub const ALL: [CycleKind; 5] = [
+        CycleKind::Writes,
+        CycleKind::Flow,
+        CycleKind::OneOverwritten,
+        CycleKind::SomeOverwritten,
+        CycleKind::Overwritten,
+    ];
+
+    /// Whether a cycle of this kind is one of the `other` kind as well.
+    pub fn is_a(self, other: CycleKind) -> bool {
+        self <= other && (self <= CycleKind::Flow) == (other <= CycleKind::Flow)
+    }
+}
+
+impl Anomaly {
+    /// The weakest models that forbid it. All that imply one of them forbid it, too.
+    pub fn forbidden_by(self) -> &'static [Model] {
+        match self {
+            Anomaly::CyclicVersions | Anomaly::DuplicateElements => &[ReadUncommitted],
+            Anomaly::IncompatibleOrder
+            | Anomaly::DirtyUpdate
+            | Anomaly::AbortedRead
+            | Anomaly::IntermediateRead
+            | Anomaly::FutureRead => &[ReadCommitted],
+            Anomaly::Internal => &[ReadAtomic],
+            Anomaly::LostUpdate => &[CursorStability, UpdateAtomic],
+            Anomaly::Cycle(kind, order) | Anomaly::CycleExists(kind, order) => {
+                match (kind, order) {
+                    (Writes, None) => &[ReadUncommitted],
+                    (Flow, None) => &[ReadCommitted],
+                    (OneOverwritten, None) => &[ConsistentView, RepeatableRead],
+                    (SomeOverwritten, None) => &[RepeatableRead, SnapshotIsolation],
+                    (Overwritten, None) => &[RepeatableRead],
+                    (Writes, Some(Process)) => &[StrongSessionReadUncommitted],
+                    (Flow, Some(Process)) => &[StrongSessionReadCommitted],
+                    (OneOverwritten | SomeOverwritten, Some(Process)) => {
+                        &[StrongSessionSnapshotIsolation]
+                    }
+                    (Overwritten, Some(Process)) => &[StrongSessionSerializable],
+                    (Writes, Some(Realtime)) => &[StrongReadUncommitted],
+                    (Flow, Some(Realtime)) => &[StrongReadCommitted],
+                    (OneOverwritten | SomeOverwritten, Some(Realtime)) => {
+                        &[StrongSnapshotIsolation]
+                    }
+                    (Overwritten, Some(Realtime)) => &[StrictSerializable],
+                }
+            }
+            Anomaly::AlteredReply
+            | Anomaly::UnwrittenValue
+            | Anomaly::MissingWrite
+            | Anomaly::Diverged
+            | Anomaly::LostWrite
+            | Anomaly::EmptyGraph
+            | Anomaly::SearchLimit => &[],
+        }
+    }
+
+    /// Elle's name for it.
+    pub fn name(self) -> &'static str {
+        match self {
+            Anomaly::AbortedRead => "G1a",
+            Anomaly::IntermediateRead => "G1b",
+            Anomaly::Internal => "internal",
+            Anomaly::FutureRead => "future-read",
+            Anomaly::DuplicateElements => "duplicate-elements",
+            Anomaly::IncompatibleOrder => "incompatible-order",
+            Anomaly::DirtyUpdate => "dirty-update",
+            Anomaly::LostUpdate => "lost-update",
+            Anomaly::CyclicVersions => "cyclic-versions",
+            Anomaly::Cycle(Writes, None) => "G0",
+            Anomaly::Cycle(Writes, Some(Process)) => "G0-process",
+            Anomaly::Cycle(Writes, Some(Realtime)) => "G0-realtime",
+            Anomaly::Cycle(Flow, None) => "G1c",
+            Anomaly::Cycle(Flow, Some(Process)) => "G1c-process",
+            Anomaly::Cycle(Flow, Some(Realtime)) => "G1c-realtime",
+            Anomaly::Cycle(OneOverwritten, None) => "G-single-item",
+            Anomaly::Cycle(OneOverwritten, Some(Process)) => "G-single-item-process",
+            Anomaly::Cycle(OneOverwritten, Some(Realtime)) => "G-single-item-realtime",
+            Anomaly::Cycle(SomeOverwritten, None) => "G-nonadjacent-item",
+            Anomaly::Cycle(SomeOverwritten, Some(Process)) => "G-nonadjacent-item-process",
+            Anomaly::Cycle(SomeOverwritten, Some(Realtime)) => "G-nonadjacent-item-realtime",
+            Anomaly::Cycle(Overwritten, None) => "G2-item",
+            Anomaly::Cycle(Overwritten, Some(Process)) => "G2-item-process",
+            Anomaly::Cycle(Overwritten, Some(Realtime)) => "G2-item-realtime",
+            Anomaly::CycleExists(Writes, None) => "PL-1-cycle-exists",
+            Anomaly::CycleExists(Writes, Some(Process)) => "strong-session-PL-1-cycle-exists",
+            Anomaly::CycleExists(Writes, Some(Realtime)) => "strong-PL-1-cycle-exists",
+            Anomaly::CycleExists(Flow, None) => "PL-2-cycle-exists",
+            Anomaly::CycleExists(Flow, Some(Process)) => "strong-session-PL-2-cycle-exists",
+            Anomaly::CycleExists(Flow, Some(Realtime)) => "strong-PL-2-cycle-exists",
+            Anomaly::CycleExists(OneOverwritten | SomeOverwritten, None) => "PL-SI-cycle-exists",
+            Anomaly::CycleExists(OneOverwritten | SomeOverwritten, Some(Process)) => {
+                "strong-session-snapshot-isolation-cycle-exists"
+            }
+            Anomaly::CycleExists(OneOverwritten | SomeOverwritten, Some(Realtime)) => {
+                "strong-snapshot-isolation-cycle-exists"
+            }
+            Anomaly::CycleExists(Overwritten, None) => "PL-2.99-cycle-exists",
+            Anomaly::CycleExists(Overwritten, Some(Process)) => {
+                "strong-session-serializable-cycle-exists"
+            }
+            Anomaly::CycleExists(Overwritten, Some(Realtime)) => "PL-SS-cycle-exists",
+            Anomaly::AlteredReply => "altered-reply",
+            Anomaly::UnwrittenValue => "unwritten-value",
+            Anomaly::MissingWrite => "missing-write",
+            Anomaly::Diverged => "diverged",
+            Anomaly::LostWrite => "lost-write",
+            Anomaly::EmptyGraph => "empty-transaction-graph",
+            Anomaly::SearchLimit => "cycle-search-timeout",
+        }
+    }
+
+    /// What people call it.
+    pub fn noun(self) -> &'static str {
+        match self {
+            Anomaly::CyclicVersions => "circular version order",
+            Anomaly::DuplicateElements => "duplicated element",
+            Anomaly::IncompatibleOrder => "incompatible order",
+            Anomaly::DirtyUpdate => "dirty update",
+            Anomaly::AbortedRead => "aborted read",
+            Anomaly::IntermediateRead => "intermediate read",
+            Anomaly::FutureRead => "future read",
+            Anomaly::Internal => "inconsistent read",
+            Anomaly::LostUpdate => "lost update",
+            Anomaly::Cycle(kind, None) | Anomaly::CycleExists(kind, None) => match kind {
+                Writes => "write cycle",
+                Flow => "circular information flow",
+                OneOverwritten => "read skew",
+                SomeOverwritten => "long fork",
+                Overwritten => "write skew",
+            },
+            Anomaly::Cycle(kind, Some(_)) | Anomaly::CycleExists(kind, Some(_)) => match kind {
+                Writes => "misordered write",
+                Flow => "misordered read",
+                OneOverwritten | SomeOverwritten | Overwritten => "stale read",
+            },
+            Anomaly::AlteredReply => "altered reply",
+            Anomaly::UnwrittenValue => "unwritten value",
+            Anomaly::MissingWrite => "missing write",
+            Anomaly::Diverged => "diverged key",
+            Anomaly::LostWrite => "lost write",
+            Anomaly::EmptyGraph => "empty history",
+            Anomaly::SearchLimit => "unfinished search",
+        }
+    }
+
+    /// Whether no model forbids it, but the workbench's own flags do.
+    pub fn is_only_of_flags(self) -> bool {
+        let is_about_the_check = matches!(self, Anomaly::EmptyGraph | Anomaly::SearchLimit);
+        self.forbidden_by().is_empty() && !is_about_the_check
+    }
+
+    /// Whether a run that is to satisfy `model` must not show it.
+    pub fn is_forbidden_by(self, model: Model) -> bool {
+        self.forbidden_by().iter().any(|weakest| model.implies(*weakest))
+    }
+}

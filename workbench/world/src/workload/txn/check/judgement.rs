@@ -1,0 +1,74 @@
+//! What the anomalies of a history mean for the models that it was to satisfy.
+
+use std::collections::BTreeSet;
+
+use clap::ValueEnum;
+
+use super::analysis::Analysis;
+use super::anomaly::{Anomaly, CycleKind, TransactionOrder};
+use crate::checker::Verdict;
+use crate::workload::txn::model::Model;
+use crate::workload::txn::objects::Objects;
+
+/// Whether a history satisfies the models that it was to satisfy, and which ones it does not.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Judgement {
+    /// Invalid if one of those models forbids something that was found.
+    pub verdict: Verdict,
+    /// What made the verdict so.
+    pub reported: Vec<Anomaly>,
+    /// The weakest models that anything found rules out.
+    pub ruled_out: BTreeSet<Model>,
+    /// The stronger ones, which are ruled out with them.
+    pub also_ruled_out: BTreeSet<Model>,
+}
+
+/// The order that decides whether a history satisfies all of `models`.
+pub fn order(models: &[Model]) -> Option<TransactionOrder> {
+    let any_implies = |weakest| models.iter().any(|model| model.implies(weakest));
+    match () {
+        () if any_implies(Model::StrongReadUncommitted) => Some(TransactionOrder::Realtime),
+        () if any_implies(Model::StrongSessionReadUncommitted) => Some(TransactionOrder::Process),
+        () => None,
+    }
+}
+
+/// Holds what was found against `models`. If it is to be `strict`, replies must fit what was asked, too, which
+/// Maelstrom does not demand.
+pub fn judge(analysis: &Analysis, objects: Objects, models: &[Model], strict: bool) -> Judgement {
+    let is_forbidden = |anomaly: Anomaly| match anomaly {
+        Anomaly::AlteredReply | Anomaly::UnwrittenValue => strict,
+        Anomaly::MissingWrite | Anomaly::Diverged | Anomaly::LostWrite => true,
+        _ => models.iter().any(|model| anomaly.is_forbidden_by(*model)),
+    };
+    let found = || analysis.anomalies.keys().copied();
+    let mut reported: Vec<Anomaly> = found().filter(|anomaly| is_forbidden(*anomaly)).collect();
+    let is_invalid = !reported.is_empty();
+    reported.extend(found().filter(|anomaly| *anomaly == Anomaly::EmptyGraph));
+    // Where registers are concerned, Elle does not mention a search that was given up.
+    let is_undecided = objects == Objects::Lists
+        && !is_invalid
+        && found().any(|anomaly| anomaly == Anomaly::SearchLimit)
+        && is_forbidden(Anomaly::Cycle(CycleKind::OneOverwritten, None));
+    reported.extend(is_undecided.then_some(Anomaly::SearchLimit));
+
+    let models = Model::value_variants().iter().copied();
+    let out = models.filter(|model| found().any(|anomaly| anomaly.is_forbidden_by(*model)));
+    let out: BTreeSet<Model> = out.collect();
+    let is_weakest =
+        |model: &Model| !out.iter().any(|other| other != model && model.implies(*other));
+    let (ruled_out, also_ruled_out) = out.iter().partition(|model| is_weakest(model));
+    Judgement {
+        verdict: match reported.as_slice() {
+            _ if analysis.contradiction.is_some() => Verdict::Unknown,
+            [] => Verdict::Valid,
+            // Under Maelstrom, registers with nothing to judge are invalid.
+            [Anomaly::EmptyGraph] if objects == Objects::Registers => Verdict::Invalid,
+            _ if is_invalid => Verdict::Invalid,
+            _ => Verdict::Unknown,
+        },
+        reported,
+        ruled_out,
+        also_ruled_out,
+    }
+}

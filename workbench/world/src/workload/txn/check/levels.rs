@@ -1,0 +1,118 @@
+//! The strongest consistency models that a run can have kept. That nothing speaks against a model does not say so:
+//! there must be an order that explains the run.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use clap::ValueEnum;
+
+use super::analysis::Analysis;
+use super::anomaly::TransactionOrder;
+use super::judgement::order;
+use super::replication::is_altered;
+use super::search::{OrderOutcome, search};
+use super::transaction::ValueId;
+use crate::text::listed;
+use crate::workload::txn::model::Model;
+use crate::workload::txn::model::Model::*;
+use crate::workload::txn::objects::Objects;
+
+/// What is known of the models that a run can have kept.
+#[derive(Debug, Default)]
+pub struct Levels {
+    /// The strongest models that it can have kept.
+    pub kept: BTreeSet<Model>,
+    /// The strongest models that no order of its transactions explains, though no anomaly shows it.
+    pub unexplained: BTreeSet<Model>,
+    /// Whether it may have kept a stronger one, too.
+    pub is_least: bool,
+    /// Why that is not known, if a search was to tell.
+    pub undecided: Option<&'static str>,
+}
+
+/// For each order the model that asks for one that explains everything, the strongest first.
+const SERIAL: [(Model, Option<TransactionOrder>); 3] = [
+    (StrictSerializable, Some(TransactionOrder::Realtime)),
+    (StrongSessionSerializable, Some(TransactionOrder::Process)),
+    (Serializable, None),
+];
+
+/// Those that say nothing about a value once it is overwritten. Where no anomaly forbids them, the order in which
+/// transactions read from each other explains the run.
+const WITHOUT_SNAPSHOTS: [Model; 6] = [
+    ReadUncommitted,
+    ReadCommitted,
+    StrongSessionReadUncommitted,
+    StrongSessionReadCommitted,
+    StrongReadUncommitted,
+    StrongReadCommitted,
+];
+
+impl Levels {
+    /// What is known of a run that was checked for `models`.
+    pub fn of(analysis: &Analysis, objects: Objects, models: &[Model]) -> Levels {
+        let Analysis { transactions, anomalies, contradiction } = analysis;
+        let is_ruled_out =
+            |model: Model| anomalies.keys().any(|found| found.is_forbidden_by(model));
+        let mut levels = Levels::default();
+        if contradiction.is_some() || transactions.ok().any(|(_, ok)| is_altered(ok)) {
+            levels.undecided = Some("replies do not fit what was asked");
+            return levels;
+        }
+        let known = &transactions.known;
+        let is_made_up =
+            |value: &ValueId| known.values[*value].asked.is_none() && !known.is_initial(*value);
+        if transactions.reads().flat_map(|(_, _, shown)| shown).any(is_made_up) {
+            return levels;
+        }
+        let looked_for = [None, order(models)];
+        let plain = WITHOUT_SNAPSHOTS.into_iter().filter(|model| !is_ruled_out(*model));
+        let mut kept: BTreeSet<Model> =
+            plain.filter(|model| looked_for.contains(&order(&[*model]))).collect();
+        for (model, order) in SERIAL.into_iter().filter(|(model, _)| !is_ruled_out(*model)) {
+            match search(transactions, objects, order) {
+                OrderOutcome::Explained => kept.extend([model]),
+                OrderOutcome::Unexplained => {
+                    levels.unexplained.insert(model);
+                    continue;
+                }
+                OrderOutcome::GivenUp => {
+                    levels.undecided = Some("too many transactions to try all orders");
+                }
+            }
+            break;
+        }
+        let is_strongest =
+            |model: &&Model| !kept.iter().any(|other| other != *model && other.implies(**model));
+        levels.kept = kept.iter().filter(is_strongest).copied().collect();
+        let mut all = Model::value_variants().iter().filter(|model| **model < Causal);
+        levels.is_least = all.any(|model| {
+            !is_ruled_out(*model) && !levels.is_unexplained(*model) && !levels.can_have_kept(*model)
+        });
+        levels
+    }
+
+    /// Whether the run can have kept that model.
+    pub fn can_have_kept(&self, model: Model) -> bool {
+        self.kept.iter().any(|kept| kept.implies(model))
+    }
+
+    /// Whether no order explains the run as that model demands it, though no anomaly shows it.
+    pub fn is_unexplained(&self, model: Model) -> bool {
+        self.unexplained.iter().any(|unexplained| model.implies(*unexplained))
+    }
+}
+
+/// `serializable`, `at least read-committed`, `not decided: …`
+impl fmt::Display for Levels {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let kept = listed(self.kept.iter().map(|model| model.name()));
+        match (self.undecided, self.is_least) {
+            (Some(why), _) if self.kept.is_empty() => write!(f, "not decided: {why}"),
+            (Some(why), _) => write!(f, "not decided: {why}; at least {kept}"),
+            (None, _) if self.kept.is_empty() => f.write_str("none"),
+            (None, true) => write!(f, "at least {kept}"),
+            (None, false) => f.write_str(&kept),
+        }
+    }
+}

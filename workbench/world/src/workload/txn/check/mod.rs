@@ -1,0 +1,102 @@
+//! Judges transactions: by their dependencies, as Elle does, by what nodes show of each other, and by the final reads.
+
+pub mod analysis;
+pub mod anomaly;
+mod cycles;
+mod elle;
+mod endings;
+pub mod evidence;
+pub mod graph;
+mod judgement;
+pub mod levels;
+mod lists;
+mod reads;
+mod registers;
+mod replication;
+mod search;
+#[cfg(test)]
+mod tests;
+pub mod transaction;
+
+use std::sync::OnceLock;
+use std::time::Duration;
+
+use self::analysis::{Analysis, analyse};
+use self::anomaly::{Anomaly, CycleKind};
+use self::elle::Writer;
+use self::judgement::{Judgement, judge, order};
+use self::levels::Levels;
+use self::replication::Replication;
+use super::model::Model;
+use super::objects::Objects;
+use crate::edn::Edn;
+use crate::workload::Input;
+
+/// How many entries of each anomaly are in `results.edn`.
+const MAX_ENTRIES: usize = 32;
+
+/// What the check of transactions found.
+#[derive(Debug)]
+pub struct TransactionResults {
+    pub objects: Objects,
+    pub models: Vec<Model>,
+    pub analysis: Analysis,
+    pub judgement: Judgement,
+    /// Looked for when somebody wants to know.
+    pub levels: OnceLock<Levels>,
+    /// What the final reads returned, in words, if there were any.
+    pub final_reads: Option<String>,
+    /// For how long a node could have known of a write at most, and still returned null.
+    pub staleness: Duration,
+    /// Who never showed whose writes, by name.
+    pub never_shown: Vec<(String, String)>,
+    /// `:anomalies` in `results.edn`.
+    pub entries: Edn,
+}
+
+/// Checks the transactions of a run.
+pub fn check(objects: Objects, input: &Input) -> TransactionResults {
+    let models = input.options.consistency_models();
+    let mut analysis = analyse(input.history, objects, order(&models));
+    let max_staleness = input.options.max_staleness.map(Duration::from_millis);
+    let Replication { anomalies, staleness, never_shown } =
+        replication::check(input.history, &analysis.transactions, objects, max_staleness);
+    let endings =
+        endings::check(input.history, &analysis.transactions, objects, input.nodes.count());
+    let final_reads = (endings.read + endings.unread > 0).then(|| endings.to_string());
+    for (anomaly, evidence) in anomalies.into_iter().chain(endings.anomalies) {
+        if !evidence.is_empty() {
+            analysis.anomalies.entry(anomaly).or_default().extend(evidence);
+        }
+    }
+    if analysis.anomalies.contains_key(&Anomaly::Cycle(CycleKind::Writes, None)) {
+        analysis.anomalies.remove(&Anomaly::CycleExists(CycleKind::Writes, None));
+    }
+    let judgement = judge(&analysis, objects, &models, input.strict);
+    let (nodes, history, transactions) = (input.nodes, input.history, &analysis.transactions);
+    let writer = Writer { nodes, history, transactions, objects };
+    let entries = judgement.reported.iter().map(|anomaly| {
+        let evidence = &analysis.anomalies[anomaly];
+        let entries =
+            evidence.iter().take(MAX_ENTRIES).map(|evidence| writer.write(*anomaly, evidence));
+        (
+            anomaly.name(),
+            if *anomaly == Anomaly::EmptyGraph { Edn::Bool(true) } else { Edn::list(entries) },
+        )
+    });
+    let entries = Edn::map(entries);
+    let name = |node: usize| nodes[node].to_owned();
+    let never_shown = never_shown.into_iter().map(|(writer, reader)| (name(writer), name(reader)));
+    let never_shown = never_shown.collect();
+    TransactionResults {
+        objects,
+        models,
+        analysis,
+        judgement,
+        levels: OnceLock::new(),
+        final_reads,
+        staleness,
+        never_shown,
+        entries,
+    }
+}

@@ -1,0 +1,186 @@
+//! What nodes show of each other's writes. Maelstrom does not ask: it passes a node that tells the others
+//! nothing, and one that sends every request back unchanged.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use super::anomaly::Anomaly;
+use super::evidence::Evidence;
+use super::transaction::{Access, MicroOperation, StepId, Transaction, Transactions};
+use crate::record::history::{History, Kind, Process};
+use crate::record::outages::outages;
+use crate::time::Time;
+use crate::workload::txn::objects::Objects;
+
+/// How long the network must have been whole before a node is expected to show others' writes, if the flags do
+/// not say it.
+const MAX_STALENESS: Duration = Duration::from_secs(1);
+
+/// How many values a node must have returned since then, none of them by a certain other node, before that is
+/// no coincidence.
+const MIN_READS: usize = 100;
+
+/// What nodes showed of each other's writes.
+#[derive(Debug, Default)]
+pub struct Replication {
+    /// What is wrong with what nodes returned, compared with what clients had asked for.
+    pub anomalies: Vec<(Anomaly, Vec<Evidence>)>,
+    /// The longest time for which a node could have known of a write, and still returned null.
+    pub staleness: Duration,
+    /// Nodes that acknowledged writes, with others that returned many values, but none of these.
+    pub never_shown: Vec<(usize, usize)>,
+}
+
+/// Compares what nodes returned with what clients had asked for. Reads of null are wrong if a node could have
+/// known of a write for longer than `max_staleness`.
+pub fn check(
+    history: &History,
+    transactions: &Transactions,
+    objects: Objects,
+    max_staleness: Option<Duration>,
+) -> Replication {
+    let known = &transactions.known;
+    let mut shown = BTreeSet::new();
+    let mut unwritten = vec![];
+    for (read, _, values) in transactions.reads() {
+        let reader = transactions.all[read.transaction].node;
+        let values = || values.iter().filter(|value| !known.is_initial(**value));
+        let writers = values().filter_map(|value| known.values[*value].asked);
+        shown.extend(writers.map(|writer| (transactions.all[writer].node, reader)));
+        if values().any(|value| known.values[*value].asked.is_none()) {
+            unwritten.push(Evidence::Unwritten(read));
+        }
+    }
+    let Reads { missing, settled } =
+        reads(history, transactions, max_staleness.unwrap_or(MAX_STALENESS));
+    let is_write = |step: &MicroOperation| matches!(step.access, Access::Write(_));
+    let writers = transactions.ok().filter(|(_, ok)| ok.asked.iter().any(is_write));
+    let writers: BTreeSet<usize> = writers.map(|(_, ok)| ok.node).collect();
+    let readers = settled.into_iter().filter(|(_, reads)| *reads >= MIN_READS);
+    let pairs = readers.flat_map(|(reader, _)| writers.iter().map(move |writer| (*writer, reader)));
+    let never_shown = pairs.filter(|pair| pair.0 != pair.1 && !shown.contains(pair));
+    let never_shown: Vec<_> = never_shown.collect();
+    let lag = |(read, _, since): &(StepId, usize, Time)| {
+        history.events()[transactions.all[read.transaction].invoked].time.since(*since)
+    };
+    let is_too_long =
+        |missing: &&(StepId, usize, Time)| max_staleness.is_some_and(|max| lag(missing) > max);
+    let evidence = missing.iter().filter(is_too_long);
+    let evidence = evidence.map(|&(read, writer, since)| Evidence::Missing { read, writer, since });
+    let silent = never_shown.iter().filter(|_| max_staleness.is_some());
+    let silent = silent.map(|&(writer, reader)| Evidence::NeverShown { writer, reader });
+    let own = own_writes_missed(transactions, objects).filter(|_| max_staleness.is_some());
+    let altered = transactions.ok().filter(|(_, ok)| is_altered(ok));
+    Replication {
+        anomalies: vec![
+            (Anomaly::AlteredReply, altered.map(|(place, _)| Evidence::Altered(place)).collect()),
+            (Anomaly::UnwrittenValue, unwritten),
+            (Anomaly::MissingWrite, evidence.chain(silent).chain(own).collect()),
+        ],
+        staleness: missing.iter().map(lag).max().unwrap_or_default(),
+        never_shown,
+    }
+}
+
+/// The reads that returned null after their own transaction had written the key. Another one may have overwritten that
+/// meanwhile, but none writes null.
+fn own_writes_missed(
+    transactions: &Transactions,
+    objects: Objects,
+) -> impl Iterator<Item = Evidence> {
+    let known = &transactions.known;
+    let nulls =
+        transactions.reads().filter(|(_, key, shown)| known.is_initial(known.version(*key, shown)));
+    nulls.filter_map(move |(read, key, _)| {
+        let mut before = transactions.all[read.transaction].steps()[..read.step].iter().rev();
+        let written = before.find_map(|step| match step.access {
+            Access::Write(value) if step.key == key && !known.is_initial(value) => Some(value),
+            _ => None,
+        })?;
+        Some(Evidence::Unexpected {
+            read,
+            expected: vec![written],
+            is_end: objects == Objects::Lists,
+        })
+    })
+}
+
+/// Whether a reply has other keys than its request, or other writes.
+pub fn is_altered(ok: &Transaction) -> bool {
+    let fits = |(asked, replied): (&MicroOperation, &MicroOperation)| match (
+        &asked.access,
+        &replied.access,
+    ) {
+        _ if asked.key != replied.key => false,
+        (Access::Write(asked), Access::Write(replied)) => asked == replied,
+        (asked, replied) => matches!((asked, replied), (Access::Read(_), Access::Read(_))),
+    };
+    let (asked, replied) = (&ok.asked, ok.steps());
+    asked.len() != replied.len() || !asked.iter().zip(replied).all(fits)
+}
+
+/// What reads returned that were the first of their keys in their transactions.
+struct Reads {
+    /// Those that returned null, though a write of the key had been acknowledged: the transaction that wrote,
+    /// and since when the node could have known of it. That is since the acknowledgement or, if another node
+    /// gave it, since the last partition or outage ended.
+    missing: Vec<(StepId, usize, Time)>,
+    /// How many at each node returned a value when the network had been whole for long enough.
+    settled: BTreeMap<usize, usize>,
+}
+
+fn reads(history: &History, transactions: &Transactions, max_staleness: Duration) -> Reads {
+    let mut at_event = vec![None; history.events().len()];
+    // What nodes return in the end is judged by itself.
+    for (place, ok) in transactions.ok().filter(|(_, ok)| !ok.is_final) {
+        for event in [Some(ok.invoked), ok.completed].into_iter().flatten() {
+            at_event[event] = Some(place);
+        }
+    }
+    // For each key the first acknowledged write at each node.
+    let mut written: Vec<BTreeMap<usize, (Time, usize)>> =
+        vec![BTreeMap::new(); transactions.known.keys.len()];
+    let outages = outages(history);
+    let (mut is_partitioned, mut is_whole, mut healed) = (false, true, Time::ZERO);
+    let mut reads = Reads { missing: vec![], settled: BTreeMap::new() };
+    for (event, transaction) in history.events().iter().zip(at_event) {
+        if event.process == Process::Nemesis {
+            is_partitioned =
+                event.f == "start-partition" || (is_partitioned && event.f != "stop-partition");
+            let is_any_out = outages.iter().any(|outage| {
+                outage.meets(event.time, event.time) && outage.until != Some(event.time)
+            });
+            (is_whole, healed) = (!is_partitioned && !is_any_out, event.time);
+        }
+        let Some(transaction) = transaction else { continue };
+        let ok = &transactions.all[transaction];
+        let mut keys = BTreeSet::new();
+        for (step, operation) in ok.steps().iter().enumerate() {
+            let is_first = keys.insert(operation.key);
+            let written = &mut written[operation.key];
+            match &operation.access {
+                Access::Write(_) if event.kind == Kind::Ok => {
+                    written.entry(ok.node).or_insert((event.time, transaction));
+                }
+                Access::Read(shown) if event.kind == Kind::Invoke && is_first => {
+                    let version = transactions.known.version(operation.key, shown);
+                    if !transactions.known.is_initial(version) {
+                        let is_settled = is_whole && event.time.since(healed) > max_staleness;
+                        *reads.settled.entry(ok.node).or_default() += usize::from(is_settled);
+                        continue;
+                    }
+                    let since = written.iter().filter_map(|(node, &(acknowledged, writer))| {
+                        match *node == ok.node {
+                            true => Some((acknowledged, writer)),
+                            false => is_whole.then_some((acknowledged.max(healed), writer)),
+                        }
+                    });
+                    let step = StepId { transaction, step };
+                    reads.missing.extend(since.min().map(|(since, writer)| (step, writer, since)));
+                }
+                _ => {}
+            }
+        }
+    }
+    reads
+}

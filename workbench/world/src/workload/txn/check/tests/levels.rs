@@ -1,0 +1,121 @@
+//! The search for an order, and the levels that it lets a run have.
+
+use rand::rngs::StdRng;
+
+use super::random::draw;
+use super::written::history;
+use crate::random;
+use crate::record::history::Kind;
+use crate::workload::txn::check::analysis::analyse;
+use crate::workload::txn::check::anomaly::TransactionOrder;
+use crate::workload::txn::check::judgement::order;
+use crate::workload::txn::check::levels::Levels;
+use crate::workload::txn::check::search::{OrderOutcome, search};
+use crate::workload::txn::check::transaction::{Access, Transaction, Transactions, ValueId};
+use crate::workload::txn::model::Model;
+use crate::workload::txn::objects::Objects;
+
+/// Whether some order of the transactions that are left explains what they read, after those that came before.
+/// Tries them all.
+fn is_explained(
+    left: &[&Transaction],
+    held: &[Vec<ValueId>],
+    initial: &[ValueId],
+    objects: Objects,
+    order: Option<TransactionOrder>,
+) -> bool {
+    if left.iter().all(|transaction| transaction.kind != Kind::Ok) {
+        return true;
+    }
+    (0..left.len()).any(|place| {
+        let next = left[place];
+        let comes_before = |other: &&&Transaction| match order {
+            None => false,
+            Some(TransactionOrder::Process) => {
+                other.process == next.process && other.invoked < next.invoked
+            }
+            Some(TransactionOrder::Realtime) => other.is_before(next),
+        };
+        let mut held = held.to_vec();
+        let fits = next.steps().iter().all(|step| match &step.access {
+            Access::Read(_) if next.kind != Kind::Ok => true,
+            Access::Read(shown) if *shown == [initial[step.key]] => held[step.key].is_empty(),
+            Access::Read(shown) => held[step.key] == *shown,
+            Access::Write(value) => {
+                if objects == Objects::Registers {
+                    held[step.key].clear();
+                }
+                held[step.key].push(*value);
+                true
+            }
+        });
+        let rest = || [&left[..place], &left[place + 1..]].concat();
+        left.iter().find(comes_before).is_none()
+            && fits
+            && is_explained(&rest(), &held, initial, objects, order)
+    })
+}
+
+fn agree(objects: Objects, rng: &mut StdRng) -> usize {
+    let mut explained = 0;
+    for _ in 0..300 {
+        let text = draw(rng, objects);
+        let transactions = Transactions::of(&history(&text), objects == Objects::Lists);
+        let initial: Vec<ValueId> = transactions.known.keys.iter().map(|key| key.initial).collect();
+        let all: Vec<&Transaction> =
+            transactions.all.iter().filter(|transaction| transaction.kind != Kind::Fail).collect();
+        for order in [None, Some(TransactionOrder::Process), Some(TransactionOrder::Realtime)] {
+            let held = vec![vec![]; initial.len()];
+            let expected = match is_explained(&all, &held, &initial, objects, order) {
+                true => OrderOutcome::Explained,
+                false => OrderOutcome::Unexplained,
+            };
+            assert_eq!(search(&transactions, objects, order), expected, "{order:?}: {text}");
+            explained += usize::from(expected == OrderOutcome::Explained);
+        }
+    }
+    explained
+}
+
+#[test]
+fn the_search_finds_an_order_if_there_is_one() {
+    let mut rng = random::generator(1, "orders");
+    for objects in [Objects::Registers, Objects::Lists] {
+        let explained = agree(objects, &mut rng);
+        assert!((200..700).contains(&explained), "{objects:?}: {explained} of 900");
+    }
+}
+
+/// What is said of the levels of a run that should be strictly serializable.
+fn levels(text: &str) -> String {
+    let models = [Model::StrictSerializable];
+    let analysis = analyse(&history(text), Objects::Registers, order(&models));
+    Levels::of(&analysis, Objects::Registers, &models).to_string()
+}
+
+#[test]
+fn a_level_is_named_only_if_the_run_can_have_kept_it() {
+    for (text, expected) in [
+        ("w x 1 ; w x 2 ; w x 3 ; r x 3 ; r x 3", "strict-serializable"),
+        // The last write was over before the reads began.
+        ("w x 1 ; w x 2 ; w x 3 ; r x 2 ; r x 2", "at least serializable, strong-read-committed"),
+        (
+            "w x 1, w y 1 ; w x 2, w y 2 ; r x 1 ; r x 2",
+            "at least serializable, strong-read-committed",
+        ),
+        ("w x 1 ; r x 1 ; w x 2 ; r x 1, r x 2", "at least strong-read-committed"),
+        ("r x 7", "none"),
+    ] {
+        assert_eq!(levels(text), expected, "{text}");
+    }
+}
+
+/// 40 writes at once, and then two reads that contradict each other.
+#[test]
+fn where_there_are_too_many_orders_nothing_is_decided() {
+    let writes = (1..=40).map(|value| format!("w x {value}, w y {value}")).collect::<Vec<_>>();
+    let text = format!("{} ; r x 1, r y 2", writes.join(" | "));
+    let expected =
+        "not decided: too many transactions to try all orders; at least strong-read-committed";
+    assert_eq!(levels(&text), expected);
+}

@@ -1,0 +1,20 @@
+//! The two kinds of things that transactions read and write.
+
+/// What transactions read and write.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Objects {
+    /// Values that are overwritten.
+    Registers,
+    /// Lists to which elements are appended.
+    Lists,
+}
+
+impl Objects {
+    /// The name of a write in a transaction.
+    pub fn write(self) -> &'static str {
+        match self {
+            Objects::Registers => "w",
+            Objects::Lists => "append",
+        }
+    }
+}

@@ -1,0 +1,59 @@
+//! The checks of a workload whose clients hand values to the cluster and read them back.
+
+mod incomplete;
+pub(super) mod odd_reads;
+pub(super) mod set_full;
+
+use self::odd_reads::OddReads;
+use self::set_full::SetFullResults;
+use crate::checker::Verdict;
+use crate::names::NodeNames;
+use crate::record::history::History;
+use crate::record::outages::outages;
+
+/// What became of the values of a run.
+#[derive(Debug, Clone, PartialEq)]
+pub struct ValuesResults {
+    /// What became of each value, by the rules of Jepsen's `set-full`.
+    pub set_full: SetFullResults,
+    /// The acknowledged values that a node lacked in its final read, in rising order, by the node's
+    /// name, in the order of the nodes. Nodes that lacked none are not in it.
+    pub incomplete: Vec<(String, Vec<usize>)>,
+    /// Whether such a value makes the run invalid, and one that no client had handed over (`--strict`).
+    /// Maelstrom does not ask.
+    pub strict: bool,
+    /// Whether nodes were down or paused. Then the final read of every node counts, strict or not.
+    pub had_outages: bool,
+    /// The nodes whose final reads all failed, in a run with outages.
+    pub unread: Vec<String>,
+    /// What reads returned that a correct node would not have, by node.
+    pub odd_reads: Vec<(String, OddReads)>,
+}
+
+impl ValuesResults {
+    /// Invalid if a value was lost or, where that counts, incomplete or made up by a node.
+    pub fn verdict(&self) -> Verdict {
+        let is_exact = self.incomplete.is_empty() && !self.has_made_up_values();
+        let has_recovered = self.incomplete.is_empty() && self.unread.is_empty();
+        let is_valid = (!self.strict || is_exact) && (!self.had_outages || has_recovered);
+        Verdict::merge([self.set_full.verdict, Verdict::from_bool(is_valid)])
+    }
+
+    /// Whether a read returned a value that no client had handed over.
+    pub fn has_made_up_values(&self) -> bool {
+        self.odd_reads.iter().any(|(_, odd)| !odd.never_issued.is_empty())
+    }
+}
+
+/// Checks the values 0, 1, 2, … that the operations called `add` handed over, in their order.
+pub fn check(history: &History, nodes: &NodeNames, add: &str, strict: bool) -> ValuesResults {
+    let had_outages = !outages(history).is_empty();
+    ValuesResults {
+        set_full: set_full::check(history, add),
+        incomplete: incomplete::find(history, nodes, add),
+        strict,
+        had_outages,
+        unread: if had_outages { incomplete::unread(history, nodes) } else { vec![] },
+        odd_reads: odd_reads::find(history, nodes, add),
+    }
+}
