@@ -8,7 +8,8 @@
 
 pub mod challenge;
 pub mod command;
-pub mod judge;
+pub mod conduct;
+pub mod finished;
 pub mod lab;
 pub mod local_server;
 pub mod options;
@@ -26,7 +27,8 @@ pub use common::Transcript;
 #[cfg(feature = "allocator")]
 pub use mimalloc::MiMalloc as Allocator;
 pub use released::{
-    checker, elements, history, journal, partition, record, run, simulate, spread, stage, workload,
+    checker, elements, history, journal, judge, partition, record, run, simulate, spread, stage,
+    workload,
 };
 pub use runner::{cluster, console};
 pub use simulation::stage::{Simulated, Stage};

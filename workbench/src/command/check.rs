@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use clap::Args;
 
 use super::exit::print;
+use crate::conduct::judge_again;
 use crate::console::Console;
 use crate::error::Error;
-use crate::judge::judge_again;
 
 /// Judges a run again, from the files in its folder (Maelstrom: analyze)
 #[derive(Args)]

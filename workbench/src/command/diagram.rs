@@ -6,11 +6,11 @@ use std::time::Duration;
 use clap::Args;
 
 use crate::error::Error;
+use crate::finished::FinishedRun;
 use crate::output::run_info::RunInfo;
 use crate::output::whole_run::read_with_whole_journal;
 use crate::report::diagram::{busiest_window, diagram};
 use crate::report::message_window::{MessageWindow, Subject, Window};
-use crate::report::render::StoredRun;
 use crate::store::Store;
 use crate::time::Time;
 
@@ -60,7 +60,7 @@ impl DiagramArguments {
         let window = match (self.from, self.to) {
             (None, None) => {
                 let run = MessageWindow::open(store, None, usize::MAX)?;
-                return Ok(busiest_window(&run, &StoredRun::read(store)?.explanation));
+                return Ok(busiest_window(&run, &FinishedRun::read(store)?.explain()?));
             }
             (Some(from), None) => Window { from, to: from + second },
             (None, Some(to)) => Window { from: to - second, to },

@@ -8,8 +8,8 @@ use super::browser;
 use crate::console;
 use crate::error::Error;
 use crate::report::REPORT;
+use crate::report::draw::render_report;
 use crate::report::index::INDEX;
-use crate::report::render::render_report;
 use crate::report::sweep::render_sweep;
 use crate::store::{Store, newest};
 

@@ -11,9 +11,10 @@ use super::own_stdout::OwnStdout;
 use super::prune::print_hint;
 use super::series::NoTestCount;
 use crate::cluster::tasks::Program;
+use crate::conduct::{conclude, draw_page};
 use crate::console::{self, Console, print_stderr, progress_bar};
 use crate::error::Error;
-use crate::judge::{conclude, draw_page, judge, write_pretty};
+use crate::finished::{FinishedRun, KeptJournal};
 use crate::numbers::whole;
 use crate::options::Options;
 use crate::output::rows::Rows;
@@ -101,7 +102,7 @@ impl SweepArguments {
             }
         }
         let info = SweepInfo::new(options, &seeds, tally.numbers());
-        write_pretty(&store, SWEEP, &info)?;
+        store.write_pretty(SWEEP, &info)?;
         store.link_latest()?;
         let summary = tally.summary(|seed| options.reproduce(seed));
         let mut places = Rows::default();
@@ -150,8 +151,8 @@ fn store_example(
     let (recording, outcome) = simulate_with_logs(program.clone(), options, seed, journal, logs)?;
     outcome?;
     store.complete("journal.jsonl")?;
-    let (info, results) = judge(options, seed, &recording);
-    conclude(&store, &info, &recording.history, &results, &Console::quiet())?;
+    let run = FinishedRun::new(options, seed, recording, None, KeptJournal::Stored(&store));
+    conclude(&run, &store, &Console::quiet())?;
     let Some(shrunk) = shrunk.filter(|_| small.is_some()) else { return Ok(None) };
     Ok(shrunk.summed_up(&judge_run(program.clone(), options, seed)?))
 }

@@ -7,11 +7,11 @@ use serde_json::json;
 use tokio::time::Instant;
 
 use super::experiment::Prepared;
-use super::run::Trial;
-use super::{Experiment, LabRun, LabStep, LabVerdict, limits};
+use super::{Experiment, LabRun, LabStep, LabVerdict, limits, run};
 use crate::cluster::tasks::Program;
 use crate::error::Error;
 use crate::options::Options;
+use crate::simulation::finish_run;
 use crate::simulation::shrink::{Case, shrink};
 
 /// How long somebody who has clicked waits for a smaller run.
@@ -58,7 +58,8 @@ fn verdict(
     experiment: &Experiment,
     cluster: &Options,
 ) -> Result<LabVerdict, Error> {
-    Ok(Trial::of(program, &experiment.prepare(cluster)?)?.verdict())
+    let Prepared { options, seed, .. } = experiment.prepare(cluster)?;
+    Ok(run::verdict(&finish_run(program.clone(), &options, seed)?))
 }
 
 fn try_each(

@@ -2,9 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io::{self, Cursor};
-use std::sync::Arc;
 
-use common::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
@@ -14,18 +12,16 @@ use super::promise::promise;
 use crate::checker::Verdict;
 use crate::cluster::tasks::Program;
 use crate::error::Error;
-use crate::judge::judge;
-use crate::output::run_info::{RunInfo, RunOutcome};
-use crate::record::history::{Event, History, Kind};
-use crate::record::journal::{Journal, read_journal};
+use crate::finished::FinishedRun;
+use crate::output::run_info::RunInfo;
+use crate::record::history::{Event, Kind};
 use crate::report::message_window::{MessageWindow, Window};
 use crate::report::page::verdict::VerdictWords;
 use crate::report::replay::trace::{in_order, trace};
 use crate::simulation::caveat::compare;
-use crate::simulation::{InMemory, simulate_run};
+use crate::simulation::finish_run;
 use crate::text::{joined, listed, truncate};
 use crate::time::Time;
-use crate::workload::Results;
 
 /// How many broken promises are explained.
 const EXPLAINED: usize = 3;
@@ -86,155 +82,114 @@ struct LabReason {
     value: Option<usize>,
 }
 
-/// A simulated experiment, and its results unless it ended early.
-pub(super) struct Trial {
-    info: RunInfo,
-    history: History,
-    results: Option<Results>,
-    journal: Vec<u8>,
-}
-
-impl Trial {
-    /// Simulates and judges. Fails if a node blocks the thread.
-    pub fn of(
-        program: &Program,
-        Prepared { options, seed, .. }: &Prepared,
-    ) -> Result<Trial, Error> {
-        let written = Arc::new(Mutex::new(vec![]));
-        let journal = Journal::new(InMemory(written.clone()), &options.nodes);
-        let (recording, outcome) = simulate_run(program.clone(), options, *seed, journal)?;
-        let (info, results) = match outcome {
-            Ok(()) => {
-                let (info, results) = judge(options, *seed, &recording);
-                (info, Some(results))
-            }
-            Err(error) => {
-                let outcome = RunOutcome::NoVerdict(error.to_string());
-                (RunInfo::new(options, *seed, &recording, outcome), None)
-            }
-        };
-        let journal = std::mem::take(&mut *written.lock());
-        Ok(Trial { info, history: recording.history, results, journal })
-    }
-
-    pub fn verdict(&self) -> LabVerdict {
-        let VerdictWords { sign, headline, mut points, details } =
-            VerdictWords::new(&self.info, self.results.as_ref());
-        points.insert(0, self.lacking().unwrap_or(headline));
-        LabVerdict { kind: sign.class.to_owned(), points, details }
-    }
-
-    /// `n3 ends without value 0`, if the run is invalid and that is so. A report counts values; here they are few.
-    fn lacking(&self) -> Option<String> {
-        let workload = &self.results.as_ref()?.workload;
-        let mut nodes = BTreeMap::<_, Vec<_>>::new();
-        for (node, values) in &workload.values()?.incomplete {
-            nodes.entry(values).or_default().push(node);
-        }
-        let parts = nodes.iter().map(|(values, nodes)| {
-            let verb = if nodes.len() == 1 { "ends" } else { "end" };
-            let noun = if values.len() == 1 { "value" } else { "values" };
-            format!(
-                "{} {verb} without {noun} {}",
-                joined(nodes.iter(), "and"),
-                listed(values.iter())
-            )
-        });
-        let parts: Vec<String> = parts.collect();
-        (workload.verdict() == Verdict::Invalid && !parts.is_empty()).then(|| parts.join("; "))
-    }
-
-    fn why(&self) -> io::Result<Vec<LabReason>> {
-        let Trial { info, history, results: Some(results), journal } = self else {
-            return Ok(vec![]);
-        };
-        let explanation = results.explain_stored(&info.nodes, history, Cursor::new(journal))?;
-        let reasons = explanation.paragraphs(&info.partitions).map(|paragraph| LabReason {
-            heading: paragraph.heading,
-            lines: paragraph.lines,
-            grid: paragraph.grid.map(|grid| grid.to_string()),
-            value: paragraph.value,
-        });
-        Ok(reasons.take(EXPLAINED).collect())
-    }
-
-    fn replies(&self) -> Vec<LabReply> {
-        let RunInfo { workload, nodes, .. } = &self.info;
-        let words = |event: &Event| truncate(&workload.value_in_words(&event.value), MAX_CHARS);
-        let replies = self.history.pairs().map(|(operation, invoked, completed)| {
-            let asked = match words(invoked) {
-                value if value.starts_with(invoked.f) => value,
-                value => format!("{} {value}", invoked.f).trim_end().to_owned(),
-            };
-            let told = match completed {
-                Some(Event { failure: Some(failure), .. }) => {
-                    truncate(&failure.in_words(), MAX_CHARS)
-                }
-                None | Some(Event { kind: Kind::Info, .. }) => "no reply".into(),
-                // A read that leaves its null as it was has found nothing.
-                Some(event) if event.value == invoked.value && !asked.contains("null") => {
-                    "ok".into()
-                }
-                Some(event) => words(event),
-            };
-            let node = nodes[operation.node].to_owned();
-            let has_failed = completed.is_some_and(|event| event.failure.is_some());
-            LabReply {
-                at: invoked.time.seconds(),
-                node,
-                asked,
-                told,
-                has_failed,
-                is_final: invoked.is_final,
-            }
-        });
-        replies.collect()
-    }
-
-    /// The place of each message on its link. Those of the set-up count, though the window does not have them.
-    fn places(&self, window: &MessageWindow) -> io::Result<Vec<usize>> {
-        let mut links = BTreeMap::<_, Vec<u64>>::new();
-        read_journal(&self.journal[..], |line| {
-            let link = [&line.src, &line.dest].map(|name| self.info.nodes.endpoint(name));
-            links.entry(link).or_default().extend((!line.duplicate).then_some(line.id));
-        })?;
-        links.values_mut().for_each(|ids| ids.sort_unstable());
-        let places = in_order(window).into_iter().map(|message| {
-            let ids = links.get(&[Some(message.src), Some(message.dest)]);
-            let ids = ids.filter(|_| message.is_between_servers());
-            ids.map_or(0, |ids| ids.partition_point(|id| *id <= message.id))
-        });
-        Ok(places.collect())
-    }
-}
-
 impl LabRun {
     /// Runs an experiment on a cluster of `program`.
     ///
     /// Fails if the experiment is wrong or too large, or if a node blocks the thread.
     pub fn of(program: &Program, experiment: &Experiment) -> Result<LabRun, Error> {
-        let prepared = experiment.prepare(&experiment.cluster()?)?;
-        let trial = Trial::of(program, &prepared)?;
-        let Prepared { text, options, seed, end } = prepared;
-        let failed = |source| Error::System { doing: "read the run's journal".into(), source };
+        let Prepared { text, options, seed, end } = experiment.prepare(&experiment.cluster()?)?;
+        let run = &finish_run(program.clone(), &options, seed)?;
+        let failed = |source| Error::System { doing: "draw the run".into(), source };
         let all = Window { from: Time::ZERO, to: Time::MAX };
-        let window = MessageWindow::read(trial.info.clone(), all, MAX_MESSAGES, &trial.journal[..]);
-        let window = window.map_err(failed)?;
-        let caveats = match trial.results {
-            Some(_) => compare(program, &options, seed, Cursor::new(trial.journal.clone()))?,
+        let window = MessageWindow::of(run, all, MAX_MESSAGES)?;
+        let caveats = match run.results {
+            Some(_) => {
+                let journal = run.journal.read(|journal| io::read_to_string(journal))?;
+                compare(program, &options, seed, Cursor::new(journal))?
+            }
             None => vec![],
         };
         Ok(LabRun {
             scenario: text,
-            verdict: trial.verdict(),
+            verdict: verdict(run),
             trace: RawValue::from_string(trace(&window)).map_err(|error| failed(error.into()))?,
-            nth: trial.places(&window).map_err(failed)?,
+            nth: places(run, &window)?,
             promise: promise(&options),
             operations: options.workload.operations(),
             end: end.seconds(),
             caveats: caveats.iter().map(ToString::to_string).collect(),
-            replies: trial.replies(),
-            why: trial.why().map_err(failed)?,
+            replies: replies(run),
+            why: why(run)?,
         })
     }
+}
+
+/// How a run ended.
+pub(super) fn verdict(run: &FinishedRun) -> LabVerdict {
+    let VerdictWords { sign, headline, mut points, details } =
+        VerdictWords::new(&run.info, run.results.as_ref());
+    points.insert(0, lacking(run).unwrap_or(headline));
+    LabVerdict { kind: sign.class.to_owned(), points, details }
+}
+
+/// `n3 ends without value 0`, if the run is invalid and that is so. A report counts values; here they are few.
+fn lacking(run: &FinishedRun) -> Option<String> {
+    let workload = &run.results.as_ref()?.workload;
+    let mut nodes = BTreeMap::<_, Vec<_>>::new();
+    for (node, values) in &workload.values()?.incomplete {
+        nodes.entry(values).or_default().push(node);
+    }
+    let parts = nodes.iter().map(|(values, nodes)| {
+        let verb = if nodes.len() == 1 { "ends" } else { "end" };
+        let noun = if values.len() == 1 { "value" } else { "values" };
+        format!("{} {verb} without {noun} {}", joined(nodes.iter(), "and"), listed(values.iter()))
+    });
+    let parts: Vec<String> = parts.collect();
+    (workload.verdict() == Verdict::Invalid && !parts.is_empty()).then(|| parts.join("; "))
+}
+
+fn why(run: &FinishedRun) -> Result<Vec<LabReason>, Error> {
+    let explanation = run.explain()?;
+    let reasons = explanation.paragraphs(&run.info.partitions).map(|paragraph| LabReason {
+        heading: paragraph.heading,
+        lines: paragraph.lines,
+        grid: paragraph.grid.map(|grid| grid.to_string()),
+        value: paragraph.value,
+    });
+    Ok(reasons.take(EXPLAINED).collect())
+}
+
+fn replies(run: &FinishedRun) -> Vec<LabReply> {
+    let RunInfo { workload, nodes, .. } = &run.info;
+    let words = |event: &Event| truncate(&workload.value_in_words(&event.value), MAX_CHARS);
+    let replies = run.history.pairs().map(|(operation, invoked, completed)| {
+        let asked = match words(invoked) {
+            value if value.starts_with(invoked.f) => value,
+            value => format!("{} {value}", invoked.f).trim_end().to_owned(),
+        };
+        let told = match completed {
+            Some(Event { failure: Some(failure), .. }) => truncate(&failure.in_words(), MAX_CHARS),
+            None | Some(Event { kind: Kind::Info, .. }) => "no reply".into(),
+            // A read that leaves its null as it was has found nothing.
+            Some(event) if event.value == invoked.value && !asked.contains("null") => "ok".into(),
+            Some(event) => words(event),
+        };
+        let node = nodes[operation.node].to_owned();
+        let has_failed = completed.is_some_and(|event| event.failure.is_some());
+        LabReply {
+            at: invoked.time.seconds(),
+            node,
+            asked,
+            told,
+            has_failed,
+            is_final: invoked.is_final,
+        }
+    });
+    replies.collect()
+}
+
+/// The place of each message on its link. Those of the set-up count, though the window does not have them.
+fn places(run: &FinishedRun, window: &MessageWindow) -> Result<Vec<usize>, Error> {
+    let mut links = BTreeMap::<_, Vec<u64>>::new();
+    run.messages(|message| {
+        let link = [message.src, message.dest];
+        links.entry(link).or_default().extend((!message.duplicate).then_some(message.id));
+    })?;
+    links.values_mut().for_each(|ids| ids.sort_unstable());
+    let places = in_order(window).into_iter().map(|message| {
+        let ids = links.get(&[message.src, message.dest]);
+        let ids = ids.filter(|_| message.is_between_servers());
+        ids.map_or(0, |ids| ids.partition_point(|id| *id <= message.id))
+    });
+    Ok(places.collect())
 }

@@ -3,6 +3,9 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use clap::ValueEnum;
+use world::workload::WorkloadKind;
+
 use super::seed_outcome::SeedOutcome;
 use crate::text::{counted, joined, plural};
 
@@ -139,6 +142,10 @@ impl PassedRuns {
 
 /// The name of a finding, or another failure, as what a run came with.
 fn in_words(failure: &str) -> String {
+    let mut own = WorkloadKind::value_variants().iter().flat_map(|kind| kind.findings_in_words());
+    if let Some((_, words)) = own.find(|(name, _)| *name == failure) {
+        return (*words).to_owned();
+    }
     let words = match failure {
         "lost" => "lost values",
         "incomplete" => "incomplete values",
@@ -146,12 +153,6 @@ fn in_words(failure: &str) -> String {
         "failures" => "too many failed operations",
         "a node failed" => "a failed node",
         "no verdict" => "no verdict",
-        "duplicate" => "duplicated messages",
-        "unseen" => "unseen messages",
-        "never-sent" => "never-sent messages",
-        "not-linearizable" => "keys that are not linearizable",
-        "undecided" => "undecided keys",
-        "diverged" => "diverged nodes",
         // Elle's names for cycles, such as G1b, stay as they are.
         other if other.starts_with(char::is_uppercase) || other.contains("PL-") => other,
         other if other.ends_with('s') => return other.replace('-', " "),

@@ -2,7 +2,6 @@
 //! `summary.json`; and those of a sweep, `sweep.json` and `runs.jsonl`. `upgrade` is for those of the first version.
 
 pub mod groups;
-pub mod history;
 pub mod panics;
 pub mod print;
 pub mod reread;
@@ -12,7 +11,11 @@ pub mod run_numbers;
 pub mod seed_outcome;
 pub mod summary;
 pub mod sweep_info;
+mod sweep_numbers;
 pub mod tally;
 pub mod title;
 mod upgrade;
+mod upgrade_sweep;
 pub mod whole_run;
+
+pub use world::history_files as history;

@@ -60,14 +60,18 @@ pub struct SeedOutcome {
     /// The partitions.
     pub partitions: Vec<PartitionOutcome>,
     /// How often a node was killed.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "is_zero")]
     pub kills: usize,
     /// How often a node was paused.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "is_zero")]
     pub pauses: usize,
     /// How long nodes kept the simulation waiting in real time, if it did hardly anything else.
     #[serde(skip)]
     pub slept: Duration,
+}
+
+fn is_zero(count: &usize) -> bool {
+    *count == 0
 }
 
 /// A partition, and how many values it affected.

@@ -7,7 +7,7 @@ use std::time::Duration;
 use super::groups::RunGroups;
 use super::rows::Rows;
 use super::seed_outcome::SeedOutcome;
-use super::sweep_info::{Spread, SweepNumbers};
+use super::sweep_numbers::{Spread, SweepNumbers};
 use crate::checker::Verdict;
 use crate::error::NO_VERDICT;
 use crate::text::counted;

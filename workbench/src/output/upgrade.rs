@@ -8,10 +8,8 @@ use std::io::{self, BufRead};
 
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
-use world::json_file::{read_lines, read_list, read_value};
+use world::json_file::{read_list, read_value};
 
-use super::seed_outcome::SeedOutcome;
-use super::tally::Tally;
 use crate::checker::Availability;
 use crate::error::Error;
 use crate::fields::without_place;
@@ -208,41 +206,6 @@ pub fn seed_outcome(mut line: Json) -> Option<Json> {
     line["operations"] = 0.into();
     line["ok"] = 0.into();
     Some(line)
-}
-
-/// A `sweep.json`, from a `runs.jsonl`; none if that is not of the first version. Neither the flags nor the
-/// command of the sweep are known.
-pub fn sweep(runs: impl BufRead) -> io::Result<Option<Json>> {
-    let mut tally = Tally::default();
-    let mut first = None;
-    let mut has_values = false;
-    let mut is_first = true;
-    read_lines(runs, |line| {
-        is_first &= line.contains("\"settled_millis\"");
-        if is_first {
-            let outcome = SeedOutcome::read(line)?;
-            first = first.or(Some(outcome.seed));
-            has_values |= outcome.values > 0;
-            tally.add(outcome);
-        }
-        Ok(())
-    })?;
-    let Some(first) = first.filter(|_| is_first) else { return Ok(None) };
-    let numbers = tally.numbers();
-    let (workload, introduction) = match has_values {
-        true => ("broadcast", "broadcast"),
-        false if numbers.findings.contains_key("duplicated-ids") => ("unique-ids", "unique-ids"),
-        false if numbers.findings.contains_key("wrong-echoes") => ("echo", "echo"),
-        false => ("echo", "echo or unique-ids"),
-    };
-    Ok(Some(json!({
-        "workload": workload,
-        "introduction": introduction,
-        "reproduce": "",
-        "first-seed": first,
-        "seeds": numbers.runs,
-        "numbers": numbers,
-    })))
 }
 
 /// Today's name of a finding.

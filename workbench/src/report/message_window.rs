@@ -3,12 +3,14 @@
 use std::collections::BTreeSet;
 use std::io::{self, BufRead};
 
-use serde_json::value::RawValue;
+pub use world::record::message::Message;
+use world::record::message::{MessageRef, read_messages};
 
 use crate::endpoint::Endpoint;
-use crate::names::NodeNames;
+use crate::error::Error;
+use crate::finished::FinishedRun;
 use crate::output::run_info::RunInfo;
-use crate::record::journal::{Fate, JournalLine, read_journal};
+use crate::record::journal::Fate;
 use crate::record::values_in::values_in;
 use crate::store::Store;
 use crate::time::Time;
@@ -80,38 +82,28 @@ pub struct StateBefore {
     pub with_clients: Vec<Message>,
 }
 
-/// A message, and what became of it.
-#[derive(Debug, Clone)]
-pub struct Message {
-    /// Messages are numbered in the order of sending.
-    pub id: u64,
-    /// Who sent it.
-    pub src: Endpoint,
-    /// For whom it is.
-    pub dest: Endpoint,
-    /// When it was sent.
-    pub sent: Time,
-    /// What became of it.
-    pub fate: Fate,
-    /// Whether this is the second copy (`--duplicate`).
-    pub duplicate: bool,
-    /// What it says, exactly as its sender wrote it.
-    pub body: Box<RawValue>,
-}
-
 impl MessageWindow {
-    /// Reads the window of a run from its journal, of which no more than `most` messages are kept:
-    /// the first ones.
+    /// That window of a run, of which no more than `most` messages are kept: the first ones.
     ///
-    /// Fails as [`read_journal`] does.
+    /// Fails if its journal cannot be read.
+    pub fn of(run: &FinishedRun, window: Window, most: usize) -> Result<MessageWindow, Error> {
+        let mut message_window = MessageWindow::new(run.info.clone(), window, most);
+        run.messages(|message| message_window.add(message))?;
+        Ok(message_window)
+    }
+
+    /// The same from a journal alone: a picture needs no history.
+    ///
+    /// Fails as [`read_messages`] does.
     pub fn read(
         info: RunInfo,
         window: Window,
         most: usize,
-        journal: impl BufRead,
+        mut journal: impl BufRead,
     ) -> io::Result<MessageWindow> {
+        let nodes = info.nodes.clone();
         let mut message_window = MessageWindow::new(info, window, most);
-        read_journal(journal, |line| message_window.add(&line))?;
+        read_messages(&nodes, &mut journal, &mut |message| message_window.add(message))?;
         Ok(message_window)
     }
 
@@ -125,11 +117,10 @@ impl MessageWindow {
         MessageWindow { info, window, past, messages, left_out, subject, most, left_out_from }
     }
 
-    /// Takes in the next line of the journal.
-    pub(super) fn add(&mut self, line: &JournalLine) {
-        if let Some(message) = Message::new(&self.info.nodes, line)
-            && self.takes(&message)
-        {
+    /// Takes in the next message of the journal.
+    pub(super) fn add(&mut self, message: MessageRef) {
+        let message = message.kept();
+        if self.takes(&message) {
             self.messages.push(message);
         }
     }
@@ -181,7 +172,7 @@ impl MessageWindow {
         store: &Store,
         window: Option<Window>,
         most: usize,
-    ) -> Result<MessageWindow, crate::error::Error> {
+    ) -> Result<MessageWindow, Error> {
         let info = RunInfo::read(store)?;
         let window = window.unwrap_or(Window { from: Time::ZERO, to: info.end });
         store.read("journal.jsonl", |journal| MessageWindow::read(info, window, most, journal))
@@ -207,26 +198,5 @@ impl StateBefore {
         if let (Fate::Delivered { .. }, Some(told)) = (message.fate, self.told.get_mut(dest)) {
             told.extend(values);
         }
-    }
-}
-
-impl Message {
-    /// Whether neither end is a client.
-    pub fn is_between_servers(&self) -> bool {
-        let is_client = |end| matches!(end, Endpoint::Client(_));
-        !is_client(self.src) && !is_client(self.dest)
-    }
-
-    /// The message of a line of the journal; none if one of its ends has a name that the run does not know.
-    fn new(nodes: &NodeNames, line: &JournalLine) -> Option<Message> {
-        Some(Message {
-            id: line.id,
-            src: nodes.endpoint(&line.src)?,
-            dest: nodes.endpoint(&line.dest)?,
-            sent: line.sent,
-            fate: line.fate(),
-            duplicate: line.duplicate,
-            body: line.body.to_owned(),
-        })
     }
 }

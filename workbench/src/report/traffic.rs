@@ -3,9 +3,9 @@
 use std::io::{self, BufRead};
 
 use crate::endpoint::Endpoint;
-use crate::names::NodeNames;
 use crate::output::run_info::RunInfo;
-use crate::record::journal::{Fate, JournalLine, read_journal};
+use crate::record::journal::Fate;
+use crate::record::message::{MessageRef, read_messages};
 use crate::record::propagation::Propagation;
 use crate::report::plots::ticks::round_up;
 use crate::time::Time;
@@ -24,7 +24,6 @@ pub struct Series {
 #[derive(Debug, Clone)]
 pub struct Traffic {
     workload: WorkloadKind,
-    nodes: NodeNames,
     /// How many seconds a stretch of time is long.
     pub stretch: f64,
     /// How many stretches there are.
@@ -54,10 +53,10 @@ const STRETCHES: f64 = 120.0;
 impl Traffic {
     /// Counts the journal of the run of `info`.
     ///
-    /// Fails as [`read_journal`] does.
-    pub fn read(info: &RunInfo, journal: impl BufRead) -> io::Result<Traffic> {
+    /// Fails as [`read_messages`] does.
+    pub fn read(info: &RunInfo, mut journal: impl BufRead) -> io::Result<Traffic> {
         let mut traffic = Traffic::new(info);
-        read_journal(journal, |line| traffic.count(&line))?;
+        read_messages(&info.nodes, &mut journal, &mut |message| traffic.count(message))?;
         Ok(traffic)
     }
 
@@ -66,7 +65,6 @@ impl Traffic {
         let stretch = round_up(info.end.seconds() / STRETCHES).max(0.1);
         Traffic {
             workload: info.workload,
-            nodes: info.nodes.clone(),
             stretch,
             stretches: stretches(info.end, stretch),
             sent: Series::default(),
@@ -80,26 +78,24 @@ impl Traffic {
         }
     }
 
-    /// Counts the message of the next line of the journal.
-    pub(super) fn count(&mut self, line: &JournalLine) {
-        if line.delivered.is_none() {
-            let is_client = |name| matches!(self.nodes.endpoint(name), Some(Endpoint::Client(_)));
-            let is_between_servers = !is_client(&line.src) && !is_client(&line.dest);
+    /// Counts the next message of the journal.
+    pub(super) fn count(&mut self, message: MessageRef) {
+        if message.delivered().is_none() {
             self.undelivered[0] += 1;
-            self.undelivered[if is_between_servers { 2 } else { 1 }] += 1;
+            self.undelivered[if message.is_between_servers() { 2 } else { 1 }] += 1;
         }
-        if line.sent < Time::ZERO {
+        if message.sent < Time::ZERO {
             self.set_up += 1;
             return;
         }
         // What comes at the very end belongs to the last stretch, however little of another has begun.
         let last = self.stretches - 1;
         let place = |at: Time| ((at.seconds() / self.stretch) as usize).min(last);
-        self.sent.add(place(line.sent));
-        match line.fate() {
+        self.sent.add(place(message.sent));
+        match message.fate {
             Fate::Delivered { at } => {
                 self.delivered.add(place(at));
-                self.propagation(line, at);
+                self.propagation(message, at);
             }
             Fate::Dropped { at, partition } => {
                 self.dropped.add(place(at));
@@ -108,7 +104,7 @@ impl Traffic {
             Fate::Lost { at } => self.dropped.add(place(at)),
             Fate::Missed { at } => {
                 self.dropped.add(place(at));
-                if let Some(value) = self.handed_over(line) {
+                if let Some(value) = self.handed_over(message) {
                     self.propagation.issue(value, at);
                 }
             }
@@ -130,24 +126,22 @@ impl Traffic {
     }
 
     /// The value that a client hands over in that message, if it is such a one.
-    fn handed_over(&self, line: &JournalLine) -> Option<usize> {
-        let Endpoint::Client(_) = self.nodes.endpoint(&line.src)? else { return None };
-        self.workload.values()?.value_in(line.body)
+    fn handed_over(&self, message: MessageRef) -> Option<usize> {
+        let Endpoint::Client(_) = message.src else { return None };
+        self.workload.values()?.value_in(message.body)
     }
 
     /// Notes which values a delivered message brought. The journal has messages in the order of
     /// their ends, as [`Propagation`] requires.
-    fn propagation(&mut self, line: &JournalLine, at: Time) {
-        match (self.nodes.endpoint(&line.src), self.nodes.endpoint(&line.dest)) {
-            (Some(Endpoint::Client(_)), Some(Endpoint::Node(node))) => {
-                if let Some(value) = self.handed_over(line) {
+    fn propagation(&mut self, message: MessageRef, at: Time) {
+        match (message.src, message.dest) {
+            (Endpoint::Client(_), Endpoint::Node(node)) => {
+                if let Some(value) = self.handed_over(message) {
                     self.propagation.broadcast(value, node, at);
                 }
             }
-            (Some(Endpoint::Node(_) | Endpoint::Service(_)), Some(Endpoint::Node(node)))
-                if self.propagation.values() > 0 =>
-            {
-                self.propagation.delivered(line.body, node, at);
+            (_, Endpoint::Node(node)) if self.propagation.values() > 0 => {
+                self.propagation.delivered(message.body, node, at);
             }
             _ => {}
         }

@@ -6,7 +6,8 @@ pub mod shrink;
 pub(crate) mod stage;
 pub mod sweep;
 
-use std::io::{self, Cursor, Write};
+use std::borrow::Cow;
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -17,7 +18,7 @@ use runner::virtual_time::{self, SimulatedRun};
 
 use crate::cluster::tasks::Program;
 use crate::error::Error;
-use crate::judge::judge;
+use crate::finished::{FinishedRun, KeptJournal, judge};
 use crate::options::Options;
 use crate::output::print::{render_no_verdict, render_places, render_summary};
 use crate::output::run_info::RunInfo;
@@ -84,7 +85,7 @@ fn simulate_plan(
 /// The workbench wrote the journal, so this is a bug.
 const UNREADABLE: &str = "the workbench cannot read its own journal";
 
-/// A simulated run with its verdict.
+/// A simulated run as a test wants it: it has a verdict, and nothing about it can fail.
 #[derive(Debug)]
 pub struct JudgedRun {
     /// What the run was.
@@ -101,13 +102,36 @@ pub struct JudgedRun {
 ///
 /// Fails if there can be no verdict.
 pub fn judge_run(program: Program, options: &Options, seed: u64) -> Result<JudgedRun, Error> {
-    let written = Arc::new(Mutex::new(vec![]));
-    let journal = Journal::new(InMemory(written.clone()), &options.nodes);
-    let (recording, outcome) = simulate_run(program, options, seed, journal)?;
+    let (SimulatedRun { recording, outcome, .. }, journal) = with_journal(program, options, seed)?;
     outcome?;
     let (info, results) = judge(options, seed, &recording);
-    let journal = String::from_utf8_lossy(&written.lock()).into_owned();
     Ok(JudgedRun { info, recording, results, journal })
+}
+
+/// Simulates one run of `program`, which may end without a verdict.
+///
+/// Fails if the simulation cannot start, or stalls.
+pub fn finish_run(
+    program: Program,
+    options: &Options,
+    seed: u64,
+) -> Result<FinishedRun<'static>, Error> {
+    let (SimulatedRun { recording, outcome, .. }, journal) = with_journal(program, options, seed)?;
+    let journal = KeptJournal::InMemory(journal.into());
+    Ok(FinishedRun::new(options, seed, recording, outcome.err().as_ref(), journal))
+}
+
+/// Simulates one run, and gives the text of its journal with it.
+fn with_journal(
+    program: Program,
+    options: &Options,
+    seed: u64,
+) -> Result<(SimulatedRun, String), Error> {
+    let written = Arc::new(Mutex::new(vec![]));
+    let journal = Journal::new(InMemory(written.clone()), &options.nodes);
+    let simulated = simulate(program, options, seed, journal)?;
+    let journal = String::from_utf8(std::mem::take(&mut *written.lock()));
+    Ok((simulated, journal.expect(UNREADABLE)))
 }
 
 /// The default store, and the page in it.
@@ -123,6 +147,16 @@ pub fn printed_without_verdict(error: &Error, seed: u64) -> String {
 }
 
 impl JudgedRun {
+    /// The run as everything else takes it.
+    pub fn finished(&self) -> FinishedRun<'_> {
+        FinishedRun {
+            info: self.info.clone(),
+            history: Cow::Borrowed(&self.recording.history),
+            results: Some(self.results.clone()),
+            journal: KeptJournal::InMemory(Cow::Borrowed(&self.journal)),
+        }
+    }
+
     /// Exactly what `make simulate` prints to stdout for this run, with the default store.
     ///
     /// Panics as [`JudgedRun::window`] does.
@@ -136,10 +170,7 @@ impl JudgedRun {
     ///
     /// Panics if the journal cannot be read.
     pub fn explanation(&self) -> Explanation {
-        let JudgedRun { info, recording, results, journal } = self;
-        let journal = Cursor::new(journal);
-        let explanation = results.explain_stored(&info.nodes, &recording.history, journal);
-        explanation.unwrap_or_else(|error| panic!("{UNREADABLE}: {error}"))
+        self.finished().explain().unwrap_or_else(|error| panic!("{UNREADABLE}: {error}"))
     }
 
     /// All messages of the run from the beginning of its main phase.
@@ -153,14 +184,13 @@ impl JudgedRun {
     ///
     /// Panics if the journal cannot be read.
     pub fn window(&self, window: Window) -> MessageWindow {
-        let message_window =
-            MessageWindow::read(self.info.clone(), window, usize::MAX, self.journal.as_bytes());
+        let message_window = MessageWindow::of(&self.finished(), window, usize::MAX);
         message_window.unwrap_or_else(|error| panic!("{UNREADABLE}: {error}"))
     }
 }
 
 /// The text of a journal that another thread writes.
-pub(crate) struct InMemory(pub Arc<Mutex<Vec<u8>>>);
+struct InMemory(Arc<Mutex<Vec<u8>>>);
 
 impl Write for InMemory {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {

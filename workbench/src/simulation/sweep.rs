@@ -12,7 +12,7 @@ use common::Mutex;
 use crate::checker::{Target, Verdict};
 use crate::cluster::tasks::Program;
 use crate::error::Error;
-use crate::judge::check;
+use crate::finished::check;
 use crate::options::Options;
 use crate::output::seed_outcome::{PartitionOutcome, SeedOutcome};
 use crate::record::journal::Journal;

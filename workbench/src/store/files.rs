@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use common::Mutex;
+use serde::Serialize;
 
 use super::Store;
 use crate::error::Error;
@@ -80,6 +81,14 @@ impl Store {
             }
             None => self.complete(name),
         }
+    }
+
+    /// Writes a JSON file, indented for people.
+    pub fn write_pretty(&self, name: &str, content: &impl Serialize) -> Result<(), Error> {
+        self.write(name, |file| {
+            serde_json::to_writer_pretty(&mut *file, content)?;
+            writeln!(file)
+        })
     }
 
     /// Replaces files together: those that `write` writes get their names when all of them are complete. If one

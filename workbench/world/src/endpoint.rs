@@ -12,3 +12,10 @@ pub enum Endpoint {
     /// A service that the workbench offers nodes.
     Service(Service),
 }
+
+impl Endpoint {
+    /// Whether it is a client. Nodes and services are servers.
+    pub fn is_client(self) -> bool {
+        matches!(self, Endpoint::Client(_))
+    }
+}

@@ -9,6 +9,7 @@ pub mod encoding;
 pub mod endpoint;
 pub mod error;
 pub mod fields;
+pub mod history_files;
 pub mod json_file;
 pub mod json_key;
 pub mod names;

@@ -8,16 +8,15 @@ use std::io::{self, Write};
 use askama::Template;
 
 use self::runs::{FailingRun, SweepRuns};
-use super::REPORT;
+use super::draw::{MESSAGES, draw};
 use super::message_window::MessageWindow;
-use super::page;
-use super::plots::Plot;
-use super::plots::histogram;
+use super::plots::{Plot, histogram};
 use super::policy::policy;
-use super::render::{MESSAGES, StoredRun, render_report};
 use super::replay::{self, trace};
 use super::verdict_sign::VerdictSign;
+use super::{REPORT, page};
 use crate::error::Error;
+use crate::finished::FinishedRun;
 use crate::output::groups::{FailedRuns, PassedRuns};
 use crate::output::sweep_info::{Spread, SweepInfo};
 use crate::store::Store;
@@ -134,9 +133,10 @@ impl Example {
     /// Reads the run that was stored for the first failing seed.
     fn read(sweep: &Store, first: u64) -> Result<Example, Error> {
         let store = Store::folder(&sweep.path().join(EXAMPLE));
-        let StoredRun { info, explanation, .. } = StoredRun::read(&store)?;
+        let run = FinishedRun::read(&store)?;
+        let (info, explanation) = (&run.info, run.explain()?);
         if !store.has(REPORT) {
-            render_report(&store)?;
+            draw(&run, &explanation, &store)?;
         }
         let trace = trace(&MessageWindow::open(&store, None, MESSAGES)?);
         let why = explanation.paragraphs(&info.partitions).next();
@@ -147,7 +147,7 @@ impl Example {
             ),
             why: why.map(|why| why.lines).unwrap_or_default(),
             href: format!("{EXAMPLE}/{REPORT}"),
-            replay: page::player(&info, &explanation, &trace, label),
+            replay: page::player(info, &explanation, &trace, label),
         })
     }
 }

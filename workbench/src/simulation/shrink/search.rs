@@ -7,7 +7,7 @@ use super::{MAX_MESSAGES, MAX_RUNS};
 use crate::checker::Verdict;
 use crate::cluster::tasks::Program;
 use crate::error::Error;
-use crate::judge::check;
+use crate::finished::check;
 use crate::network::delays::Delay;
 use crate::network::faults::{MessageFault, MessageFaults, MessagePlace};
 use crate::options::Options;

@@ -40,8 +40,7 @@ pub enum Disposition {
 impl Envelope {
     /// Whether neither end is a client: both are nodes, or one is a service.
     pub fn is_between_servers(&self) -> bool {
-        let is_client = |end| matches!(end, Endpoint::Client(_));
-        !is_client(self.src) && !is_client(self.dest)
+        !self.src.is_client() && !self.dest.is_client()
     }
 
     /// `#17 n0 -> n1 {"type":"broadcast","message":3}`, with the body truncated.

@@ -74,6 +74,8 @@ pub struct Journal {
     origin: Option<Instant>,
     held: Vec<(Envelope, Fate<Instant>)>,
     held_bytes: usize,
+    /// Room for the line that is being written.
+    line: Vec<u8>,
     traffic: TrafficByKind,
     failure: Option<io::Error>,
 }
@@ -183,7 +185,15 @@ impl Journal {
     /// A journal that only counts messages.
     pub fn counting() -> Journal {
         let traffic = TrafficByKind::default();
-        Journal { out: None, origin: None, held: vec![], held_bytes: 0, traffic, failure: None }
+        Journal {
+            out: None,
+            origin: None,
+            held: vec![],
+            held_bytes: 0,
+            line: vec![],
+            traffic,
+            failure: None,
+        }
     }
 
     /// The main phase begins: times count from here.
@@ -276,8 +286,10 @@ impl Journal {
             Fate::Missed { at } => line.missed = Some(time(at)),
             Fate::UnderWay => {}
         }
-        let written = serde_json::to_writer(&mut *out, &line).map_err(io::Error::from);
-        if let Err(failure) = written.and_then(|()| out.write_all(b"\n")) {
+        self.line.clear();
+        let written = serde_json::to_writer(&mut self.line, &line).map_err(io::Error::from);
+        self.line.push(b'\n');
+        if let Err(failure) = written.and_then(|()| out.write_all(&self.line)) {
             self.failure.get_or_insert(failure);
         }
     }

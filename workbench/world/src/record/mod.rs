@@ -4,6 +4,7 @@ pub mod history;
 pub mod invalid_output;
 pub mod jepsen;
 pub mod journal;
+pub mod message;
 pub mod outages;
 pub mod partitions;
 pub mod propagation;

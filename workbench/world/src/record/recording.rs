@@ -9,7 +9,7 @@ use crate::record::invalid_output::InvalidOutput;
 use crate::record::journal::TrafficByKind;
 use crate::record::partitions::{PartitionRecord, PartitionSpan};
 use crate::record::propagation::Propagation;
-use crate::released::EarlierFields;
+use crate::released::fields::EarlierFields;
 
 /// The record of a run.
 #[derive(Debug, Default)]

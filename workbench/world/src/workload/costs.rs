@@ -13,7 +13,7 @@ use crate::endpoint::Endpoint;
 use crate::fields::Fields;
 use crate::json_key::JsonValue;
 use crate::names::NodeNames;
-use crate::record::journal::{JournalLine, read_journal};
+use crate::record::message::{MessageRef, read_messages};
 use crate::record::partitions::PartitionRecord;
 use crate::record::values_in::values_in;
 use crate::text::{ID, counted, cut, joined};
@@ -58,8 +58,7 @@ pub struct TooManyMessages {
 }
 
 /// Counts the messages of a journal.
-struct CostCounter<'a> {
-    nodes: &'a NodeNames,
+struct CostCounter {
     operation: Option<ValueOperation>,
     /// The values that clients have handed over.
     handed: BTreeSet<usize>,
@@ -76,53 +75,51 @@ pub fn explain(
     net: &NetResults,
     results: &dyn WorkloadResults,
     nodes: &NodeNames,
-    journal: impl BufRead,
+    journal: &mut dyn BufRead,
 ) -> io::Result<TooManyMessages> {
     let (handed, named) = (BTreeSet::new(), vec![BTreeSet::new(); nodes.count()]);
     let (operation, costs) = (results.operation(), Costs::default());
-    let mut counter = CostCounter { nodes, operation, handed, named, costs };
-    read_journal(journal, |line| counter.count(&line))?;
+    let mut counter = CostCounter { operation, handed, named, costs };
+    read_messages(nodes, journal, &mut |message| counter.count(message))?;
     let values = results.values().map_or(0, |values| values.set_full.elements.len());
     let (per_operation, limit) = (target.measured.unwrap_or_default(), target.limit);
     let (operations, costs) = (net.operations, counter.costs);
     Ok(TooManyMessages { per_operation, limit, operations, values, costs })
 }
 
-impl CostCounter<'_> {
+impl CostCounter {
     /// Messages come in the order in which they arrived: so it is known what their receivers had been told.
-    fn count(&mut self, line: &JournalLine) {
-        let [src, dest] = [&line.src, &line.dest].map(|name| self.nodes.endpoint(name));
-        let mut carried = match src {
-            Some(Endpoint::Client(_)) => {
-                let value = self.operation.and_then(|operation| operation.value_in(line.body));
+    fn count(&mut self, message: MessageRef) {
+        let mut carried = match message.src {
+            Endpoint::Client(_) => {
+                let value = self.operation.and_then(|operation| operation.value_in(message.body));
                 self.handed.extend(value);
                 value.into_iter().collect()
             }
-            _ => values_in(line.body),
+            _ => values_in(message.body),
         };
         carried.retain(|value| self.handed.contains(value));
-        let is_new = match dest {
-            Some(Endpoint::Node(node)) if line.delivered.is_some() => {
+        let is_new = match message.dest {
+            Endpoint::Node(node) if message.delivered().is_some() => {
                 carried.iter().filter(|value| self.named[node].insert(**value)).count() > 0
             }
             _ => false,
         };
         // The second copy of a message is not another message.
-        let is_client = |end| matches!(end, Some(Endpoint::Client(_)));
-        if is_client(src) || is_client(dest) || line.duplicate {
+        if !message.is_between_servers() || message.duplicate {
             return;
         }
         let costs = &mut self.costs;
-        let use_of = match (line.delivered, carried.is_empty()) {
+        let use_of = match (message.delivered(), carried.is_empty()) {
             (None, _) => &mut costs.undelivered,
             (_, true) => &mut costs.without_value,
-            _ if matches!(dest, Some(Endpoint::Service(_))) => &mut costs.to_services,
+            _ if matches!(message.dest, Endpoint::Service(_)) => &mut costs.to_services,
             _ if is_new => &mut costs.new,
             _ => &mut costs.known,
         };
         *use_of += 1;
-        costs.first.get_or_insert(line.sent);
-        let kind = Fields::read(line.body.get()).ok();
+        costs.first.get_or_insert(message.sent);
+        let kind = Fields::read(message.body.get()).ok();
         let kind = kind.as_ref().and_then(|fields| fields.get("type")).map(|kind| kind.get());
         let kind = kind.unwrap_or_default().trim_matches('"').to_owned();
         *costs.by_type.entry(kind).or_default() += 1;

@@ -127,6 +127,11 @@ pub trait Workload: Sync {
         value.to_string()
     }
 
+    /// How its findings continue `3 runs with …`, where the plural of their names will not do.
+    fn findings_in_words(&self) -> &'static [(&'static str, &'static str)] {
+        &[]
+    }
+
     /// Whether the result of an operation is its argument, with what was read filled in.
     fn results_repeat_requests(&self) -> bool {
         false

@@ -194,7 +194,7 @@ impl Results {
         };
         if let Some(target) = self.targets.iter().find(is_missed) {
             journal.rewind()?;
-            let costs = costs::explain(target, &self.net, &*self.workload, nodes, journal)?;
+            let costs = costs::explain(target, &self.net, &*self.workload, nodes, &mut journal)?;
             explanation.reasons.push(Box::new(costs));
         }
         Ok(explanation)

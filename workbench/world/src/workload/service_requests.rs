@@ -5,14 +5,16 @@ use std::io::{self, BufRead};
 
 use serde_json::value::RawValue;
 
+use crate::endpoint::Endpoint;
 use crate::fields::Fields;
 use crate::json_key::JsonValue;
 use crate::names::NodeNames;
-use crate::record::journal::{JournalLine, read_journal};
+use crate::record::message::{MessageRef, read_messages};
+use crate::service::Service;
 use crate::time::Time;
 
 /// The services that have one state, which all nodes share.
-const WITH_ONE_STATE: [&str; 2] = ["seq-kv", "lin-kv"];
+const WITH_ONE_STATE: [Service; 2] = [Service::SeqKv, Service::LinKv];
 
 /// A request to a service, and what came of it.
 #[derive(Debug)]
@@ -58,46 +60,37 @@ pub enum Done {
 pub fn read(
     nodes: &NodeNames,
     journal: &mut dyn BufRead,
-    mut between_nodes: impl FnMut(JournalLine),
+    between_nodes: &mut dyn FnMut(MessageRef),
 ) -> io::Result<Vec<ServiceRequest>> {
     let mut requests: Vec<ServiceRequest> = vec![];
     // Those without a reply: their places and bodies, by who asked which service, the `msg_id`, and when it arrived.
     let mut open = BTreeMap::new();
-    read_journal(journal, |line| {
-        let is_node = |name| nodes.place(name).is_some();
-        let has_one_state = |name: &str| WITH_ONE_STATE.contains(&name);
-        let (from_node, to_node) = (is_node(&line.src), is_node(&line.dest));
-        if from_node && to_node {
-            return between_nodes(line);
-        }
-        let (to_service, from_service) =
-            (from_node && has_one_state(&line.dest), to_node && has_one_state(&line.src));
-        if !to_service && !from_service {
-            return;
-        }
-        let Ok(body) = Fields::read(line.body.get()) else { return };
-        if to_service {
-            let (node, service) = (line.src.into_owned(), line.dest.into_owned());
-            if let Some(at) = line.delivered {
-                let number = field(&body, "msg_id").to_string();
-                let place = (node.clone(), service.clone(), number, at);
-                open.insert(place, (requests.len(), line.body.to_owned()));
+    read_messages(nodes, journal, &mut |message| match (message.src, message.dest) {
+        (Endpoint::Node(_), Endpoint::Node(_)) => between_nodes(message),
+        (Endpoint::Node(node), Endpoint::Service(service)) if WITH_ONE_STATE.contains(&service) => {
+            let Ok(body) = Fields::read(message.body.get()) else { return };
+            if let Some(at) = message.delivered() {
+                let asked = (node, service, field(&body, "msg_id").to_string(), at);
+                open.insert(asked, (requests.len(), message.body.to_owned()));
             }
-            let key = (service, JsonValue::of(field(&body, "key")));
-            let (sent, at) = (line.sent, line.delivered.unwrap_or(line.sent));
+            let node = nodes[node].to_owned();
+            let key = (service.name().to_owned(), JsonValue::of(field(&body, "key")));
+            let (sent, at) = (message.sent, message.delivered().unwrap_or(message.sent));
             let (told, done, value) = (None, Done::Nothing, None);
             requests.push(ServiceRequest { node, key, sent, at, told, done, value });
-        } else if from_service {
+        }
+        (Endpoint::Service(service), Endpoint::Node(node)) => {
+            let Ok(body) = Fields::read(message.body.get()) else { return };
             // A service replies at once.
-            let number = field(&body, "in_reply_to").to_string();
-            let asked = (line.dest.into_owned(), line.src.into_owned(), number, line.sent);
+            let asked = (node, service, field(&body, "in_reply_to").to_string(), message.sent);
             let Some((place, request)) = open.remove(&asked) else { return };
             let Ok(request) = Fields::read(request.get()) else { return };
-            let told = line.delivered;
+            let told = message.delivered();
             let (done, value) = outcome(&request, &body, told.is_some());
             let request = &mut requests[place];
             (request.told, request.done, request.value) = (told, done, value);
         }
+        _ => {}
     })?;
     Ok(requests)
 }

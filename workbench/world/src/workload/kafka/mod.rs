@@ -62,6 +62,14 @@ impl Workload for Kafka {
         Some(words::offsets::read)
     }
 
+    fn findings_in_words(&self) -> &'static [(&'static str, &'static str)] {
+        &[
+            ("duplicate", "duplicated messages"),
+            ("unseen", "unseen messages"),
+            ("never-sent", "never-sent messages"),
+        ]
+    }
+
     fn session(&self, options: &SessionOptions) -> Box<dyn Session> {
         Box::new(ask::LogSession::new(options))
     }

@@ -49,6 +49,10 @@ impl Workload for LinKvWorkload {
         Duration::from_secs(1).max(latency * 10)
     }
 
+    fn findings_in_words(&self) -> &'static [(&'static str, &'static str)] {
+        &[("not-linearizable", "keys that are not linearizable"), ("undecided", "undecided keys")]
+    }
+
     fn session(&self, options: &SessionOptions) -> Box<dyn Session> {
         Box::new(KeySession::new(options.workers / self.worker_group(options.nodes)))
     }

@@ -67,6 +67,10 @@ impl Workload for Transactional {
         body.get("txn").and_then(|transaction| JsonValue::read(transaction).ok())
     }
 
+    fn findings_in_words(&self) -> &'static [(&'static str, &'static str)] {
+        &[("diverged", "diverged nodes")]
+    }
+
     fn session(&self, options: &SessionOptions) -> Box<dyn Session> {
         Box::new(TransactionSession::new(self.objects, options))
     }

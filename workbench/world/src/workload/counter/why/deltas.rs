@@ -9,7 +9,9 @@ use super::clue::Clue;
 use super::ledger::Account;
 use super::{adds, ledger};
 use crate::fields::Fields;
-use crate::record::journal::{Fate, JournalLine};
+use crate::names::NodeNames;
+use crate::record::journal::Fate;
+use crate::record::message::MessageRef;
 use crate::time::Time;
 use crate::workload::counter::check::{in_words, off_by};
 
@@ -35,20 +37,21 @@ struct SentDelta {
 
 impl Deltas {
     /// Notes a message between nodes.
-    pub fn note(&mut self, line: JournalLine) {
-        let link = (line.dest.to_string(), line.src.to_string());
-        if line.delivered.is_some() {
-            let last = self.last.entry(link.clone()).or_insert(line.sent);
-            *last = line.sent.max(*last);
+    pub fn note(&mut self, message: MessageRef, nodes: &NodeNames) {
+        let name = |end| nodes.of_endpoint(end).into_owned();
+        let link = (name(message.dest), name(message.src));
+        if message.delivered().is_some() {
+            let last = self.last.entry(link.clone()).or_insert(message.sent);
+            *last = message.sent.max(*last);
         }
-        let Ok(body) = Fields::read(line.body.get()) else { return };
+        let Ok(body) = Fields::read(message.body.get()) else { return };
         let is_content = |name: &str| !["type", "msg_id", "in_reply_to", "delta"].contains(&name);
         let others = body.iter().filter(|(name, _)| is_content(name));
         let others: Vec<(&str, &RawValue)> = others.collect();
         match body.get("delta").and_then(|delta| delta.get().parse().ok()) {
             Some(delta) => {
                 let name = (!others.is_empty()).then(|| format!("{others:?}"));
-                let delta = SentDelta { delta, sent: line.sent, fate: line.fate(), name };
+                let delta = SentDelta { delta, sent: message.sent, fate: message.fate, name };
                 self.sent.entry(link).or_default().push(delta);
             }
             None if others.is_empty() || body.is("type", "error") => {}

@@ -59,7 +59,8 @@ pub fn explain(
         return Ok(vec![]);
     }
     let mut deltas = Deltas::default();
-    let requests = service_requests::read(nodes, journal, |line| deltas.note(line))?;
+    let requests =
+        service_requests::read(nodes, journal, &mut |message| deltas.note(message, nodes))?;
     let trail = Trail { adds: adds::find(history, nodes), keys: Keys::follow(requests), deltas };
     let mut explained: Vec<WrongRead> = vec![];
     for wrong in results.errors.iter().take(MAX_EXPLAINED) {

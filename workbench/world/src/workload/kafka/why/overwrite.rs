@@ -41,7 +41,7 @@ pub struct Overwrite {
 pub fn find(nodes: &NodeNames, journal: &mut dyn BufRead) -> io::Result<Vec<Overwrite>> {
     let mut newest: BTreeMap<ServiceKey, (JsonValue, String, Time)> = BTreeMap::new();
     let mut overwrites = vec![];
-    for request in service_requests::read(nodes, journal, |_| {})? {
+    for request in service_requests::read(nodes, journal, &mut |_| {})? {
         let ServiceRequest { node, key, at, done, value, .. } = request;
         let Some(wrote) = value.filter(|_| done != Done::Read) else { continue };
         let before = newest.insert(key.clone(), (wrote.clone(), node.clone(), at));

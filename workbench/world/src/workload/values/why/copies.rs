@@ -11,7 +11,8 @@ use serde::{Deserialize, Serialize};
 use super::content::{FieldId, FieldIds, MessageContent};
 use crate::endpoint::Endpoint;
 use crate::names::NodeNames;
-use crate::record::journal::{Fate, JournalLine, read_journal};
+use crate::record::journal::Fate;
+use crate::record::message::{MessageRef, read_messages};
 use crate::record::value_set::ValueSet;
 use crate::time::Time;
 use crate::workload::explanation::keep_ends;
@@ -68,8 +69,8 @@ pub struct Holder {
 }
 
 impl Holder {
-    fn has_sent(&self, line: &JournalLine) -> bool {
-        self.time.contains(&line.sent) && line.src == self.node
+    fn has_sent(&self, message: MessageRef, nodes: &NodeNames) -> bool {
+        self.time.contains(&message.sent) && nodes.of_endpoint(message.src) == self.node
     }
 }
 
@@ -100,7 +101,7 @@ impl SentValues<'_> {
     /// Reads through the journal of a run of `nodes`, whose clients handed over the values when they were `asked`, and
     /// notes what was sent to those that lacked one when they were read, and whether the `watched` ones left.
     ///
-    /// Fails as [`read_journal`] does.
+    /// Fails as [`read_messages`] does.
     pub fn read<'a>(
         nodes: &'a NodeNames,
         asked: &'a [Time],
@@ -121,25 +122,25 @@ impl SentValues<'_> {
             opaque,
             unsent: watched,
         };
-        read_journal(journal, |line| {
-            let is_from_client = matches!(nodes.endpoint(&line.src), Some(Endpoint::Client(_)));
-            if let Some(node) = nodes.place(&line.dest).filter(|_| !is_from_client) {
-                sent.note(node, &line);
-            } else if let Some(Endpoint::Service(_)) = nodes.endpoint(&line.dest) {
-                sent.unsent.retain(|_, holder| !holder.has_sent(&line));
+        read_messages(nodes, journal, &mut |message| match message.dest {
+            Endpoint::Node(node) if !message.src.is_client() => sent.note(node, message),
+            Endpoint::Service(_) => {
+                sent.unsent.retain(|_, holder| !holder.has_sent(message, nodes))
             }
+            _ => {}
         })?;
         Ok(sent)
     }
 
-    fn note(&mut self, node: usize, line: &JournalLine) {
+    fn note(&mut self, node: usize, message: MessageRef) {
         let MessageContent { numbers, hidden, is_opaque } =
-            MessageContent::read(line.body, self.nodes, &mut self.fields);
+            MessageContent::read(message.body, self.nodes, &mut self.fields);
         self.unsent.retain(|value, holder| {
             let is_named = || numbers.binary_search_by_key(value, |(number, _)| *number).is_ok();
-            !(holder.has_sent(line) && (is_opaque || hidden.contains(value) || is_named()))
+            !(holder.has_sent(message, self.nodes)
+                && (is_opaque || hidden.contains(value) || is_named()))
         });
-        let is_known = |number: usize| self.asked.get(number).is_some_and(|at| *at <= line.sent);
+        let is_known = |number: usize| self.asked.get(number).is_some_and(|at| *at <= message.sent);
         for same in numbers.chunk_by(|(one, _), (other, _)| one == other) {
             let value = same[0].0;
             let fields = same.iter().map(|(_, field)| *field);
@@ -153,18 +154,18 @@ impl SentValues<'_> {
             let lack = Lack { value, node };
             if let Some(read) = self.lacks.get(&lack) {
                 let copies = self.copies.entry((lack, fields.collect())).or_default();
-                copies.note(SentCopy::new(line, false), *read);
+                copies.note(SentCopy::new(message, self.nodes, false), *read);
             }
         }
         for value in hidden.into_iter().filter(|number| is_known(*number)) {
             let lack = Lack { value, node };
             if let Some(read) = self.lacks.get(&lack) {
                 let copies = self.copies.entry((lack, BTreeSet::new())).or_default();
-                copies.note(SentCopy::new(line, true), *read);
+                copies.note(SentCopy::new(message, self.nodes, true), *read);
             }
         }
         if is_opaque {
-            self.opaque.insert(node, line.sent);
+            self.opaque.insert(node, message.sent);
         }
     }
 
@@ -226,9 +227,9 @@ impl Copies {
 }
 
 impl SentCopy {
-    fn new(line: &JournalLine, hidden: bool) -> SentCopy {
-        let JournalLine { id, sent, duplicate, .. } = *line;
-        let from = line.src.clone().into_owned();
-        SentCopy { id, duplicate, from, hidden, sent, fate: line.fate() }
+    fn new(message: MessageRef, nodes: &NodeNames, hidden: bool) -> SentCopy {
+        let MessageRef { id, sent, duplicate, .. } = message;
+        let from = nodes.of_endpoint(message.src).into_owned();
+        SentCopy { id, duplicate, from, hidden, sent, fate: message.fate }
     }
 }

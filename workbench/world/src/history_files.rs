@@ -1,7 +1,7 @@
 //! The history of a run as files: one for people, in Jepsen's shape, and one for programs.
 
 use std::fmt::Display;
-use std::io::{self, Write};
+use std::io::{self, BufWriter, Write};
 
 use serde::ser::SerializeSeq;
 use serde::{Serialize, Serializer};
@@ -19,8 +19,9 @@ use crate::workload::WorkloadKind;
 pub fn write_text(
     history: &History,
     workload: WorkloadKind,
-    out: &mut impl Write,
+    out: &mut dyn Write,
 ) -> io::Result<()> {
+    let out = &mut BufWriter::new(out);
     for event in history.events() {
         let (process, kind, f) = (event.process, event.kind.name(), event.f);
         write!(out, "{process}\t:{kind}\t:{f}\t")?;
@@ -33,7 +34,7 @@ pub fn write_text(
         }
         writeln!(out)?;
     }
-    Ok(())
+    out.flush()
 }
 
 /// Writes what [`value`](crate::record::jepsen::value) gives, one element after the other: a long run has thousands of them.
@@ -54,7 +55,8 @@ fn write_elements(elements: &ValueSet, out: &mut impl Write) -> io::Result<()> {
 /// since the main phase began; `process` is a number or `"nemesis"`; `node` is the one of `nodes`
 /// that was asked; `never-broadcast` is how many of the last values that a read returned had not
 /// been broadcast by then. What does not apply to an event is left out.
-pub fn write_json(history: &History, nodes: &NodeNames, out: &mut impl Write) -> io::Result<()> {
+pub fn write_json(history: &History, nodes: &NodeNames, out: &mut dyn Write) -> io::Result<()> {
+    let out = &mut BufWriter::new(out);
     let mut asked: Vec<Option<&str>> = vec![None; history.events().len()];
     for operation in history.operations() {
         asked[operation.invoked] = Some(&nodes[operation.node]);
@@ -67,7 +69,8 @@ pub fn write_json(history: &History, nodes: &NodeNames, out: &mut impl Write) ->
         serde_json::to_writer(&mut *out, &EventLine::new(event, node))?;
     }
     let start = if history.events().is_empty() { "[" } else { "" };
-    writeln!(out, "{start}]")
+    writeln!(out, "{start}]")?;
+    out.flush()
 }
 
 /// An event in `history.json`.

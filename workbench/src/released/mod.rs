@@ -1,10 +1,11 @@
 //! The names and places that earlier versions had for what is here, for the stages that use them.
 
+pub mod judge;
+pub mod render;
+
 use std::fs;
 use std::path::Path;
 
-// Of `command` and of `simulation`.
-pub use crate::judge;
 pub use crate::output::tally;
 use crate::report::message_window::{MessageWindow, Window};
 use crate::simulation::JudgedRun;
@@ -37,7 +38,7 @@ pub mod record {
 pub mod run {
     pub use runner::run::*;
 
-    pub use crate::judge::check;
+    pub use crate::finished::check;
 }
 
 /// The workloads: what clients ask, what must hold, and why it did not.

@@ -1,11 +1,13 @@
 //! The fields, methods and constants that types of this crate had in earlier versions. Rust allows them in no other
 //! crate; all other earlier names are in the `released` of the workbench.
 
+pub mod fields;
+
 use std::ops::Deref;
 use std::time::Duration;
 
+use self::fields::EarlierFields;
 use crate::checker::Finding;
-use crate::record::partitions::PartitionSpan;
 use crate::record::propagation::Propagation;
 use crate::record::recording::Recording;
 use crate::time::Time;
@@ -25,15 +27,6 @@ impl Finding {
     pub fn name(self) -> &'static str {
         self.0
     }
-}
-
-/// The fields that a [`Recording`] had then, and has no more.
-#[derive(Debug)]
-pub struct EarlierFields {
-    /// Its `partitions`.
-    pub cuts: Vec<PartitionSpan>,
-    /// Its `propagation`.
-    pub spread: Propagation,
 }
 
 impl Deref for Recording {

@@ -6,22 +6,22 @@ use std::sync::Arc;
 
 use tokio::task::spawn_blocking;
 
-use super::{conclude, judge, print_what_is_left, write_record};
+use super::{conclude, print_what_is_left};
+use crate::checker::Verdict;
 use crate::cluster::Cluster;
 use crate::cluster::watchdog::Watchdog;
 use crate::console::{self, Console, print};
 use crate::error::Error;
+use crate::finished::{FinishedRun, KeptJournal};
 use crate::options::Options;
 use crate::output::panics::panics;
 use crate::output::print::render_no_verdict;
-use crate::output::run_info::{RunInfo, RunOutcome};
 use crate::record::journal::Journal;
 use crate::record::recording::Recording;
 use crate::report::index::update_index;
 use crate::run::ctrl_c::CtrlC;
 use crate::run::{RunInputs, run};
 use crate::store::Store;
-use crate::workload::Results;
 
 /// The most planned operations of a run that leaves a scenario: a longer file is not for people.
 const MAX_STEPS: f64 = 40_000.0;
@@ -44,7 +44,7 @@ pub async fn run_and_judge(
     let seed = options.seed_or_random();
     let options = &options.for_seed(seed);
     let status = match conduct(options, seed, console, ctrl_c, watchdog, start, caveats).await {
-        Ok(results) => results.verdict.exit_status(),
+        Ok(verdict) => verdict.exit_status(),
         Err(error) => no_verdict(&error, seed),
     };
     update_index(&options.store);
@@ -65,7 +65,7 @@ async fn conduct(
     watchdog: Watchdog,
     start: impl FnOnce(u64, &Store) -> Result<Cluster, Error>,
     caveats: FindCaveats,
-) -> Result<Results, Error> {
+) -> Result<Verdict, Error> {
     let plan = options.plan(seed)?;
     let store = Arc::new(Store::create(&options.store, options.workload.name())?);
     console.line(&format!("{}, seed {seed}", options.introduction()));
@@ -80,7 +80,7 @@ async fn conduct(
     let (options, written) = (options.clone(), store.clone());
     // A long history takes long to judge, so Ctrl-C must work meanwhile.
     let judging = spawn_blocking(move || {
-        write_and_judge(&options, seed, &recording, outcome, &written, &console, caveats)
+        write_and_judge(&options, seed, recording, outcome, &written, &console, caveats)
     });
     tokio::select! {
         biased;
@@ -98,21 +98,22 @@ async fn conduct(
 fn write_and_judge(
     options: &Options,
     seed: u64,
-    recording: &Recording,
+    recording: Recording,
     outcome: Result<(), Error>,
     store: &Store,
     console: &Console,
     caveats: FindCaveats,
-) -> Result<Results, Error> {
+) -> Result<Verdict, Error> {
     // After a failed write, the journal is incomplete.
     if !matches!(outcome, Err(Error::System { .. })) {
         store.complete("journal.jsonl")?;
     }
-    let history = &recording.history;
+    let (error, journal) = (outcome.as_ref().err(), KeptJournal::Stored(store));
+    let judge = || FinishedRun::new(options, seed, recording, error, journal);
+    let mut run = console.patiently("checking the record", judge);
     // The record is kept in any case; a verdict needs a complete run.
     if let Err(error) = outcome {
-        let outcome = RunOutcome::NoVerdict(error.to_string());
-        write_record(store, &RunInfo::new(options, seed, recording, outcome), history)?;
+        run.write_record(store)?;
         print_what_is_left(store, &error, options, console);
         return Err(error);
     }
@@ -120,11 +121,8 @@ fn write_and_judge(
         let scenario = options.render_scenario(&options.whole_plan(seed)?, seed);
         store.write("scenario.toml", |file| file.write_all(scenario.as_bytes()))?;
     }
-    let (mut info, results) =
-        console.patiently("checking the record", || judge(options, seed, recording));
-    info.caveats = caveats(store, seed);
-    info.panics = panics(store, &options.nodes);
-    let text = conclude(store, &info, history, &results, console)?;
-    print(&text)?;
-    Ok(results)
+    run.info.caveats = caveats(store, seed);
+    run.info.panics = panics(store, &options.nodes);
+    print(&conclude(&run, store, console)?)?;
+    Ok(run.results.map_or(Verdict::Unknown, |results| results.verdict))
 }

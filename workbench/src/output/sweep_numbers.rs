@@ -1,0 +1,77 @@
+//! What came of a sweep, in numbers.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use world::checker::at_points;
+use world::text::counted;
+
+/// The runs of a sweep, counted and measured.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct SweepNumbers {
+    /// How many seeds were judged.
+    pub runs: u64,
+    /// How many runs were valid.
+    pub valid: u64,
+    /// How many were invalid.
+    pub invalid: u64,
+    /// How many the checks could not tell.
+    pub unknown: u64,
+    /// How many did not finish.
+    pub no_verdict: u64,
+    /// How many values were lost, over all runs.
+    pub lost: u64,
+    /// How many runs had each finding, by its name.
+    pub findings: BTreeMap<String, u64>,
+    /// Messages per operation.
+    pub msgs_per_op: Option<Spread>,
+    /// From the last heal until every node had every value, in milliseconds, of the runs in which that
+    /// happened.
+    pub converged_millis: Option<Spread>,
+    /// In how many runs it never did.
+    pub never_converged: u64,
+    /// The median stable latency of each run, in milliseconds.
+    pub stable_median_millis: Option<Spread>,
+    /// The longest stable latency of each run, in milliseconds.
+    pub stable_max_millis: Option<Spread>,
+}
+
+/// How a number is spread over the runs of a sweep.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct Spread {
+    /// The least.
+    pub min: f64,
+    /// The median.
+    pub p50: f64,
+    /// 19 of 20 are below it.
+    pub p95: f64,
+    /// The greatest.
+    pub max: f64,
+}
+
+impl SweepNumbers {
+    /// How many runs were not valid.
+    pub fn failed(&self) -> u64 {
+        self.runs.saturating_sub(self.valid)
+    }
+
+    /// `86 of 100 runs failed`
+    pub fn in_words(&self) -> String {
+        match (self.failed(), self.runs) {
+            (0, 1) => "The one run is valid".to_owned(),
+            (0, runs) => format!("All {} are valid", counted(runs, "run")),
+            (failed, runs) => format!("{failed} of {} failed", counted(runs, "run")),
+        }
+    }
+}
+
+impl Spread {
+    /// The spread of `values`; none of no values.
+    pub fn of(values: &[f64]) -> Option<Spread> {
+        let mut values = values.to_vec();
+        values.sort_unstable_by(f64::total_cmp);
+        let [min, p50, p95, max] = at_points(&values, [0.0, 0.5, 0.95, 1.0])?;
+        Some(Spread { min, p50, p95, max })
+    }
+}

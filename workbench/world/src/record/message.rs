@@ -1,0 +1,69 @@
+//! The messages of a finished run. Whatever explains or draws a run reads them here.
+
+use std::io::{self, BufRead};
+
+use serde_json::value::RawValue;
+
+use super::journal::{Fate, read_journal};
+use crate::endpoint::Endpoint;
+use crate::names::NodeNames;
+use crate::time::Time;
+
+/// A message, and what became of it.
+#[derive(Debug, Clone, Copy)]
+pub struct Message<Body = Box<RawValue>> {
+    /// Messages are numbered in the order of sending.
+    pub id: u64,
+    /// Who sent it.
+    pub src: Endpoint,
+    /// For whom it is.
+    pub dest: Endpoint,
+    /// When it was sent.
+    pub sent: Time,
+    /// What became of it.
+    pub fate: Fate,
+    /// Whether this is the second copy (`--duplicate`).
+    pub duplicate: bool,
+    /// What it says, exactly as its sender wrote it.
+    pub body: Body,
+}
+
+/// A message while it is read: its body is still in the journal's line.
+pub type MessageRef<'a> = Message<&'a RawValue>;
+
+/// Reads the journal of a run of `nodes` from its beginning, and hands on its messages in the order of their ends. One
+/// whose sender or receiver the run does not know is left out.
+///
+/// Fails if it cannot be read, or is not a journal.
+pub fn read_messages(
+    nodes: &NodeNames,
+    journal: &mut dyn BufRead,
+    take: &mut dyn FnMut(MessageRef),
+) -> io::Result<()> {
+    read_journal(journal, |line| {
+        if let (Some(src), Some(dest)) = (nodes.endpoint(&line.src), nodes.endpoint(&line.dest)) {
+            let (id, sent, duplicate) = (line.id, line.sent, line.duplicate);
+            take(Message { id, src, dest, sent, fate: line.fate(), duplicate, body: line.body });
+        }
+    })
+}
+
+impl<Body> Message<Body> {
+    /// Whether neither end is a client.
+    pub fn is_between_servers(&self) -> bool {
+        !self.src.is_client() && !self.dest.is_client()
+    }
+
+    /// When it arrived, if it did.
+    pub fn delivered(&self) -> Option<Time> {
+        if let Fate::Delivered { at } = self.fate { Some(at) } else { None }
+    }
+}
+
+impl MessageRef<'_> {
+    /// The same with a body of its own.
+    pub fn kept(self) -> Message {
+        let Message { id, src, dest, sent, fate, duplicate, body } = self;
+        Message { id, src, dest, sent, fate, duplicate, body: body.to_owned() }
+    }
+}

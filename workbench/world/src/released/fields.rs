@@ -1,0 +1,13 @@
+//! The fields that a recording had in earlier versions.
+
+use crate::record::partitions::PartitionSpan;
+use crate::record::propagation::Propagation;
+
+/// What a recording dereferences to.
+#[derive(Debug)]
+pub struct EarlierFields {
+    /// Its `partitions`.
+    pub cuts: Vec<PartitionSpan>,
+    /// Its `propagation`.
+    pub spread: Propagation,
+}
