@@ -1,5 +1,4 @@
 # The challenges, in the order of the stages: a line each, NAME = the flags of `workbench test`.
-# Make includes this file as it is, and the workbench reads it.
 #
 # A challenge needs no stage of its own: any stage can face it, with WORKLOAD=broadcast-3d. What a
 # line NAME_targets adds is not for the real Maelstrom: it has no such flags, or asks for less than the

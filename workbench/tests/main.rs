@@ -11,7 +11,6 @@ mod earlier_stages;
 mod explain;
 mod known_bad;
 mod lab;
-mod makefile;
 mod outages;
 mod page;
 mod pictures;

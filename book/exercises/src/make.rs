@@ -2,11 +2,12 @@
 //! tells the reader to type gives the output that the page shows.
 
 use std::io::{self, Write};
+use std::path::Path;
 use std::str::FromStr;
 use std::sync::Arc;
 
 use common::Mutex;
-use workbench::Stage;
+use workbench::challenge::read_flags;
 use workbench::cluster::tasks::Program;
 use workbench::judge::check;
 use workbench::options::Options;
@@ -19,54 +20,38 @@ use workbench::simulation::shrink::shrink_briefly;
 use workbench::simulation::sweep::judge_seed;
 use workbench::simulation::{JudgedRun, judge_run, printed_without_verdict, simulate_run};
 use workbench::time::Time;
+use workbench_make::{Goal, Invocation, Variable, shell};
 
 /// A command such as `make simulate MODULE=broadcast-3b WORKLOAD=broadcast-3c SEED=1`.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone)]
 pub struct Make {
-    goal: String,
-    module: String,
-    workload: Option<String>,
+    command: Invocation,
     own_flags: &'static str,
-    flags: Option<String>,
-    faults: Option<String>,
     seed: Option<u64>,
     seeds: Option<u64>,
-    from: Option<String>,
-    draws: bool,
 }
 
-/// Parses a command. Fails, with the reason, if it is none of these, or sets a variable that they do not
-/// take.
+/// Parses a command. Fails, with the reason, if it is none of these, or sets a variable that it does not take.
 impl FromStr for Make {
     type Err = String;
 
-    fn from_str(command: &str) -> Result<Make, String> {
-        let wrong = |why: &str| format!("`{command}`: {why}");
-        let mut make = Make::default();
-        let mut words = words(command).into_iter();
-        if words.next().as_deref() != Some("make") {
-            return Err(wrong("it does not begin with `make`"));
+    fn from_str(text: &str) -> Result<Make, String> {
+        let wrong = |why: &str| format!("`{text}`: {why}");
+        let command =
+            Invocation::read(text).ok_or_else(|| wrong("it does not begin with `make`"))?;
+        if command != command.only(command.goal().takes()).without(Variable::Scenario) {
+            return Err(wrong("a part of it has no effect"));
         }
-        make.goal = words.next().unwrap_or_default();
-        make.draws = make.goal == "sweep";
-        for word in words {
-            let (name, value) = word.split_once('=').ok_or_else(|| wrong(&word))?;
-            let number = || value.parse().map_err(|_| wrong("SEED= and SEEDS= take a number"));
-            match name {
-                "MODULE" => make.module = value.to_owned(),
-                "WORKLOAD" => make.workload = Some(value.to_owned()),
-                "FAULTS" => make.faults = Some(value.to_owned()),
-                "FLAGS" => make.flags = Some(value.to_owned()),
-                "FROM" if make.goal == "compare" => make.from = Some(value.to_owned()),
-                "DRAW" => make.draws = value == "yes",
-                "SEED" => make.seed = Some(number()?),
-                "SEEDS" => make.seeds = Some(number()?),
-                _ => return Err(wrong(&format!("{name}= has no effect"))),
-            }
-        }
-        match (make.goal.as_str(), make.seed, make.seeds) {
+        let number = |variable| {
+            let number = command.get(variable).map(str::parse).transpose();
+            number.map_err(|_| wrong("SEED= and SEEDS= take a number"))
+        };
+        let (seed, seeds) = (number(Variable::Seed)?, number(Variable::Seeds)?);
+        match (command.goal(), seed, seeds) {
             // Without a seed, each run is different.
-            ("simulate", Some(_), None) | ("sweep" | "compare", _, Some(_)) => Ok(make),
+            (Goal::Simulate, Some(_), None) | (Goal::Sweep | Goal::Compare, _, Some(_)) => {
+                Ok(Make { command, own_flags: "", seed, seeds })
+            }
             _ => Err(wrong(
                 "the pages show `simulate` with SEED=, and `sweep` and `compare` with SEEDS=",
             )),
@@ -82,7 +67,7 @@ impl Make {
 
     /// The stage that is simulated.
     pub fn module(&self) -> &str {
-        &self.module
+        self.command.get_or(Variable::Stage, "")
     }
 
     /// The seed of the run, 1 if the command names none.
@@ -92,7 +77,7 @@ impl Make {
 
     /// The stage that it is compared with, if FROM= names one.
     pub fn from(&self) -> Option<&str> {
-        self.from.as_deref()
+        self.command.get(Variable::From)
     }
 
     /// What the command prints on stdout, without the leading empty line and, for a sweep, without the
@@ -132,11 +117,11 @@ impl Make {
     ///
     /// Panics if the flags are wrong: this is for tests.
     pub fn compares(&self, from: (&str, &Program), to: &Program) -> String {
-        let workload = self.workload.as_deref().unwrap_or(&self.module);
+        let workload = self.command.get_or(Variable::Challenge, self.module());
         let seeds = self.options(workload).seeds(self.seeds.unwrap_or_default());
-        let sides = [from, (&self.module, to)].map(|(name, program)| {
-            let workload = Some(workload.to_owned());
-            let options = Make { module: name.to_owned(), workload, ..self.clone() }.options(name);
+        let sides = [from, (self.module(), to)].map(|(name, program)| {
+            let command = self.command.clone().with(Variable::Stage, name).facing(workload);
+            let options = Make { command, ..self.clone() }.options(name);
             let judge = |seed| judge_seed(program, &options, seed);
             let outcomes = seeds.clone().map(judge).collect();
             (ComparedStage { name: name.to_owned(), outcomes }, options)
@@ -151,7 +136,7 @@ impl Make {
     /// The run itself. Panics as [`Make::prints`] does, and if there is no verdict.
     pub fn judged(&self, program: &Program, stage: &str) -> JudgedRun {
         let judged = judge_run(program.clone(), &self.options(stage), self.seed());
-        judged.unwrap_or_else(|error| panic!("{self:?}: {error}"))
+        judged.unwrap_or_else(|error| panic!("{}: {error}", self.command))
     }
 
     /// A window of the run for a picture, in milliseconds, even if the run has no verdict. The messages
@@ -163,7 +148,7 @@ impl Make {
         let written = Written::default();
         let journal = Journal::new(written.clone(), &options.nodes);
         let (recording, outcome) = simulate_run(program.clone(), &options, seed, journal)
-            .unwrap_or_else(|error| panic!("{self:?}: {error}"));
+            .unwrap_or_else(|error| panic!("{}: {error}", self.command));
         let outcome = match outcome {
             Ok(()) => check(&recording, &options).verdict.into(),
             Err(error) => RunOutcome::NoVerdict(error.to_string()),
@@ -172,42 +157,25 @@ impl Make {
         let window = Window { from: Time::from_millis(from), to: Time::from_millis(to) };
         let journal = written.0.lock();
         let mut message_window = MessageWindow::read(info, window, usize::MAX, journal.as_slice())
-            .unwrap_or_else(|error| panic!("{self:?}: {error}"));
+            .unwrap_or_else(|error| panic!("{}: {error}", self.command));
         leave_out_set_up(&mut message_window);
         message_window
     }
 
-    /// The flags of the workbench, as the Makefile combines them.
+    /// The options of its runs, without their seed.
     pub fn options(&self, stage: &str) -> Options {
-        let workload = self.workload.as_deref().unwrap_or(stage);
-        let flags = Stage::named(workload).flags;
-        let draw = if self.draws { "--draw" } else { "" };
-        let own = if self.workload.is_none() { self.own_flags } else { "" };
-        let faults =
-            self.faults.as_ref().map_or_else(String::new, |faults| format!("--faults {faults}"));
-        let more = self.flags.as_deref().unwrap_or_default();
-        let options: Result<Options, _> = format!("{flags} {draw} {own} {faults} {more}").parse();
-        let mut options = options.unwrap_or_else(|error| panic!("{self:?}: {error}"));
-        options.reproduce_with = Some(self.reproduce());
-        options
-    }
-
-    /// The command that reproduces a run, without its seed.
-    fn reproduce(&self) -> String {
-        let mut command = format!("make simulate MODULE={}", self.module);
-        if let Some(workload) = self.workload.as_ref().filter(|other| **other != self.module) {
-            command += &format!(" WORKLOAD={workload}");
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+        let named = self.command.get(Variable::Challenge);
+        let run = self.command.single_run().facing(named.unwrap_or(self.module()));
+        let flags = read_flags(&root, named.unwrap_or(stage), run.draws());
+        let mut flags = flags.unwrap_or_else(|error| panic!("{run}: {error}"));
+        if named.is_none() {
+            flags.extend(shell::words(self.own_flags));
         }
-        if let Some(faults) = &self.faults {
-            command += &format!(" FAULTS={faults}");
-        }
-        if let Some(flags) = &self.flags {
-            command += &format!(" FLAGS=\"{flags}\"");
-        }
-        if self.draws {
-            command += " DRAW=yes";
-        }
-        command
+        flags.extend(run.added_flags(&shell::words(run.get_or(Variable::Flags, ""))));
+        let options = Options::parse(flags.iter().map(String::as_str));
+        let options = options.unwrap_or_else(|error| panic!("{run}: {error}"));
+        Options { reproduce_with: Some(run.to_string()), ..options }
     }
 }
 
@@ -233,18 +201,4 @@ impl Write for Written {
     fn flush(&mut self) -> io::Result<()> {
         Ok(())
     }
-}
-
-/// The words of a command, split as a shell does, with `"` for quotes.
-fn words(command: &str) -> Vec<String> {
-    let mut words = vec![String::new()];
-    let mut quoted = false;
-    for character in command.chars() {
-        match character {
-            '"' => quoted = !quoted,
-            ' ' if !quoted => words.push(String::new()),
-            character => words.last_mut().into_iter().for_each(|word| word.push(character)),
-        }
-    }
-    words
 }

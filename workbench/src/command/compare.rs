@@ -6,6 +6,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use indicatif::ProgressBar;
+use workbench_make::build::SIMULATION_PREFIX;
 
 use super::exit::{exit, print, usage_error};
 use super::runtime::until_ctrl_c;
@@ -111,7 +112,7 @@ impl CompareArguments {
 /// The stage that a program simulates: `echo`, if it is called `simulate-echo`.
 fn stage_name(program: &Path) -> String {
     let name = program.file_name().unwrap_or(program.as_os_str()).to_string_lossy();
-    name.strip_prefix("simulate-").unwrap_or(&name).to_owned()
+    name.strip_prefix(SIMULATION_PREFIX).unwrap_or(&name).to_owned()
 }
 
 #[cfg(test)]

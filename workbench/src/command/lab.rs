@@ -11,8 +11,6 @@ use crate::cluster::tasks::Program;
 use crate::console::print_stderr;
 use crate::error::{Error, NO_VERDICT};
 use crate::lab::Question;
-use crate::options::Options;
-use crate::text::quoted;
 
 /// How long an answer may take. A simulation notices a blocked node sooner, and names it.
 const TIME_LIMIT: Duration = Duration::from_secs(15);
@@ -28,16 +26,6 @@ pub(super) fn answer(program: &Program) -> Result<u8, Error> {
         Ok(json) => stdout.print(&json).map(|()| 0),
         Err(error) => stdout.print(&error.to_string()).map(|()| error.exit_status()),
     }
-}
-
-/// The command that opens a smallest run in the lab, once it is stored. None unless `make shrink` has found it.
-pub(super) fn command_for(smallest: &Options) -> Option<String> {
-    let typed = smallest.reproduced_by.as_ref()?.strip_prefix("make shrink ")?.split(' ');
-    let stage: Vec<&str> = typed
-        .take_while(|word| word.starts_with("MODULE=") || word.starts_with("WORKLOAD="))
-        .collect();
-    let scenario = quoted(smallest.store.join("latest/scenario.toml").display());
-    Some(format!("make lab {} SCENARIO={scenario}", stage.join(" ")))
 }
 
 /// The process keeps the limit itself, so that it also ends if `make watch` is gone.

@@ -9,7 +9,6 @@ pub mod diagram;
 pub mod exit;
 mod lab;
 mod maelstrom;
-mod name;
 pub mod new;
 mod outcomes;
 mod own_stdout;

@@ -9,10 +9,12 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use workbench_make::build::simulation_of;
+use workbench_make::{Goal, Invocation, Variable};
 
 use super::runtime::until_ctrl_c;
 use super::stage_program::{EXAMPLES, StageProgram};
-use crate::challenge::{Challenge, read_challenges, stages_for, watch_command};
+use crate::challenge::{Challenge, read_challenges, read_flags, stages_for, watch_command};
 use crate::console::{print, progress_bar};
 use crate::error::Error;
 use crate::numbers::whole;
@@ -102,7 +104,7 @@ impl ProgressArguments {
             let mut label = Some(challenge.name.as_str());
             for stage in own.iter().filter(|stage| stage.workload() == challenge.workload()) {
                 let stage = stage.name.as_str();
-                let simulate = self.programs.join(format!("simulate-{stage}"));
+                let simulate = self.programs.join(simulation_of(stage));
                 let program = StageProgram { stage: stage.to_owned(), simulate };
                 if !compiles.contains_key(stage) {
                     progress.set_message(format!("building {stage} …"));
@@ -131,8 +133,7 @@ impl ProgressArguments {
         program: &StageProgram,
         challenge: &Challenge,
     ) -> Result<Result<(), Shortfall>, Error> {
-        let flags = challenge.flags.split_whitespace().chain(self.draw.then_some("--draw"));
-        let flags: Vec<String> = flags.map(str::to_owned).collect();
+        let flags = read_flags(Path::new(""), &challenge.name, self.draw)?;
         let mut result = Ok(());
         let ended = program.sweep(&flags, self.seeds, |outcome| {
             if outcome.is_valid() {
@@ -152,7 +153,8 @@ fn is_met(challenge: &str, attempts: &[TriedStage]) -> bool {
 
 /// Where each stage is stuck: its first failure in a challenge that is still open, and how to reproduce it.
 fn failures(attempts: &[TriedStage], draw: bool) -> String {
-    let draw = if draw { " DRAW=yes" } else { "" };
+    let simulate = Invocation::of(Goal::Simulate);
+    let simulate = if draw { simulate.with(Variable::Draw, "yes") } else { simulate };
     let mut text = String::new();
     let mut named = BTreeSet::new();
     for TriedStage { challenge, stage, result } in attempts {
@@ -160,9 +162,8 @@ fn failures(attempts: &[TriedStage], draw: bool) -> String {
             && !is_met(challenge, attempts)
             && named.insert(stage)
         {
-            text += &format!(
-                "Failed: make simulate MODULE={stage} WORKLOAD={challenge}{draw} SEED={seed}\n"
-            );
+            let command = simulate.clone().with(Variable::Stage, stage).facing(challenge);
+            text += &format!("Failed: {}\n", command.with(Variable::Seed, &seed.to_string()));
         }
     }
     text

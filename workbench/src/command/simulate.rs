@@ -7,11 +7,11 @@ use clap::{Args, Parser};
 use common::Handler;
 
 use super::arguments::parse;
-use super::exit::{HELP_WIDTH, exit};
+use super::exit::{HELP_WIDTH, exit, print_and_exit};
 use super::lab;
 use super::outcomes::OutcomesArguments;
 use super::own_stdout::OwnStdout;
-use super::prune::print_hint;
+use super::prune::{PruneArguments, print_hint};
 use super::series::NoTestCount;
 use super::shrink::ShrinkArguments;
 use super::sweep::SweepArguments;
@@ -38,6 +38,9 @@ enum SimulateCommand {
     Outcomes(Box<OutcomesArguments>),
     #[command(hide = true)]
     Lab,
+    // For `make prune`, which takes whichever program is built.
+    #[command(hide = true)]
+    Prune(PruneArguments),
 }
 
 /// Simulates one run, and judges it
@@ -66,13 +69,14 @@ fn simulate_program(program: Program) -> ExitCode {
         Ok(SimulateCommand::Shrink(arguments)) => exit(shrink(program, &arguments)),
         Ok(SimulateCommand::Outcomes(arguments)) => exit(arguments.run(&program)),
         Ok(SimulateCommand::Lab) => exit(lab::answer(&program)),
+        Ok(SimulateCommand::Prune(arguments)) => print_and_exit(arguments.run()),
         Err(status) => status,
     }
 }
 
 fn shrink(program: Program, arguments: &ShrinkArguments) -> Result<u8, Error> {
     let smallest = arguments.run(&program)?;
-    let lab = lab::command_for(&smallest);
+    let lab = smallest.lab_command();
     let status = test(program, smallest)?;
     if let Some(lab) = lab.filter(|_| status == Verdict::Invalid.exit_status()) {
         print_stderr(&format!("\nPlay with it: {lab}"));

@@ -5,6 +5,7 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
 use tokio::process::Command;
+use workbench_make::build::{Build, Profile, simulation_of};
 
 use super::child::{self, Finished};
 use crate::error::{Error, WRONG_ARGUMENTS};
@@ -25,18 +26,16 @@ pub struct StageProgram {
 impl StageProgram {
     /// That of the stage. Without a program, it is the one that cargo builds in its usual folder.
     pub fn of(stage: String, simulate: Option<PathBuf>) -> StageProgram {
-        let usual = || Path::new(EXAMPLES).join(format!("simulate-{stage}"));
+        let usual = || Path::new(EXAMPLES).join(simulation_of(&stage));
         let simulate = simulate.unwrap_or_else(usual);
         StageProgram { stage, simulate }
     }
 
     /// Builds the program. What cargo says has colours if what is printed here may have some.
     pub async fn build(&self) -> Result<Finished, Error> {
-        let example = format!("simulate-{}", self.stage);
         let colour = if has_colour() { "always" } else { "never" };
-        let mut command = cargo();
-        command.args(["build", "--quiet", "--color", colour, "--package", &self.stage]);
-        child::run(command.args(["--example", &example])).await
+        let mut cargo = Command::from(Build::simulations(&[&self.stage], Profile::Dev).command());
+        child::run(cargo.args(["--quiet", "--color", colour])).await
     }
 
     /// Runs a command of the simulation, such as `test`, with these arguments.
@@ -101,22 +100,6 @@ impl StageProgram {
             command.env("CLICOLOR_FORCE", "1");
         }
         command
-    }
-}
-
-/// Cargo tells the programs that it runs its own path, which may have spaces. Make takes another one, which may have
-/// arguments: CARGO="cargo +nightly".
-fn cargo() -> Command {
-    let cargo = std::env::var("CARGO").unwrap_or_default();
-    let mut words = cargo.split_whitespace();
-    match words.next() {
-        None => Command::new("cargo"),
-        Some(_) if Path::new(&cargo).is_file() => Command::new(cargo),
-        Some(program) => {
-            let mut command = Command::new(program);
-            command.args(words);
-            command
-        }
     }
 }
 

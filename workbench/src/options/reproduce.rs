@@ -3,15 +3,28 @@
 use std::fmt;
 use std::path::Path;
 
+use workbench_make::{Goal, Invocation, Variable};
+
 use super::Options;
 use crate::text::quoted;
 
 impl Options {
     /// The command that finds the smallest run that fails as the simulated run with that seed does.
     pub fn shrink_command(&self, seed: u64) -> String {
-        let words = self.reproduce(seed);
-        let words = words.replacen("make simulate ", "make shrink ", 1);
-        if words.starts_with("make ") { words } else { words.replacen(" test ", " shrink ", 1) }
+        let command = self.reproduce(seed);
+        match Invocation::read(&command) {
+            Some(make) if make.goal() == Goal::Simulate => make.with_goal(Goal::Shrink).to_string(),
+            Some(_) => command,
+            None => command.replacen(" test ", " shrink ", 1),
+        }
+    }
+
+    /// The command that opens a smallest run in the lab, once it is stored. None unless `make shrink` has found it.
+    pub(crate) fn lab_command(&self) -> Option<Invocation> {
+        let shrink = Invocation::read(self.reproduced_by.as_ref()?)
+            .filter(|make| make.goal() == Goal::Shrink)?;
+        let lab = shrink.only(&[Variable::Stage, Variable::Challenge]).with_goal(Goal::Lab);
+        Some(lab.with(Variable::Scenario, self.store.join("latest/scenario.toml").to_str()?))
     }
 
     /// The command that reproduces the run with that seed.
@@ -34,7 +47,7 @@ impl Options {
     /// A command that prunes the store.
     pub fn prune(&self) -> String {
         if self.is_of_make() && self.store == Path::new("store") {
-            return "make prune".into();
+            return Invocation::of(Goal::Prune).to_string();
         }
         format!("{} prune --store {}", self.workbench(), quoted(self.store.display()))
     }
@@ -46,7 +59,7 @@ impl Options {
 
     /// Whether this run was started with the tutorial's Makefile. Elsewhere, there may be none.
     fn is_of_make(&self) -> bool {
-        self.reproduce_with.as_ref().is_some_and(|command| command.starts_with("make "))
+        self.reproduce_with.as_deref().and_then(Invocation::read).is_some()
     }
 }
 

@@ -4,6 +4,7 @@
 pub mod groups;
 pub mod panics;
 pub mod print;
+mod released;
 pub mod reread;
 pub mod rows;
 pub mod run_info;
@@ -13,9 +14,9 @@ pub mod summary;
 pub mod sweep_info;
 mod sweep_numbers;
 pub mod tally;
-pub mod title;
 mod upgrade;
 mod upgrade_sweep;
 pub mod whole_run;
 
+pub use released::title;
 pub use world::history_files as history;

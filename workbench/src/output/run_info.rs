@@ -4,9 +4,9 @@
 use std::io;
 
 use serde::{Deserialize, Serialize};
+use workbench_make::Invocation;
 use world::json_file::{parse, read_text};
 
-use super::title::title;
 use super::upgrade;
 use crate::checker::{Availability, Targets, Verdict};
 use crate::error::Error;
@@ -127,7 +127,7 @@ impl RunInfo {
 
     /// What the run is called: its stage and its challenge, if make started it.
     pub fn title(&self) -> Option<String> {
-        title(&self.reproduce)
+        Invocation::read(&self.reproduce)?.title()
     }
 
     /// Runs the checks that were asked for on the run's history.

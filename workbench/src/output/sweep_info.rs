@@ -4,10 +4,10 @@
 use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
+use workbench_make::Invocation;
 use world::json_file::read_value;
 
 pub use super::sweep_numbers::{Spread, SweepNumbers};
-use super::title::title;
 use super::upgrade_sweep;
 use crate::error::Error;
 use crate::options::Options;
@@ -66,7 +66,7 @@ impl SweepInfo {
 
     /// What its runs are called: their stage and their challenge, if make started them.
     pub fn title(&self) -> Option<String> {
-        title(&self.reproduce)
+        Invocation::read(&self.reproduce)?.title()
     }
 
     /// The command that simulates that seed.

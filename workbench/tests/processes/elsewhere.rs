@@ -9,6 +9,7 @@ use crate::command;
 crate::tests![
     every_command_on_a_run_works_in_any_folder,
     what_needs_the_tutorial_or_a_stage_says_so,
+    stages_are_created_and_removed_where_there_are_challenges,
 ];
 
 /// Runs the workbench with those arguments in that folder. Gives its exit status and all that it printed,
@@ -55,6 +56,7 @@ fn what_needs_the_tutorial_or_a_stage_says_so() {
     for (arguments, words) in [
         ("new mine --workload echo", no_tutorial),
         ("remove mine", no_tutorial),
+        ("progress", "Go to the clone's top folder, or judge any node here with `workbench test"),
         ("watch mine --simulate simulate-mine -- -w echo", "there is no folder mine here"),
         ("watch mine", "there is no folder mine here"),
         ("check", "there is no run in store/latest"),
@@ -66,4 +68,22 @@ fn what_needs_the_tutorial_or_a_stage_says_so() {
         assert!(text.contains(words), "{arguments}: {text}");
     }
     assert_eq!(folder.path().read_dir().expect("a folder").count(), 0, "nothing is left behind");
+}
+
+fn stages_are_created_and_removed_where_there_are_challenges() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    for (path, text) in
+        [("workbench/challenges.mk", "a = -w echo\nb = -w kafka"), ("a/Cargo.toml", "")]
+    {
+        let path = folder.path().join(path);
+        std::fs::create_dir(path.parent().unwrap())
+            .and_then(|()| std::fs::write(path, text))
+            .unwrap();
+    }
+    for (arguments, last) in [("new mine --from a --workload b", "mine"), ("remove mine", "b")] {
+        let output = command::workbench().args(arguments.split(' ')).current_dir(&folder).output();
+        let challenge =
+            workbench::challenge::read_challenges(folder.path()).unwrap().pop().unwrap();
+        assert_eq!((&*challenge.name, challenge.workload()), (last, "kafka"), "{output:?}");
+    }
 }

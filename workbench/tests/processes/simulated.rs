@@ -23,6 +23,7 @@ crate::tests![
     a_scenario_happens_in_real_and_in_virtual_time,
     a_panic_in_the_background_is_told,
     what_servers_print_is_shown_for_single_runs_alone,
+    a_simulation_has_the_command_prune,
 ];
 
 /// Says which stage's simulation this program is to be.
@@ -223,4 +224,8 @@ fn what_servers_print_is_shown_for_single_runs_alone() {
     let Output { stdout, stderr, .. } = compared.expect("the workbench");
     let [stdout, stderr] = [stdout, stderr].map(|text| String::from_utf8(text).expect("text"));
     assert!(stdout.contains("3 of 3 runs") && !stdout.contains(" tells n"), "{stdout}{stderr}");
+}
+
+fn a_simulation_has_the_command_prune() {
+    simulation("prune --keep 1").start().finish().fails(254, &["there is no store in "]);
 }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use workbench_make::{Goal, Invocation, Variable, Workspace};
+
 use crate::page::{Fault, Part};
 use crate::repository::Repository;
 
@@ -12,23 +14,26 @@ pub fn faults(parts: &[Part], earlier: &str, repository: &Repository) -> Vec<Fau
     let makefile = repository.read("Makefile").unwrap_or_default().replace("\\\n", " ");
     let phony = makefile.lines().find_map(|line| line.strip_prefix(".PHONY:"));
     let targets: Vec<&str> = phony.unwrap_or_default().split_whitespace().collect();
-    let challenges = repository.read("workbench/challenges.mk").unwrap_or_default();
-    let names = challenges.lines().filter_map(|line| Some(line.split_once('=')?.0.trim()));
-    let stages: Vec<&str> = names.filter(|name| !name.contains(['#', '_'])).collect();
-    let mut own: BTreeSet<&str> = earlier.lines().filter_map(new_stage).collect();
+    let workspace = Workspace::read(&repository.root);
+    let stages = workspace.as_ref().map(Workspace::challenge_names).unwrap_or_default();
+    let mut own: BTreeSet<String> = earlier.lines().filter_map(new_stage).collect();
 
     let mut faults = Vec::new();
     for (line, command) in commands(parts) {
         own.extend(new_stage(command));
-        let words = command.split_whitespace().skip(1).take_while(|word| *word != "#");
-        let target = words.clone().find(|word| !word.contains('=') && !word.starts_with('-'));
+        let Some(command) = Invocation::read(command) else { continue };
+        let mut words = command.other_words().iter().map(String::as_str);
+        let target = match command.goal() {
+            Goal::Other => words.find(|word| !word.contains('=') && !word.starts_with('-')),
+            goal => Some(goal.name()),
+        };
         if let Some(target) = target.filter(|target| !targets.contains(target)) {
             faults.push((line, format!("the Makefile has no target `{target}` (see its .PHONY)")));
         }
-        for (name, value) in words.filter_map(|word| word.split_once('=')) {
-            let is_known = stages.contains(&value) || own.contains(value);
-            if ["MODULE", "WORKLOAD", "FROM"].contains(&name) && !is_known {
-                let stages = stages.join(", ");
+        for variable in [Variable::Stage, Variable::Challenge, Variable::From] {
+            let Some(value) = command.get(variable) else { continue };
+            if !stages.contains(&value) && !own.contains(value) {
+                let (name, stages) = (variable.name(), stages.join(", "));
                 faults.push((
                     line,
                     format!("{name}={value}: there is no such stage. There are: {stages}"),
@@ -40,12 +45,9 @@ pub fn faults(parts: &[Part], earlier: &str, repository: &Repository) -> Vec<Fau
 }
 
 /// The stage that a command makes, if it makes one.
-fn new_stage(command: &str) -> Option<&str> {
-    command
-        .trim()
-        .strip_prefix("make new ")?
-        .split(' ')
-        .find_map(|word| word.strip_prefix("MODULE="))
+fn new_stage(command: &str) -> Option<String> {
+    let new = Invocation::read(command.trim()).filter(|command| command.goal() == Goal::New)?;
+    new.get(Variable::Stage).map(str::to_owned)
 }
 
 /// The lines that begin with `make` in `sh` blocks, with their numbers.

@@ -2,8 +2,10 @@
 
 use std::path::Path;
 
+use workbench_make::{Invocation, Variable};
+
 use crate::challenge::{
-    challenge_of, flags_with_draw, next_challenge, read_challenges, set_challenge, stages_for,
+    challenge_of, next_challenge, read_challenges, read_flags, set_challenge, stages_for,
     watch_command,
 };
 use crate::error::Error;
@@ -50,16 +52,14 @@ impl Course {
         let Some(name) = &self.challenge else {
             return Ok(Leg { flags: self.flags.clone(), ..Leg::default() });
         };
+        let mut flags = read_flags(Path::new(""), name, self.draws)?;
         let challenges = read_challenges(Path::new(""))?;
         let faced = challenges.iter().find(|challenge| challenge.name == *name);
         let faced = faced.ok_or_else(|| Error::Asked(format!("there is no challenge `{name}`")))?;
         let listed = challenge_of(&challenges, &faced.flags);
         // A stage of your own may face another challenge by the time that somebody reproduces a run.
         let lasting = listed.filter(|listed| listed.flags == faced.flags).unwrap_or(faced);
-        let more = self.flags.iter().map(|word| self.with_challenge(word, &lasting.name));
-        let own =
-            if self.draws { flags_with_draw(Path::new(""), name)? } else { faced.flags.clone() };
-        let flags = own.split_whitespace().map(str::to_owned).chain(more).collect();
+        flags.extend(self.flags.iter().map(|word| self.with_challenge(word, &lasting.name)));
         let Some(listed) = listed else { return Ok(Leg { flags, ..Leg::default() }) };
         let more = faced.flags[listed.flags.len()..].split_whitespace().chain(self.typed());
         let more: Vec<&str> = more.collect();
@@ -88,9 +88,10 @@ impl Course {
 
     /// A word of the flags. If it is the command that reproduces a run, it names the challenge.
     fn with_challenge(&self, word: &str, challenge: &str) -> String {
-        let module = format!("make simulate MODULE={}", self.stage);
-        match word.strip_prefix(&module) {
-            Some(rest) if challenge != self.stage => format!("{module} WORKLOAD={challenge}{rest}"),
+        match Invocation::read(word) {
+            Some(command) if command.get(Variable::Stage) == Some(&self.stage) => {
+                command.facing(challenge).to_string()
+            }
             _ => word.to_owned(),
         }
     }

@@ -3,7 +3,6 @@
 use serde::Serialize;
 use serde_json::json;
 
-use super::parse;
 use super::shelf::Shelf;
 use crate::command::stage_program::StageProgram;
 use crate::error::Error;
@@ -27,7 +26,8 @@ impl Rerun {
         let experiment = read.as_ref().ok().cloned();
         let judged = async {
             let question = json!(Question::Judge(read?)).to_string();
-            parse(program.ask(question.as_bytes()).await?.as_bytes())
+            serde_json::from_str(&program.ask(question.as_bytes()).await?)
+                .map_err(|error| Error::Asked(format!("the lab cannot read this verdict: {error}")))
         };
         let verdict = judged.await.unwrap_or_else(|error: Error| LabVerdict {
             kind: "none".into(),

@@ -4,7 +4,8 @@ use std::fs::{self, File};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use crate::command::name::crate_name;
+use workbench_make::own_stage::crate_name;
+
 use crate::error::Error;
 
 /// How long a name may be.

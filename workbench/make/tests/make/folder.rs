@@ -1,4 +1,4 @@
-//! A small workspace in a temporary folder, to run make in.
+//! A small workspace in a temporary folder.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -6,56 +6,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
 use tempfile::TempDir;
+use workbench_make::Workspace;
 
-/// What the Makefile, make itself and cargo read: what the caller of these tests set must not reach them.
-const VARIABLES: [&str; 25] = [
-    "MODULE",
-    "WORKLOAD",
-    "SEED",
-    "FLAGS",
-    "FAULTS",
-    "BIN",
-    "FROM",
-    "BENCH",
-    "SEEDS",
-    "PORT",
-    "SCENARIO",
-    "MAELSTROM",
-    "CARGO",
-    "CARGO_TARGET_DIR",
-    "CARGO_BUILD_TARGET_DIR",
-    "CARGO_BUILD_TARGET",
-    "KEEP",
-    "ALLOWED_HOST",
-    "CHROMIUM",
-    "FUZZ_SECONDS",
-    "FUZZ_TARGETS",
-    "MAKEFLAGS",
-    "MFLAGS",
-    "MAKELEVEL",
-    "GNUMAKEFLAGS",
-];
-
-/// By these, git finds another repository than the one it is started in, and other settings than the files say: those
-/// of `git rev-parse --local-env-vars`, which git sets for its hooks, and one for `git diff`.
-pub const GIT_VARIABLES: [&str; 16] = [
-    "GIT_ALTERNATE_OBJECT_DIRECTORIES",
-    "GIT_COMMON_DIR",
-    "GIT_CONFIG",
-    "GIT_CONFIG_COUNT",
-    "GIT_CONFIG_PARAMETERS",
-    "GIT_DIR",
-    "GIT_EXTERNAL_DIFF",
-    "GIT_GRAFT_FILE",
-    "GIT_IMPLICIT_WORK_TREE",
-    "GIT_INDEX_FILE",
-    "GIT_NO_REPLACE_OBJECTS",
-    "GIT_OBJECT_DIRECTORY",
-    "GIT_PREFIX",
-    "GIT_REPLACE_REF_BASE",
-    "GIT_SHALLOW_FILE",
-    "GIT_WORK_TREE",
-];
+/// All that programs get from the environment of these tests: not the variables of make, nor the settings of cargo and git.
+const INHERITED: [&str; 5] = ["HOME", "TMPDIR", "RUSTUP_HOME", "RUSTUP_TOOLCHAIN", "SDKROOT"];
 
 /// A program that writes its arguments, one a line, to the file NAME.args next to it.
 pub const RECORDER: &str = "#!/bin/sh\nprintf '%s\\n' \"$@\" >\"$0.args\"\n";
@@ -63,37 +17,53 @@ pub const RECORDER: &str = "#!/bin/sh\nprintf '%s\\n' \"$@\" >\"$0.args\"\n";
 /// Cargo: adds its arguments to those before, but for how to answer, and says where the programs are.
 pub const CARGO: &str = r#"#!/bin/sh
 printf '%s\n' "$@" | grep -v -e message-format -e json >>"$0.args"
-printf '{"executable":"%s/target/debug/program"}\n' "$(pwd -P)"
+printf '{"executable":"%s/target/debug/workbench"}\n' "$(pwd -P)"
 "#;
 
-/// A workspace in a temporary folder, with this repository's Makefile.
-pub struct Workspace {
+/// A workspace in a temporary folder.
+pub struct Folder {
     folder: TempDir,
 }
 
-impl Workspace {
+impl Folder {
     /// An empty folder.
-    pub fn bare() -> Workspace {
-        Workspace { folder: TempDir::new().expect("a temporary folder") }
+    pub fn bare() -> Folder {
+        Folder { folder: TempDir::new().expect("a temporary folder") }
     }
 
-    /// A workspace without stages and challenges.
-    pub fn empty() -> Workspace {
-        let workspace = Workspace::bare();
-        workspace.copy("Makefile");
-        workspace.copy("workbench/scripts");
-        workspace.write("workbench/challenges.mk", "# The challenges.\n\n");
-        workspace
+    /// Two stages.
+    pub fn new() -> Folder {
+        let folder = Folder::bare();
+        folder.write("workbench/challenges.mk", "# The challenges.\n\n");
+        folder.stage("echo", "-w echo --node-count 1");
+        folder.stage("second-stage", "-w broadcast --rate 10");
+        folder
     }
 
-    /// Two stages, and scripts in place of cargo and the workbench.
-    pub fn new() -> Workspace {
-        let workspace = Workspace::empty();
-        workspace.stage("echo", "-w echo --node-count 1");
-        workspace.stage("second-stage", "-w broadcast --rate 10");
-        workspace.program("bin/cargo", CARGO);
-        workspace.program("target/debug/workbench", RECORDER);
-        workspace
+    /// The same with the Makefile, its program as if it had just been built, and scripts in place of cargo and the
+    /// workbench.
+    pub fn with_makefile() -> Folder {
+        let folder = Folder::new();
+        for path in [
+            "Makefile",
+            "workbench/scripts",
+            "workbench/make/start.sh",
+            "workbench/make/Cargo.toml",
+        ] {
+            folder.copy(path);
+        }
+        folder.write("workbench/make/src/main.rs", "");
+        folder.program("bin/cargo", CARGO);
+        folder.program("target/debug/workbench", RECORDER);
+        let program = env!("CARGO_BIN_EXE_workbench-make");
+        folder
+            .shell(&format!("mkdir target/make && cp '{program}' target/make/program"))
+            .succeeds();
+        folder
+    }
+
+    pub fn workspace(&self) -> Workspace {
+        Workspace::read(self.folder.path()).expect("a workspace")
     }
 
     /// Copies a file or a folder of this repository to the same place here.
@@ -117,8 +87,13 @@ impl Workspace {
             format!("[package]\nname = \"{name}\"\nversion = \"0.1.0\"\nedition = \"2024\"\n");
         self.write(&format!("{name}/Cargo.toml"), &manifest);
         self.write(&format!("{name}/src/lib.rs"), "//! A server.\n");
+        self.line(&format!("{name} = {flags}"));
+    }
+
+    /// Adds a line to the challenges.
+    pub fn line(&self, line: &str) {
         let challenges = self.read("workbench/challenges.mk");
-        self.write("workbench/challenges.mk", &format!("{challenges}{name} = {flags}\n"));
+        self.write("workbench/challenges.mk", &format!("{challenges}{line}\n"));
     }
 
     pub fn path(&self, path: &str) -> PathBuf {
@@ -160,33 +135,25 @@ impl Workspace {
         paths
     }
 
-    /// `make` with these arguments, with bin/ before everything else on the PATH.
-    pub fn make(&self, arguments: &[&str]) -> Made {
-        self.make_changed(arguments, |command| command)
-    }
-
-    /// The same, with a change to the command first.
-    pub fn make_changed(
-        &self,
-        arguments: &[&str],
-        change: impl FnOnce(&mut Command) -> &mut Command,
-    ) -> Made {
-        let mut folders = vec![self.path("bin")];
-        folders.extend(search_path());
-        let mut command = Command::new("make");
-        for variable in VARIABLES.iter().chain(&GIT_VARIABLES) {
-            command.env_remove(variable);
-        }
-        command
-            .args(arguments)
+    /// Runs a line in a shell, with bin/ before everything else on the PATH.
+    pub fn shell(&self, line: &str) -> Made {
+        let path = std::env::var("PATH").expect("a PATH");
+        let mut shell = Command::new("sh");
+        shell
+            .args(["-c", line])
             .current_dir(self.folder.path())
-            // Cargo and git without the user's settings: another target folder, colours, another program for
-            // `git diff`.
+            .env_clear()
+            .envs(INHERITED.iter().filter_map(|name| Some((name, std::env::var_os(name)?))))
             .env("CARGO_HOME", self.path("cargo-home"))
             .env("GIT_CONFIG_GLOBAL", "/dev/null")
             .env("GIT_CONFIG_NOSYSTEM", "1")
-            .env("PATH", std::env::join_paths(folders).expect("plain names"));
-        Made(change(&mut command).output().expect("make starts"))
+            .env("GIT_EDITOR", "true")
+            .env("PATH", format!("{}:{path}", self.path("bin").display()));
+        for person in ["AUTHOR", "COMMITTER"] {
+            shell.env(format!("GIT_{person}_NAME"), "A reader");
+            shell.env(format!("GIT_{person}_EMAIL"), "reader@localhost");
+        }
+        Made(shell.output().expect("sh starts"))
     }
 
     /// What the recorder at `path` was called with, by spaces; none if it was not called. Forgets
@@ -199,7 +166,7 @@ impl Workspace {
     }
 }
 
-/// What make printed, and how it ended.
+/// What a line printed, and how it ended.
 pub struct Made(Output);
 
 impl Made {
@@ -207,7 +174,7 @@ impl Made {
     #[track_caller]
     pub fn succeeds(self) -> String {
         let text = self.text();
-        assert!(self.0.status.success(), "make failed:\n{text}");
+        assert!(self.0.status.success(), "it failed:\n{text}");
         text
     }
 
@@ -215,7 +182,7 @@ impl Made {
     #[track_caller]
     pub fn fails(self) -> String {
         let text = self.text();
-        assert_eq!(self.0.status.code(), Some(2), "not as make fails:\n{text}");
+        assert!(!self.0.status.success(), "it did not fail:\n{text}");
         text
     }
 
@@ -227,12 +194,7 @@ impl Made {
 
 /// This repository's folder.
 pub fn repository() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the workspace's folder")
-}
-
-/// The folders in which programs are looked for.
-pub fn search_path() -> Vec<PathBuf> {
-    std::env::split_paths(&std::env::var_os("PATH").expect("a PATH")).collect()
+    Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("the workspace's folder")
 }
 
 #[track_caller]

@@ -10,21 +10,14 @@ const WORKSPACE_FOLDERS: [&str; 7] =
 const CARGO_NAMES: [&str; 9] =
     ["alloc", "build", "core", "deps", "examples", "incremental", "proc-macro", "std", "test"];
 
-/// Files that GNU make reads instead of `Makefile`, and words that begin a line of one.
-const MAKE_NAMES: [&str; 15] = [
-    "makefile", "define", "endef", "undefine", "ifdef", "ifndef", "ifeq", "ifneq", "endif",
-    "include", "sinclude", "export", "unexport", "private", "vpath",
-];
-
 /// Rust's keywords, which cannot be a crate's name.
 const KEYWORDS: &str = "abstract as async await become box break const continue crate do dyn else enum \
     extern false final fn for gen if impl in let loop macro match mod move mut override priv pub \
     ref return self static struct super trait true try type typeof unsafe unsized use virtual where \
     while yield";
 
-/// Why a new stage in `root` cannot be called `name`, if it cannot. `lock` is the text of `Cargo.lock`,
-/// which lists the crates in use.
-pub fn refusal(name: &str, root: &Path, lock: &str) -> Option<&'static str> {
+/// Why a new stage in `root` cannot be called `name`, if it cannot.
+pub fn refusal(name: &str, root: &Path) -> Option<&'static str> {
     let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     if !name.starts_with(|c: char| c.is_ascii_lowercase()) || !name.chars().all(is_plain) {
         return Some("use lower-case letters, digits and hyphens, and begin with a letter");
@@ -39,17 +32,24 @@ pub fn refusal(name: &str, root: &Path, lock: &str) -> Option<&'static str> {
     if CARGO_NAMES.contains(&name) {
         return Some("cargo needs that name itself; choose another");
     }
-    if MAKE_NAMES.contains(&name) {
+    // Make would read it instead of `Makefile`.
+    if name == "makefile" {
         return Some("make needs that name itself; choose another");
     }
     if KEYWORDS.split_whitespace().any(|word| word == name) {
         return Some("that is a keyword of Rust; choose another");
     }
-    let lines = lock.lines().filter_map(|line| line.strip_prefix("name = \"")?.strip_suffix('"'));
-    if lines.map(crate_name).any(|other| other == crate_name(name)) {
+    if is_in_lock(name, root) {
         return Some("a crate of that name is in use here; choose another");
     }
     None
+}
+
+/// Whether `Cargo.lock` lists a crate of that name.
+pub fn is_in_lock(name: &str, root: &Path) -> bool {
+    let lock = std::fs::read_to_string(root.join("Cargo.lock")).unwrap_or_default();
+    let names = lock.lines().filter_map(|line| line.strip_prefix("name = \"")?.strip_suffix('"'));
+    names.map(crate_name).any(|other| other == crate_name(name))
 }
 
 /// The name of a package in Rust code.

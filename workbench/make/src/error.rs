@@ -1,0 +1,73 @@
+//! Why a command is refused, or fails.
+
+use std::fmt;
+use std::io;
+use std::path::Path;
+use std::process::ExitStatus;
+
+/// Why a command is refused, or fails. Its text is for people.
+#[derive(Debug)]
+pub enum MakeError {
+    /// The request cannot be satisfied: why, and what to do instead.
+    Asked(String),
+    /// The operating system refused something.
+    System {
+        /// What was attempted, as in "write mine/Cargo.toml".
+        doing: String,
+        /// What the operating system said.
+        source: io::Error,
+    },
+    /// Cargo or git has failed, and has said why.
+    Failed(ExitStatus),
+}
+
+impl MakeError {
+    /// Makes an error about a file or a program, as in `MakeError::path("write", path)`.
+    pub fn path(verb: &str, path: impl AsRef<Path>) -> impl FnOnce(io::Error) -> MakeError {
+        let doing = format!("{verb} {}", path.as_ref().display());
+        move |source| MakeError::System { doing, source }
+    }
+
+    /// The exit status: that of the program that failed, or the one that the workbench has for such an error.
+    pub fn exit_status(&self) -> u8 {
+        match self {
+            MakeError::Asked(_) => 254,
+            MakeError::System { .. } => 255,
+            MakeError::Failed(status) => status.code().map_or(255, |code| code as u8),
+        }
+    }
+}
+
+impl fmt::Display for MakeError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            MakeError::Asked(why) => f.write_str(why),
+            MakeError::System { doing, source } => write!(f, "could not {doing}: {source}"),
+            MakeError::Failed(status) => status.fmt(f),
+        }
+    }
+}
+
+impl std::error::Error for MakeError {}
+
+pub(crate) fn refuse<T>(why: &str) -> Result<T, MakeError> {
+    Err(MakeError::Asked(why.to_owned()))
+}
+
+/// Gives the value of a variable if it is one of the `known` names, each of which is that of a `noun`.
+pub(crate) fn one_of<'a>(
+    variable: &str,
+    value: Option<&'a str>,
+    noun: &str,
+    known: &[&str],
+) -> Result<&'a str, MakeError> {
+    let wrong = match value {
+        Some(name) if known.contains(&name) => return Ok(name),
+        Some(name) => format!("{variable}={name}: there is no such {noun}"),
+        None => format!("{variable}=: name a {noun}"),
+    };
+    match known {
+        [] => refuse(&format!("{wrong}. There are none.")),
+        _ => refuse(&format!("{wrong}. There are: {}.", known.join(" "))),
+    }
+}

@@ -1,0 +1,118 @@
+//! The goals of make, its variables, and which goal takes which.
+
+/// Declares an enum whose variants people type by these names.
+macro_rules! named {
+    ($(#[$doc:meta])* $type:ident { $($variant:ident = $name:literal,)* }) => {
+        $(#[$doc])*
+        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        pub enum $type {
+            $(#[doc = concat!("\"", $name, "\"")] $variant,)*
+        }
+
+        impl $type {
+            pub(crate) const ALL: &[$type] = &[$($type::$variant),*];
+
+            /// What people type.
+            pub fn name(self) -> &'static str {
+                [$($name),*][self as usize]
+            }
+        }
+    };
+}
+
+named! {
+    /// What follows `make`. Those that take no variables and have their whole recipe in the Makefile are `Other`.
+    Goal {
+        Run = "run",
+        Simulate = "simulate",
+        Sweep = "sweep",
+        Shrink = "shrink",
+        Watch = "watch",
+        Lab = "lab",
+        Progress = "progress",
+        Report = "report",
+        Diff = "diff",
+        Compare = "compare",
+        New = "new",
+        Remove = "remove",
+        Prune = "prune",
+        Test = "test",
+        TestBrowser = "test-browser",
+        BookServe = "book-serve",
+        Fuzz = "fuzz",
+        Soak = "soak",
+        Other = "",
+    }
+}
+
+named! {
+    /// A variable of make. Commands show them in this order.
+    Variable {
+        Stage = "MODULE",
+        Bin = "BIN",
+        From = "FROM",
+        Challenge = "WORKLOAD",
+        Scenario = "SCENARIO",
+        Faults = "FAULTS",
+        Flags = "FLAGS",
+        Draw = "DRAW",
+        Seed = "SEED",
+        Seeds = "SEEDS",
+        Bench = "BENCH",
+        Maelstrom = "MAELSTROM",
+        Port = "PORT",
+        AllowedHost = "ALLOWED_HOST",
+        Keep = "KEEP",
+        Chromium = "CHROMIUM",
+        FuzzSeconds = "FUZZ_SECONDS",
+        FuzzTargets = "FUZZ_TARGETS",
+    }
+}
+
+impl Goal {
+    /// The goal of that name.
+    pub fn named(name: &str) -> Goal {
+        Goal::ALL.iter().copied().find(|goal| goal.name() == name).unwrap_or(Goal::Other)
+    }
+
+    /// The variables that have an effect on it.
+    pub fn takes(self) -> &'static [Variable] {
+        use Variable::*;
+        match self {
+            Goal::Run => {
+                &[Stage, Challenge, Seed, Flags, Faults, Scenario, Bin, Bench, Maelstrom, Draw]
+            }
+            Goal::Simulate | Goal::Shrink => {
+                &[Stage, Challenge, Seed, Flags, Faults, Scenario, Draw]
+            }
+            Goal::Sweep => &[Stage, Challenge, Seed, Seeds, Flags, Faults, Scenario, Draw],
+            Goal::Watch => &[Stage, Challenge, Seed, Seeds, Flags, Faults, Port, AllowedHost, Draw],
+            Goal::Lab => {
+                &[Stage, Challenge, Seed, Seeds, Flags, Faults, Port, AllowedHost, Draw, Scenario]
+            }
+            Goal::Progress => &[Seeds, Draw],
+            Goal::Diff => &[Stage, From],
+            Goal::Compare => &[Stage, From, Challenge, Seed, Seeds, Flags, Faults, Draw],
+            Goal::New => &[Stage, From, Challenge],
+            Goal::Remove | Goal::Test => &[Stage],
+            Goal::Prune => &[Keep],
+            Goal::TestBrowser => &[Chromium],
+            Goal::BookServe => &[Port, AllowedHost],
+            Goal::Fuzz => &[FuzzSeconds, FuzzTargets],
+            Goal::Soak => &[Seeds],
+            Goal::Report | Goal::Other => &[],
+        }
+    }
+}
+
+impl Variable {
+    /// The variable that is typed with that name. Two have a second name, which doesn't count in the environment:
+    /// many people have a `STAGE` there for other programs.
+    pub fn named(name: &str) -> Option<Variable> {
+        match name {
+            "STAGE" => Some(Variable::Stage),
+            "CHALLENGE" => Some(Variable::Challenge),
+            _ => Variable::ALL.iter().copied().find(|variable| variable.name() == name),
+        }
+    }
+}

@@ -1,0 +1,154 @@
+//! A command of make as a value: what was typed, and what to type to reproduce a run.
+
+use std::fmt;
+use std::path::Path;
+
+use crate::goal::Variable::{Bin, Challenge, Draw, Faults, Flags, Scenario, Seed, Stage};
+use crate::goal::{Goal, Variable};
+use crate::shell;
+
+/// A command such as `make simulate MODULE=echo SEED=1`. Displayed, it can be pasted into a shell.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Invocation {
+    goal: Goal,
+    values: [Option<String>; Variable::ALL.len()],
+    other_words: Vec<String>,
+}
+
+impl Invocation {
+    /// That goal, without variables.
+    pub fn of(goal: Goal) -> Invocation {
+        Invocation { goal, values: Default::default(), other_words: vec![] }
+    }
+
+    /// The command that is displayed like that, in `--reproduce-with`, a stored run or a page of the book. None if it
+    /// is not one of make.
+    pub fn read(text: &str) -> Option<Invocation> {
+        let mut read = Invocation::of(Goal::Other);
+        for word in shell::words(text.strip_prefix("make ")?) {
+            if let Some((name, value)) = word.split_once('=')
+                && let Some(variable) = Variable::named(name)
+            {
+                read = read.with(variable, &value.replace("$$", "$"));
+            } else if read.goal == Goal::Other && Goal::named(&word) != Goal::Other {
+                read.goal = Goal::named(&word);
+            } else {
+                read.other_words.push(word);
+            }
+        }
+        Some(read)
+    }
+
+    /// Its goal.
+    pub fn goal(&self) -> Goal {
+        self.goal
+    }
+
+    /// The value of a variable, unless it is empty.
+    pub fn get(&self, variable: Variable) -> Option<&str> {
+        Some(self.get_or(variable, "")).filter(|value| !value.is_empty())
+    }
+
+    /// The value of a variable that has a default. An empty one stays empty: `KEEP=$unset` must not mean 20.
+    pub fn get_or<'a>(&'a self, variable: Variable, default: &'a str) -> &'a str {
+        self.values[variable as usize].as_deref().unwrap_or(default)
+    }
+
+    /// The words that [`read`](Invocation::read) knew neither as a goal nor as a variable.
+    pub fn other_words(&self) -> &[String] {
+        &self.other_words
+    }
+
+    /// The same with another goal.
+    pub fn with_goal(self, goal: Goal) -> Invocation {
+        Invocation { goal, ..self }
+    }
+
+    /// The same with that value for a variable.
+    pub fn with(mut self, variable: Variable, value: &str) -> Invocation {
+        self.values[variable as usize] = Some(value.to_owned());
+        self
+    }
+
+    /// The same without that variable.
+    pub fn without(mut self, variable: Variable) -> Invocation {
+        self.values[variable as usize] = None;
+        self
+    }
+
+    /// The same with no variables but these.
+    pub fn only(&self, variables: &[Variable]) -> Invocation {
+        let mut kept = Invocation::of(self.goal);
+        for &variable in variables {
+            kept.values[variable as usize] = self.get(variable).map(str::to_owned);
+        }
+        kept
+    }
+
+    /// The same under that challenge, which is named unless it is the stage's own.
+    pub fn facing(self, challenge: &str) -> Invocation {
+        match self.get(Stage) == Some(challenge) {
+            true => self.without(Challenge),
+            false => self.with(Challenge, challenge),
+        }
+    }
+
+    /// Whether seeds draw their conditions. Without `DRAW=`, they do where they search for a failing run.
+    pub fn draws(&self) -> bool {
+        match (self.get(Draw), self.goal) {
+            (Some(answer), _) => answer == "yes",
+            (None, Goal::Watch | Goal::Lab | Goal::Progress) => true,
+            (None, Goal::Sweep) => self.get(Scenario).is_none(),
+            (None, Goal::Shrink) => self.get(Scenario).is_none() && self.get(Seed).is_none(),
+            (None, _) => false,
+        }
+    }
+
+    /// The command that reproduces one of its runs, once a seed is added.
+    pub fn single_run(&self) -> Invocation {
+        let goal = if self.goal == Goal::Run { Goal::Run } else { Goal::Simulate };
+        let run = self.only(&[Stage, Bin, Challenge, Scenario, Faults, Flags]).with_goal(goal);
+        if self.draws() { run.with(Draw, "yes") } else { run }
+    }
+
+    /// The flags that come after those of the challenge. `more` are the words of `FLAGS=`, and come last: after `--`
+    /// they are the node's.
+    pub fn added_flags(&self, more: &[String]) -> Vec<String> {
+        let mut flags = vec![];
+        for (flag, variable) in [("--seed", Seed), ("--faults", Faults)] {
+            if let Some(value) = self.get(variable) {
+                flags.extend([flag.to_owned(), value.to_owned()]);
+            }
+        }
+        flags.extend_from_slice(more);
+        flags
+    }
+
+    /// What its runs are called: `broadcast-3b under broadcast-3c with --loss 0.2`. None if it names no node.
+    pub fn title(&self) -> Option<String> {
+        let program = || Path::new(self.get(Bin)?).file_name()?.to_str();
+        let mut title = self.get(Stage).or_else(program)?.to_owned();
+        for (word, variable) in [("under", Challenge), ("in", Scenario), ("with", Flags)] {
+            if let Some(value) = self.get(variable) {
+                title += &format!(" {word} {value}");
+            }
+        }
+        Some(title)
+    }
+}
+
+impl fmt::Display for Invocation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(format!("make {}", self.goal.name()).trim_end())?;
+        for word in &self.other_words {
+            write!(f, " {}", shell::word(word))?;
+        }
+        for &variable in Variable::ALL {
+            let Some(value) = self.get(variable) else { continue };
+            let quoted = if variable == Flags { shell::in_quotes } else { shell::word };
+            // Make expands a single `$`.
+            write!(f, " {}={}", variable.name(), quoted(&value.replace('$', "$$")))?;
+        }
+        Ok(())
+    }
+}

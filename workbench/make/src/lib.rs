@@ -1,0 +1,24 @@
+//! What `make` does. The Makefile passes on its goal and its variables, and this crate checks them, builds a program,
+//! and starts it.
+//!
+//! The workbench and the book use the same three types: a [`Workspace`] has the stages and challenges, a [`Build`]
+//! says how a program is built, and an [`Invocation`] is a command such as `make simulate MODULE=echo SEED=1`.
+
+#![warn(missing_docs)]
+
+pub mod build;
+mod error;
+mod goal;
+mod invocation;
+pub mod own_stage;
+pub mod recipe;
+pub mod shell;
+mod typed;
+pub mod workspace;
+
+pub use build::Build;
+pub use error::MakeError;
+pub use goal::{Goal, Variable};
+pub use invocation::Invocation;
+pub use typed::Typed;
+pub use workspace::Workspace;

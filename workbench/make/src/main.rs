@@ -1,0 +1,98 @@
+//! The program to which the Makefile passes a goal. People type `make`, and never this:
+//!
+//! ```text
+//! workbench-make GOAL 'ALL GOALS' 'NAMES OF TYPED VARIABLES' FOLDER_OF_THE_CALLER [WORDS OF FLAGS=]…
+//! workbench-make --exclusions     cargo's flags that leave out the stages of your own
+//! workbench-make --last-stage     the name of the tutorial's last stage
+//! ```
+
+use std::env;
+use std::io::{self, Write};
+use std::os::unix::process::CommandExt;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use workbench_make::recipe::{self, Builder, Context, LastStep};
+use workbench_make::{Build, Goal, MakeError, Typed, Workspace, build};
+
+fn main() -> ExitCode {
+    let Err(error) = follow_arguments().and_then(finish) else { return ExitCode::SUCCESS };
+    complain(&error);
+    ExitCode::from(error.exit_status())
+}
+
+fn follow_arguments() -> Result<LastStep, MakeError> {
+    let arguments: Vec<String> =
+        env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
+    let workspace = &Workspace::read(Path::new(""))?;
+    match &arguments[..] {
+        [flag] if flag == "--exclusions" => Ok(LastStep::Print(
+            workspace.own_stages().iter().map(|stage| format!("--exclude {stage}\n")).collect(),
+        )),
+        [flag] if flag == "--last-stage" => {
+            Ok(LastStep::Print(workspace.last_stage().unwrap_or_default().to_owned()))
+        }
+        [goal, goals, names, folder, more_flags @ ..] => {
+            let [goals, names] =
+                [goals, names].map(|words| words.split_ascii_whitespace().collect());
+            let environment = &|name: &str| Some(env::var_os(name)?.to_string_lossy().into_owned());
+            let (goal, typed) = (Goal::named(goal), Typed { goals, names, environment });
+            if let Some(note) = typed.note(goal) {
+                say(&note);
+            }
+            let asked = &typed.invocation(goal)?;
+            recipe::follow(&Context {
+                asked,
+                more_flags,
+                typed_in: Path::new(folder),
+                workspace,
+                builder: &Cargo,
+            })
+        }
+        _ => Err(MakeError::Asked("this program is for the Makefile: type `make`".to_owned())),
+    }
+}
+
+fn finish(step: LastStep) -> Result<(), MakeError> {
+    match step {
+        LastStep::Start(mut command) => {
+            let error = command.exec();
+            Err(MakeError::path("run", command.get_program())(error))
+        }
+        LastStep::Print(text) => match io::stdout().write_all(text.as_bytes()) {
+            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+            written => written.map_err(MakeError::path("write to", "stdout")),
+        },
+        LastStep::Nothing => Ok(()),
+    }
+}
+
+struct Cargo;
+
+impl Builder for Cargo {
+    fn build(&self, build: &Build) -> Result<PathBuf, MakeError> {
+        if self.last_built().is_none() {
+            say("The first build takes a minute or two, and so does that of the first simulation.");
+        }
+        build.run()
+    }
+
+    fn last_built(&self) -> Option<PathBuf> {
+        build::last_built()
+    }
+
+    fn update_lock(&self) {
+        build::update_lock().unwrap_or_else(|error| complain(&error));
+    }
+}
+
+fn complain(error: &MakeError) {
+    if !matches!(error, MakeError::Failed(_)) {
+        say(&error.to_string());
+    }
+}
+
+fn say(line: &str) {
+    // A closed stderr is no reason to stop.
+    let _ = writeln!(io::stderr(), "{line}");
+}

@@ -1,0 +1,120 @@
+//! The `Cargo.toml` of a new stage: that of the original, changed in place so that its comments and layout stay.
+
+use std::ops::Range;
+
+use toml::Spanned;
+use toml::de::{DeTable, DeValue};
+
+use super::name::crate_name;
+use crate::build::simulation_of;
+use crate::workspace::{STAGE_TABLE, challenge_comment, value_at};
+
+const PREVIOUS_COMMENT: &str = "# What `make diff` and `make compare` compare it with.";
+
+/// The text of a manifest.
+pub(super) struct Manifest(pub String);
+
+impl Manifest {
+    /// Gives the package, and the targets that are named after it, the new name.
+    pub fn rename(&mut self, old: &str, new: &str, description: &str) {
+        self.set("package.name", new);
+        self.set("package.description", description);
+        self.set("lib.name", &crate_name(new));
+        for (kind, [old, new]) in
+            [("bin", [old, new].map(str::to_owned)), ("example", [old, new].map(simulation_of))]
+        {
+            let mut names = (0..).map(|index| format!("{kind}.{index}.name"));
+            let path = names.find(|path| self.string(path).is_none_or(|name| name == old));
+            self.set(&path.unwrap_or_default(), &new);
+        }
+    }
+
+    /// Removes the benchmarks, whose sources are not copied.
+    pub fn remove_benches(&mut self) {
+        while let Some(header) = self.place("bench.0") {
+            if !self.0[header.clone()].starts_with("[[") {
+                return self.replace("bench", "[]");
+            }
+            let last_value = self.read("bench.0", |bench| {
+                bench.get_ref().as_table()?.values().map(|value| value.span().end).max()
+            });
+            let rest = self.0[last_value.unwrap_or(header.end)..].trim_start();
+            self.0 = format!("{}{rest}", &self.0[..header.start]);
+        }
+    }
+
+    /// Adds tokio to the dependencies: a server that waits for anything needs it.
+    pub fn add_tokio(&mut self) {
+        let path = "dependencies.tokio";
+        let start = self.place("dependencies").map_or(0, |header| header.end);
+        let end = self.0[start..].find("\n\n").map_or(self.0.len(), |end| start + end + 1);
+        self.add(path, end, "tokio.workspace = true\n");
+        self.add(path, self.0.len(), "\n[dependencies.tokio]\nworkspace = true\n");
+    }
+
+    /// Says which challenge the stage faces. False if the manifest has no room for that.
+    pub fn set_challenge(&mut self, challenge: &str) -> bool {
+        let (path, flags) = (format!("{STAGE_TABLE}.flags"), format!("$({challenge})"));
+        let comment = challenge_comment(challenge);
+        if let Some(old) = self.string(&path) {
+            let old = old.split(['(', ')']).nth(1).unwrap_or_default();
+            self.0 = self.0.replacen(&challenge_comment(old), &comment, 1);
+        }
+        self.set(&path, &flags);
+        let table = format!(
+            "\n[{STAGE_TABLE}]\n{comment} More flags may follow the bracket.\nflags = \"{flags}\"\n"
+        );
+        if let Some(second_table) = self.0.find("\n\n[") {
+            self.add(&path, second_table + 1, &table);
+        }
+        self.add(&path, self.0.len(), &table);
+        self.place(&path).is_some()
+    }
+
+    /// Says which stage it is compared with, after its flags and in their style.
+    pub fn set_previous(&mut self, stage: &str) {
+        let path = format!("{STAGE_TABLE}.previous");
+        self.set(&path, stage);
+        let Some(flags) = self.place(&format!("{STAGE_TABLE}.flags")) else { return };
+        let key = self.0[..flags.start].rsplit(['\n', '{', ',']).next().unwrap_or_default();
+        let pair = format!("{}\"{stage}\"", key.replace("flags", "previous"));
+        self.add(&path, flags.end, &format!("\n{PREVIOUS_COMMENT}\n{pair}"));
+        self.add(&path, flags.end, &format!(",{pair}"));
+    }
+
+    /// Inserts a text if there is no value at `path` yet, and there is one afterwards. TOML has several ways to write
+    /// a table, so callers offer a text for each.
+    fn add(&mut self, path: &str, at: usize, text: &str) {
+        if self.place(path).is_none() {
+            let changed = Manifest([&self.0[..at], text, &self.0[at..]].concat());
+            if changed.place(path).is_some() {
+                *self = changed;
+            }
+        }
+    }
+
+    /// Changes the string at `path`, if there is one.
+    fn set(&mut self, path: &str, string: &str) {
+        if self.string(path).is_some() {
+            self.replace(path, &format!("\"{string}\""));
+        }
+    }
+
+    fn replace(&mut self, path: &str, value: &str) {
+        if let Some(place) = self.place(path) {
+            self.0.replace_range(place, value);
+        }
+    }
+
+    fn string(&self, path: &str) -> Option<String> {
+        self.read(path, |value| value.get_ref().as_str().map(str::to_owned))
+    }
+
+    fn place(&self, path: &str) -> Option<Range<usize>> {
+        self.read(path, |value| Some(value.span()))
+    }
+
+    fn read<T>(&self, path: &str, take: fn(&Spanned<DeValue>) -> Option<T>) -> Option<T> {
+        take(value_at(DeTable::parse(&self.0).ok()?.get_ref(), path)?)
+    }
+}

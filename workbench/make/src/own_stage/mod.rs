@@ -1,0 +1,11 @@
+//! Stages of your own: how they are created and removed.
+
+mod manifest;
+mod name;
+mod new;
+mod remove;
+
+pub use name::crate_name;
+pub(crate) use name::is_in_lock;
+pub use new::NewStage;
+pub use remove::remove;

@@ -1,0 +1,49 @@
+//! Removes a stage of your own from the workspace.
+
+use std::fs;
+use std::path::Path;
+
+use crate::error::{MakeError, refuse};
+use crate::workspace::{Workspace, remove_lines};
+
+/// Where removed stages go, in case that was a mistake. `make clean` empties it.
+const REMOVED_STAGES: &str = "target/removed";
+
+/// Removes a stage, and says in a line where it is now.
+///
+/// Fails, and removes nothing, if there is no such stage, it belongs to the tutorial, or another one needs it.
+pub fn remove(workspace: &Workspace, name: &str) -> Result<String, MakeError> {
+    let refuse = |why: &str| refuse(&format!("`{name}` is not removed: {why}"));
+    if !workspace.challenge_names().contains(&name) {
+        return refuse("there is no stage of that name");
+    }
+    if workspace.is_listed(name) {
+        return refuse("it belongs to the tutorial");
+    }
+    for other in workspace.challenges()? {
+        if other.name != name && other.began_as.as_deref() == Some(name) {
+            return refuse(&format!("`{0}` began as it, so remove {0} first", other.name));
+        }
+    }
+    let kept = keep(workspace.root(), name)?;
+    remove_lines(workspace.root(), name)?;
+    Ok(match kept {
+        Some(kept) => format!("{name} is removed. Until `make clean` it is in {kept}.\n"),
+        None => format!("{name} is removed.\n"),
+    })
+}
+
+/// Moves the stage's folder out of the way, if there is one. Gives its new path.
+fn keep(root: &Path, name: &str) -> Result<Option<String>, MakeError> {
+    let folder = root.join(name);
+    if !folder.exists() {
+        return Ok(None);
+    }
+    fs::create_dir_all(root.join(REMOVED_STAGES))
+        .map_err(MakeError::path("create", REMOVED_STAGES))?;
+    let names = (1..).map(|number| format!("{REMOVED_STAGES}/{name}-{number}"));
+    let mut free = names.filter(|kept| !root.join(kept).exists());
+    let kept = free.next().unwrap_or_default();
+    fs::rename(&folder, root.join(&kept)).map_err(MakeError::path("move", &folder))?;
+    Ok(Some(kept))
+}

@@ -1,0 +1,78 @@
+//! `make run BENCH=maelstrom`: the same challenge, judged by the real Maelstrom.
+
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use super::context::{Context, NodeProgram};
+use crate::build::Build;
+use crate::error::{MakeError, refuse};
+use crate::goal::Variable::{Draw, Faults, Maelstrom, Scenario, Seed};
+use crate::workspace::FlagsFor;
+
+/// Where `make maelstrom` puts it.
+const DOWNLOADED: &str = "maelstrom/maelstrom";
+
+/// What a flag may begin with that was copied from a formatted text. The workbench refuses such flags itself.
+const NOT_HYPHENS: [char; 6] = ['–', '—', '−', '‐', '‑', '“'];
+
+pub(super) fn run(make: &Context) -> Result<Command, MakeError> {
+    let node = make.node()?;
+    for (variable, why) in [
+        (Seed, "Maelstrom has no seeds"),
+        (Draw, "Maelstrom has no seeds"),
+        (Scenario, "Maelstrom has no scenarios"),
+        (Faults, "give it FLAGS=\"--nemesis partition\""),
+    ] {
+        if make.asked.get(variable).is_some() && (variable != Draw || make.asked.draws()) {
+            return refuse(&format!(
+                "{}= has no effect with BENCH=maelstrom: {why}",
+                variable.name()
+            ));
+        }
+    }
+    let flags = make.workspace.flags(make.challenge()?, FlagsFor::Maelstrom)?;
+    let mut command = Command::new(program(make)?);
+    let mut own_flags = flags.iter().chain(make.more_flags).take_while(|word| *word != "--");
+    if let Some(word) = own_flags.find(|word| word.starts_with(NOT_HYPHENS)) {
+        return refuse(&format!(
+            "Maelstrom would pass {word} to the node: begin flags with plain hyphens, as in --rate"
+        ));
+    }
+    let node = match node {
+        NodeProgram::At(path) => path,
+        NodeProgram::OfStage(stage) => make.builder.build(&Build::programs(&[stage]))?.join(stage),
+    };
+    command.arg("test").args(flags).arg("--bin").arg(node).args(make.more_flags);
+    Ok(command)
+}
+
+/// The one that is named, or is in the folder that is named; else the downloaded one; else the one on the `PATH`.
+fn program(make: &Context) -> Result<PathBuf, MakeError> {
+    let root = make.workspace.root();
+    let program = match make.asked.get(Maelstrom) {
+        Some(folder) if root.join(folder).is_dir() => Path::new(folder).join("maelstrom"),
+        Some(program) => program.into(),
+        None if root.join(DOWNLOADED).exists() => DOWNLOADED.into(),
+        None => "maelstrom".into(),
+    };
+    let is_in = |folder: &Path| {
+        folder
+            .join(&program)
+            .metadata()
+            .is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
+    };
+    let exists = match program.components().count() {
+        1 => std::env::split_paths(&std::env::var_os("PATH").unwrap_or_default())
+            .any(|folder| is_in(&folder)),
+        _ => is_in(root),
+    };
+    if !exists {
+        return refuse(&format!(
+            "there is no program {}. `make maelstrom` downloads it; it needs Java 11 or later, gnuplot and Graphviz. \
+             If you have it elsewhere: MAELSTROM=/path/to/maelstrom",
+            program.display()
+        ));
+    }
+    Ok(program)
+}

@@ -1,0 +1,72 @@
+//! What each goal does.
+
+mod context;
+mod diff;
+mod maelstrom;
+mod runs;
+mod stages;
+
+use std::process::Command;
+
+pub use self::context::{Builder, Context};
+use crate::error::{MakeError, refuse};
+use crate::goal::{Goal, Variable};
+
+/// What is left to do when a goal has been checked, and its programs are built.
+#[derive(Debug)]
+pub enum LastStep {
+    /// This program takes the place of the running one, with its terminal, its signals and its exit status.
+    Start(Box<Command>),
+    /// This is printed.
+    Print(String),
+    /// The rest of the recipe is in the Makefile.
+    Nothing,
+}
+
+/// Follows the recipe of a goal up to its last step. Whatever is refused, is refused before anything is built.
+pub fn follow(make: &Context) -> Result<LastStep, MakeError> {
+    let start = |command| LastStep::Start(Box::new(command));
+    Ok(match make.asked.goal() {
+        Goal::Run if make.is_for_maelstrom()? => start(maelstrom::run(make)?),
+        Goal::Run => start(runs::run(make)?),
+        Goal::Simulate => start(runs::simulate(make, &["test"])?),
+        Goal::Sweep => start(runs::sweep(make)?),
+        Goal::Shrink => start(runs::simulate(make, &["shrink"])?),
+        Goal::Watch | Goal::Lab => start(runs::watch(make)?),
+        Goal::Compare => start(runs::compare(make)?),
+        Goal::Progress => start(runs::progress(make)?),
+        Goal::Report => start(report(make)?),
+        Goal::Prune => start(prune(make)?),
+        Goal::Diff => LastStep::Print(diff::diff(make)?),
+        Goal::New => LastStep::Print(stages::new(make)?),
+        Goal::Remove => LastStep::Print(stages::remove(make)?),
+        Goal::Test if make.asked.get(Variable::Stage).is_some() => {
+            make.stage().map(|_| LastStep::Nothing)?
+        }
+        Goal::Test
+        | Goal::TestBrowser
+        | Goal::BookServe
+        | Goal::Fuzz
+        | Goal::Soak
+        | Goal::Other => LastStep::Nothing,
+    })
+}
+
+fn report(make: &Context) -> Result<Command, MakeError> {
+    let (mut command, _) = make.workbench(&[])?;
+    command.args(["report", "--open"]);
+    Ok(command)
+}
+
+/// Every program that stores runs can prune them, too, so this needs no build, and waits for none.
+fn prune(make: &Context) -> Result<Command, MakeError> {
+    if !make.workspace.root().join("store").is_dir() {
+        return refuse("there is no store in store: no run has been stored here");
+    }
+    let mut command = match make.builder.last_built() {
+        Some(program) => Command::new(program),
+        None => make.workbench(&[])?.0,
+    };
+    command.args(["prune", "--keep", make.asked.get_or(Variable::Keep, "20")]);
+    Ok(command)
+}

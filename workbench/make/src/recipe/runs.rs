@@ -1,0 +1,116 @@
+//! The goals that run nodes: which program each of them builds, and with which arguments it starts it.
+
+use std::process::Command;
+
+use super::context::{Context, NodeProgram};
+use crate::build::{Build, Profile, simulation_of};
+use crate::error::{MakeError, refuse};
+use crate::goal::Goal;
+use crate::goal::Variable::{AllowedHost, Challenge, Port, Scenario, Seeds, Stage};
+use crate::invocation::Invocation;
+use crate::workspace::FlagsFor;
+
+pub(super) fn run(make: &Context) -> Result<Command, MakeError> {
+    let (node, flags) = (make.node()?, what_happens(make)?);
+    let (mut command, node) = match node {
+        NodeProgram::At(path) => (make.workbench(&[])?.0, path),
+        NodeProgram::OfStage(stage) => {
+            let (command, folder) = make.workbench(&[stage])?;
+            (command, folder.join(stage))
+        }
+    };
+    command.arg("test").args(flags).arg("--bin").arg(node);
+    command.args(last_flags(make, &single_run(make, make.asked)?));
+    Ok(command)
+}
+
+pub(super) fn sweep(make: &Context) -> Result<Command, MakeError> {
+    simulate(make, &["sweep", "--seeds", make.asked.get_or(Seeds, "1000")])
+}
+
+/// A call of the stage's simulation that begins with these words.
+pub(super) fn simulate(make: &Context, words: &[&str]) -> Result<Command, MakeError> {
+    let (stage, flags) = (make.stage()?, what_happens(make)?);
+    let folder = make.builder.build(&Build::simulations(&[stage], Profile::Dev))?;
+    let mut command = Command::new(folder.join(simulation_of(stage)));
+    command.args(words).args(flags).args(last_flags(make, &single_run(make, make.asked)?));
+    Ok(command)
+}
+
+/// The workbench builds the stage itself, after every save.
+pub(super) fn watch(make: &Context) -> Result<Command, MakeError> {
+    let (asked, stage, challenge) = (make.asked, make.stage()?, make.challenge()?);
+    challenge_flags(make)?;
+    let (mut command, folder) = make.workbench(&[])?;
+    command
+        .args(["watch", stage, "--challenge", challenge])
+        .args(asked.draws().then_some("--draw"));
+    command.args(["--seeds", asked.get_or(Seeds, "100"), "--port", asked.get_or(Port, "3001")]);
+    if let Some(host) = asked.get(AllowedHost) {
+        command.args(["--allowed-host", host]);
+    }
+    command.args((asked.goal() == Goal::Lab).then_some("--lab"));
+    if let Some(scenario) = asked.get(Scenario) {
+        command.args(["--open", scenario]);
+    }
+    command.arg("--simulate").arg(folder.join("examples").join(simulation_of(stage)));
+    // It goes on to other challenges by itself, and the lab only begins with its scenario.
+    command
+        .arg("--")
+        .args(last_flags(make, &asked.single_run().without(Challenge).without(Scenario)));
+    Ok(command)
+}
+
+pub(super) fn compare(make: &Context) -> Result<Command, MakeError> {
+    let (stage, flags) = (make.stage()?, challenge_flags(make)?);
+    let stages = [make.other_stage()?, stage];
+    let folder = make.builder.build(&Build::simulations(&stages, Profile::Dev))?;
+    let (mut command, _) = make.workbench(&[])?;
+    command.args(["compare", "--seeds", make.asked.get_or(Seeds, "200"), "--reproduce-with"]);
+    for stage in stages {
+        command.arg(single_run(make, &make.asked.clone().with(Stage, stage))?.to_string());
+    }
+    command.args(stages.map(|stage| folder.join(simulation_of(stage))));
+    command.args(flags).args(make.asked.added_flags(make.more_flags));
+    Ok(command)
+}
+
+pub(super) fn progress(make: &Context) -> Result<Command, MakeError> {
+    let (mut command, folder) = make.workbench(&[])?;
+    command.arg("progress").args(make.asked.draws().then_some("--draw"));
+    command
+        .args(["--seeds", make.asked.get_or(Seeds, "100")])
+        .arg("--programs")
+        .arg(folder.join("examples"));
+    Ok(command)
+}
+
+/// The flags that say what happens in a run: a scenario, or else those of the challenge.
+fn what_happens(make: &Context) -> Result<Vec<String>, MakeError> {
+    let Some(scenario) = make.asked.get(Scenario) else { return challenge_flags(make) };
+    if make.asked.draws() {
+        return refuse("DRAW= has no effect with SCENARIO=: the scenario has its conditions");
+    }
+    if make.asked.get(Challenge).is_some() {
+        return refuse("WORKLOAD= has no effect with SCENARIO=: the scenario names its workload");
+    }
+    Ok(vec!["--scenario".to_owned(), scenario.to_owned()])
+}
+
+fn challenge_flags(make: &Context) -> Result<Vec<String>, MakeError> {
+    make.workspace.flags(make.challenge()?, FlagsFor::Workbench { draws: make.asked.draws() })
+}
+
+/// What reproduces a run of that command, also after its stage has gone on to another challenge.
+fn single_run(make: &Context, command: &Invocation) -> Result<Invocation, MakeError> {
+    Ok(match command.get(Scenario) {
+        Some(_) => command.single_run(),
+        None => command.single_run().facing(make.workspace.lasting_name(make.challenge()?)),
+    })
+}
+
+fn last_flags(make: &Context, single_run: &Invocation) -> Vec<String> {
+    let mut flags = vec!["--reproduce-with".to_owned(), single_run.to_string()];
+    flags.append(&mut make.asked.added_flags(make.more_flags));
+    flags
+}

@@ -1,0 +1,34 @@
+//! `make new` and `make remove`, which build nothing.
+
+use super::context::Context;
+use crate::error::{MakeError, one_of, refuse};
+use crate::goal::Variable::{Challenge, From, Stage};
+use crate::own_stage::{self, NewStage, is_in_lock};
+
+pub(super) fn new(make: &Context) -> Result<String, MakeError> {
+    let Context { asked, workspace, .. } = make;
+    let named = asked.get(Challenge).map(|_| make.challenge()).transpose()?;
+    let from = asked.get(From).map(|_| make.other_stage()).transpose()?;
+    let Some(challenge) = named.or(from) else {
+        return refuse(&format!(
+            "name a stage to copy with FROM=, or a challenge with WORKLOAD= to begin from scratch. \
+             Stages: {}. Challenges: {}.",
+            workspace.stages().join(" "),
+            workspace.challenge_names().join(" ")
+        ));
+    };
+    let name = asked.get_or(Stage, "");
+    if is_in_lock(name, workspace.root()) {
+        // It may be the name of a stage whose folder was deleted.
+        make.builder.update_lock();
+    }
+    NewStage { name, from, challenge }.create(workspace)
+}
+
+pub(super) fn remove(make: &Context) -> Result<String, MakeError> {
+    let own = make.workspace.own_stages();
+    let name = one_of(Stage.name(), make.asked.get(Stage), "stage of your own", &own)?;
+    let removed = own_stage::remove(make.workspace, name)?;
+    make.builder.update_lock();
+    Ok(removed)
+}

@@ -1,0 +1,40 @@
+//! A challenge as it is written: flags, and references to other challenges.
+
+use crate::shell;
+
+/// What a line of `challenges.mk` or the `Cargo.toml` of a stage says, such as `$(broadcast-3c) --rate 10`.
+#[derive(Debug, Default)]
+pub(super) struct Definition {
+    pub name: String,
+    /// The number of its line in `challenges.mk`, if it is there.
+    pub line: Option<usize>,
+    /// The challenges that it refers to. Their flags come first, so that its own count.
+    pub references: Vec<String>,
+    pub flags: Vec<String>,
+    /// The stage that it is compared with.
+    pub previous: Option<String>,
+    /// Why it has no flags. Only what needs them is refused: other stages don't suffer.
+    pub mistake: Option<String>,
+}
+
+impl Definition {
+    pub fn new(name: &str, line: Option<usize>) -> Definition {
+        Definition { name: name.to_owned(), line, ..Definition::default() }
+    }
+
+    /// Adds the flags and references of a text.
+    pub fn add(&mut self, text: &str) {
+        for word in shell::words(text) {
+            let between = |open, close| word.strip_prefix(open)?.strip_suffix(close);
+            match between("$(", ')').or_else(|| between("${", '}')) {
+                Some(name) => self.references.push(name.to_owned()),
+                None => self.flags.push(shell::with_home(&word)),
+            }
+        }
+    }
+
+    /// Whether it is a reader's: the tutorial's own are lines that refer to no other.
+    pub fn is_own(&self) -> bool {
+        self.line.is_none() || !self.references.is_empty()
+    }
+}

@@ -1,0 +1,92 @@
+//! The file `challenges.mk`: lines `NAME = FLAGS`, in the notation of make.
+
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use super::definition::Definition;
+use crate::error::{MakeError, refuse};
+
+/// What the name of a line ends in that adds targets to a challenge.
+pub(super) const TARGETS: &str = "_targets";
+
+/// The path of `challenges.mk` in the workspace `root`.
+pub fn challenges_file(root: &Path) -> PathBuf {
+    root.join("workbench/challenges.mk")
+}
+
+/// Reads all lines. Of two with one name, which a merge can leave, the last counts.
+pub(super) fn read(root: &Path) -> Result<Vec<Definition>, MakeError> {
+    let path = challenges_file(root);
+    let mut definitions: Vec<Definition> = vec![];
+    for (number, line) in joined_lines(&read_text(&path)?) {
+        let line = line.replace("\\\r\n", " ").replace("\\\n", " ");
+        let line = line.split('#').next().unwrap_or_default().trim_start_matches('\u{feff}').trim();
+        if line.is_empty() {
+            continue;
+        }
+        let Some((left, value)) = line.split_once('=') else {
+            return refuse(&format!(
+                "{}:{number}: `{line}` is not a challenge: write NAME = FLAGS",
+                path.display()
+            ));
+        };
+        let mut new = Definition::new(name(left), Some(number));
+        new.add(value);
+        match definitions.iter_mut().find(|earlier| earlier.name == new.name) {
+            Some(earlier) if left.ends_with('+') => earlier.add(value),
+            Some(_) if left.ends_with('?') => {}
+            Some(earlier) => *earlier = new,
+            None => definitions.push(new),
+        }
+    }
+    Ok(definitions)
+}
+
+/// Removes the lines of a stage, if it has any.
+pub(crate) fn remove_lines(root: &Path, stage: &str) -> Result<(), MakeError> {
+    let path = challenges_file(root);
+    let text = read_text(&path)?;
+    let mut kept = String::new();
+    for (_, line) in joined_lines(&text) {
+        if line
+            .split_once('=')
+            .is_none_or(|(left, _)| name(left).trim_end_matches(TARGETS) != stage)
+        {
+            kept += &line;
+        }
+    }
+    if kept == text {
+        Ok(())
+    } else {
+        fs::write(&path, kept).map_err(MakeError::path("write", &path))
+    }
+}
+
+fn read_text(path: &Path) -> Result<String, MakeError> {
+    fs::read_to_string(path).map_err(|error| match error.kind() {
+        io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => MakeError::Asked(format!(
+            "there is no {}: only a clone of the tutorial has stages and challenges. Go to the clone's top folder, \
+             or judge any node here with `workbench test -w echo --bin ./node`",
+            path.display()
+        )),
+        _ => MakeError::path("read", path)(error),
+    })
+}
+
+/// The lines with their numbers and their ends. One that ends in a backslash includes the next.
+fn joined_lines(text: &str) -> Vec<(usize, String)> {
+    let mut lines: Vec<(usize, String)> = vec![];
+    for (index, line) in text.split_inclusive('\n').enumerate() {
+        match lines.last_mut() {
+            Some((_, last)) if last.ends_with("\\\n") || last.ends_with("\\\r\n") => *last += line,
+            _ => lines.push((index + 1, line.to_owned())),
+        }
+    }
+    lines
+}
+
+/// The name in what comes before the `=` of a line.
+fn name(left: &str) -> &str {
+    left.trim_end_matches([':', '+', '?']).trim()
+}

@@ -1,0 +1,228 @@
+//! What there is: the challenges, and the stages, each of which is a folder with a challenge's name.
+
+mod challenge;
+mod definition;
+mod lines;
+mod manifest;
+
+use std::path::{Path, PathBuf};
+
+pub use self::challenge::Challenge;
+use self::definition::Definition;
+use self::lines::TARGETS;
+pub use self::lines::challenges_file;
+pub(crate) use self::lines::remove_lines;
+pub use self::manifest::set_challenge;
+pub(crate) use self::manifest::{STAGE_TABLE, challenge_comment, value_at};
+use crate::error::{MakeError, one_of, refuse};
+
+/// The challenges and stages of a clone of the tutorial.
+#[derive(Debug)]
+pub struct Workspace {
+    root: PathBuf,
+    /// The lines of `challenges.mk` in their order, then the other stages by name.
+    definitions: Vec<Definition>,
+}
+
+/// Who gets the flags of a challenge.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum FlagsFor {
+    /// The real Maelstrom, which gets no targets.
+    Maelstrom,
+    /// The workbench.
+    Workbench {
+        /// Whether seeds draw their conditions.
+        draws: bool,
+    },
+}
+
+impl Workspace {
+    /// Reads the workspace in `root`.
+    ///
+    /// Fails if it has no `challenges.mk`, or a line there is neither blank, nor a comment, nor `NAME = FLAGS`.
+    pub fn read(root: &Path) -> Result<Workspace, MakeError> {
+        let mut definitions = lines::read(root)?;
+        let folder = root.join(".");
+        let entries = folder.read_dir().map_err(MakeError::path("read", &folder))?;
+        let mut names: Vec<String> =
+            entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok()).collect();
+        names.sort();
+        for name in names.iter().filter(|name| !name.starts_with('.')) {
+            let Some(stage) = manifest::read(root, name) else { continue };
+            match definitions.iter_mut().find(|line| line.name == *name) {
+                Some(line) => line.previous = stage.previous,
+                None => definitions.push(stage),
+            }
+        }
+        Ok(Workspace { root: root.to_owned(), definitions })
+    }
+
+    /// Its folder.
+    pub fn root(&self) -> &Path {
+        &self.root
+    }
+
+    /// The names of all challenges, those of your own stages included.
+    pub fn challenge_names(&self) -> Vec<&str> {
+        self.names(&|_| true)
+    }
+
+    /// The names of all stages.
+    pub fn stages(&self) -> Vec<&str> {
+        self.names(&|one| self.has_folder(one))
+    }
+
+    /// The names of the stages of your own.
+    pub fn own_stages(&self) -> Vec<&str> {
+        self.names(&|one| self.has_folder(one) && one.is_own())
+    }
+
+    /// The name of the tutorial's last stage.
+    pub fn last_stage(&self) -> Option<&str> {
+        self.names(&|one| self.has_folder(one) && !one.is_own()).pop()
+    }
+
+    /// Whether that is the name of one of the tutorial's challenges.
+    pub fn is_listed(&self, name: &str) -> bool {
+        self.find(name).is_some_and(|one| !one.is_own())
+    }
+
+    /// The flags of a challenge, a word each.
+    ///
+    /// Fails if there is no such challenge, or if it or one that it refers to has a mistake.
+    pub fn flags(&self, name: &str, receiver: FlagsFor) -> Result<Vec<String>, MakeError> {
+        self.flags_within(name, receiver, 0)
+    }
+
+    fn flags_within(
+        &self,
+        name: &str,
+        receiver: FlagsFor,
+        depth: usize,
+    ) -> Result<Vec<String>, MakeError> {
+        let definition = match self.find(name) {
+            None => return refuse(&format!("there is no challenge `{name}`")),
+            Some(Definition { mistake: Some(why), .. }) => return refuse(why),
+            Some(_) if depth > self.definitions.len() => {
+                return refuse(&format!(
+                    "the flags of {name} refer to themselves: name another challenge in their $(…)"
+                ));
+            }
+            Some(definition) => definition,
+        };
+        let mut flags = vec![];
+        for other in &definition.references {
+            if self.find(other).is_none() {
+                one_of(name, Some(other), "challenge", &self.challenge_names())?;
+            }
+            flags.append(&mut self.flags_within(other, receiver, depth + 1)?);
+        }
+        flags.extend_from_slice(&definition.flags);
+        let FlagsFor::Workbench { draws } = receiver else { return Ok(flags) };
+        if let Some(targets) = self.find(&format!("{name}{TARGETS}")) {
+            flags.append(&mut self.flags_within(&targets.name, FlagsFor::Maelstrom, depth + 1)?);
+        }
+        // Seeds draw what comes before `--draw`: the tutorial's flags, and never those that a reader has written.
+        if draws && definition.references.is_empty() {
+            flags.insert(if definition.is_own() { 0 } else { flags.len() }, "--draw".to_owned());
+        }
+        Ok(flags)
+    }
+
+    /// All challenges with their flags: the lines of `challenges.mk`, then your stages, each after the one that it
+    /// refers to. A stage that refers to one that is gone keeps `$(…)` as its flags.
+    ///
+    /// Fails, with the line's number, if a line refers to a challenge that does not exist, or adds targets to one.
+    pub fn challenges(&self) -> Result<Vec<Challenge>, MakeError> {
+        let mut left: Vec<&Definition> =
+            self.definitions.iter().filter(|one| one.mistake.is_none()).collect();
+        let mut challenges: Vec<Challenge> = vec![];
+        while !left.is_empty() {
+            let is_known = |name: &String| challenges.iter().any(|known| known.name == *name);
+            let is_ready =
+                |one: &&Definition| one.line.is_some() || one.references.iter().all(is_known);
+            let next = left.remove(left.iter().position(is_ready).unwrap_or(0));
+            self.check_line(next)?;
+            if !next.name.ends_with(TARGETS) {
+                challenges.push(self.spell_out(next));
+            }
+        }
+        Ok(challenges)
+    }
+
+    fn check_line(&self, definition: &Definition) -> Result<(), MakeError> {
+        let Definition { name, line: Some(line), references, .. } = definition else {
+            return Ok(());
+        };
+        let mut named = references.iter().map(String::as_str).chain(name.strip_suffix(TARGETS));
+        let Some(other) = named.find(|other| self.find(other).is_none()) else { return Ok(()) };
+        refuse(&format!(
+            "{}:{line}: no line above is called `{other}`",
+            challenges_file(&self.root).display()
+        ))
+    }
+
+    fn spell_out(&self, definition: &Definition) -> Challenge {
+        let Definition { name, references, previous, .. } = definition;
+        let began_as = references.first().or(previous.as_ref()).unwrap_or(name);
+        let flags = self.flags(name, FlagsFor::Workbench { draws: false });
+        Challenge {
+            name: name.clone(),
+            flags: flags.map_or_else(|_| format!("$({began_as})"), |flags| flags.join(" ")),
+            began_as: definition.is_own().then(|| began_as.clone()),
+        }
+    }
+
+    /// The name under which a challenge will have the same flags later on. A stage of your own may go on to another
+    /// challenge, so one that only refers to a challenge is called by that.
+    pub fn lasting_name<'a>(&'a self, name: &'a str) -> &'a str {
+        let has_targets = self.find(&format!("{name}{TARGETS}")).is_some();
+        match self.find(name).map(|one| (&one.references[..], &one.flags[..])) {
+            Some(([other], [])) if !has_targets => other,
+            _ => name,
+        }
+    }
+
+    /// The stage to compare a stage with: the one that it names, or whose challenge it faces, or else the
+    /// tutorial's stage before it.
+    pub fn stage_before(&self, stage: &str) -> Result<&str, MakeError> {
+        let Some(own) = self.find(stage) else {
+            return refuse(&format!("there is no stage `{stage}`"));
+        };
+        let named: Vec<&str> =
+            own.previous.iter().chain(&own.references).map(String::as_str).collect();
+        let (before, otherwise) = match named.last() {
+            Some(last) => (
+                named.iter().copied().find(|name| self.stages().contains(name)),
+                format!("faces {last} and no stage here does"),
+            ),
+            None if own.mistake.is_some() => {
+                (None, "names no challenge in its Cargo.toml".to_owned())
+            }
+            None => {
+                let lines = self.names(&|one| !one.is_own() && self.has_folder(one));
+                (
+                    lines.into_iter().take_while(|name| *name != stage).last(),
+                    "is the first stage".to_owned(),
+                )
+            }
+        };
+        before.ok_or_else(|| {
+            MakeError::Asked(format!("{stage} {otherwise}: say with FROM= what to compare it with"))
+        })
+    }
+
+    fn find(&self, name: &str) -> Option<&Definition> {
+        self.definitions.iter().find(|one| one.name == name)
+    }
+
+    fn names(&self, is_wanted: &dyn Fn(&Definition) -> bool) -> Vec<&str> {
+        let wanted =
+            self.definitions.iter().filter(|one| !one.name.ends_with(TARGETS) && is_wanted(one));
+        wanted.map(|one| one.name.as_str()).collect()
+    }
+
+    fn has_folder(&self, definition: &Definition) -> bool {
+        self.root.join(&definition.name).join("Cargo.toml").is_file()
+    }
+}

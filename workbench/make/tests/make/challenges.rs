@@ -1,0 +1,176 @@
+//! The challenges: lines of `challenges.mk`, and the `Cargo.toml` of a reader's own stage, however it is written.
+
+use workbench_make::Workspace;
+use workbench_make::workspace::{FlagsFor, set_challenge};
+
+use crate::folder::{Folder, assert_contains};
+
+/// The same flags, as people write them in TOML.
+const MANIFESTS: [&str; 12] = [
+    "[package.metadata.stage]\nflags = \"$(echo) --rate 5\"\nprevious = \"second-stage\"\n",
+    "[package.metadata.stage]\nflags=\"$(echo) --rate 5\"\nprevious=\"second-stage\"",
+    "[package.metadata.stage]\nflags = '$(echo) --rate 5'\nprevious = 'second-stage' # it's \"that\"\n",
+    "[package.metadata.stage]\nflags = \"$(echo)  --rate 5\"  # was \"echo\" before\nprevious = \"second-stage\"\n",
+    "[ package . metadata . \"stage\" ]  # Mine.\n  flags = \"$(echo) --rate \\\"5\\\"\"\n  previous = \"second-stage\"\n",
+    "[package.metadata.stage]\r\nflags = \"$(echo) --rate 5\"\r\nprevious = \"second-stage\"\r\n",
+    "[package.metadata.stage]\nflags = \"\"\"\n$(echo) \\\n    --rate 5\n\"\"\"\nprevious = \"second-stage\"\n",
+    "[package.metadata.stage]\nflags = '''\n$(echo)\n--rate 5'''\nprevious = '''second-stage'''\n",
+    "[package.metadata]\nstage.flags = \"$(echo) --rate 5\"\nstage.previous = \"second-stage\"\n",
+    "[package.metadata]\nstage = { previous = \"second-stage\", flags = \"$(echo) --rate 5\" }\n",
+    "[package.metadata.other]\nflags = \"no\"\nlist = [\"a\", # ]\n  { flags = 'no' }]\n\n\
+     [package.metadata.stage]\n\"flags\" = \"$(echo) --rate 5\"\n'previous' = \"second-stage\"\n[lib]\nflags = 5\n",
+    "[package.metadata.stage]\nflags = \"--rate \\u0035 $(echo)\"\nprevious = \"second-stage\"\n",
+];
+
+const PACKAGE: &str = "\u{feff}[package]\nname = \"mine\"\ndescription = \"\"\"\n[package.metadata.stage]\nflags = \"no\"\"\"\"\n\n";
+
+fn flags(folder: &Folder, name: &str, draws: bool) -> String {
+    folder.workspace().flags(name, FlagsFor::Workbench { draws }).expect(name).join(" ")
+}
+
+fn own_stage(folder: &Folder, name: &str, flags: &str) {
+    folder.write(
+        &format!("{name}/Cargo.toml"),
+        &format!("[package.metadata.stage]\nflags = {flags}\n"),
+    );
+}
+
+#[test]
+fn a_manifest_means_the_same_and_can_be_copied_however_it_is_written() {
+    for manifest in MANIFESTS {
+        let folder = Folder::new();
+        folder.write("mine/Cargo.toml", &format!("{PACKAGE}{manifest}"));
+        assert_eq!(flags(&folder, "mine", false), "-w echo --node-count 1 --rate 5", "{manifest}");
+        assert_eq!(folder.workspace().stage_before("mine").unwrap(), "second-stage", "{manifest}");
+        for (copy, key) in [("with-previous", "previous"), ("without", "other")] {
+            folder.write(
+                "mine/Cargo.toml",
+                &format!("{PACKAGE}{}", manifest.replace("previous", key)),
+            );
+            folder.does(&format!("make new MODULE={copy} FROM=mine WORKLOAD=second-stage"));
+            assert_eq!(flags(&folder, copy, false), "-w broadcast --rate 10", "{manifest}");
+            assert_eq!(folder.workspace().stage_before(copy).unwrap(), "mine", "{manifest}");
+        }
+    }
+}
+
+#[test]
+fn a_stage_keeps_its_next_challenge_however_its_manifest_is_written() {
+    let folder = Folder::new();
+    for manifest in MANIFESTS {
+        let manifest = format!("{PACKAGE}{manifest}");
+        folder.write("mine/Cargo.toml", &manifest);
+        let is_kept = set_challenge(&folder.path(""), "mine", "second-stage");
+        assert!(is_kept.expect("a manifest"), "{manifest}");
+        let expected = manifest.replacen("$(echo)", "$(second-stage)", 1);
+        assert_eq!(folder.read("mine/Cargo.toml"), expected);
+    }
+}
+
+#[test]
+fn the_comment_of_a_new_stage_follows_its_challenge() {
+    let folder = Folder::new();
+    folder.does("make new MODULE=mine FROM=echo");
+    assert!(set_challenge(&folder.path(""), "mine", "second-stage").unwrap());
+    assert_contains(&folder.read("mine/Cargo.toml"), ": the flags of second-stage. ");
+    assert!(!set_challenge(&folder.path(""), "echo", "second-stage").unwrap());
+}
+
+#[test]
+fn what_a_reader_adds_comes_after_the_targets_and_is_not_drawn() {
+    let folder = Folder::new();
+    folder.line("a = -w echo\na_targets = --strict\nline = $(a) --rate 5");
+    own_stage(&folder, "adds", "'$(line) --loss 0.1'");
+    own_stage(&folder, "own", "'-w echo --rate 5'");
+    for (name, drawn) in [
+        ("a", "-w echo --strict --draw"),
+        ("adds", "-w echo --strict --draw --rate 5 --loss 0.1"),
+        ("own", "--draw -w echo --rate 5"),
+    ] {
+        assert_eq!(flags(&folder, name, true), drawn);
+    }
+}
+
+#[test]
+fn lines_mean_what_they_mean_to_make() {
+    for lines in [
+        "a=-w echo --rate 5 # Slow.",
+        "a := -w echo \\\r\n    --rate '5'\r",
+        "a = -w kafka\na = -w echo\na += --rate 5\na ?= -w kafka",
+        "a = ${later} --rate 5\nlater = -w echo",
+    ] {
+        let folder = Folder::new();
+        folder.line(lines);
+        assert_eq!(flags(&folder, "a", false), "-w echo --rate 5", "{lines}");
+    }
+}
+
+#[test]
+fn a_wrong_line_is_named_by_its_number() {
+    for (line, why) in [
+        ("-w echo", "`-w echo` is not a challenge: write NAME = FLAGS"),
+        ("mine = $(ehco)", "no line above is called `ehco`"),
+        ("ehco_targets = --strict", "no line above is called `ehco`"),
+    ] {
+        let folder = Folder::new();
+        folder.line(line);
+        let read = Workspace::read(&folder.path("")).and_then(|workspace| workspace.challenges());
+        assert_contains(&read.unwrap_err().to_string(), &format!("challenges.mk:5: {why}"));
+    }
+}
+
+#[test]
+fn stages_refer_to_each_other_in_any_order() {
+    let folder = Folder::new();
+    for (name, flags) in [
+        ("a", "'$(gone)'"),
+        ("b", "'$(c) --rate 1'"),
+        ("c", "'--workload=kafka'"),
+        ("echo", "'-w other'"),
+    ] {
+        own_stage(&folder, name, flags);
+    }
+    let challenges = folder.workspace().challenges().unwrap();
+    let found = challenges.iter().map(|one| (&*one.name, one.workload(), one.began_as.as_deref()));
+    let expected = [
+        ("echo", "echo", None),
+        ("second-stage", "broadcast", None),
+        ("c", "kafka", Some("c")),
+        ("b", "kafka", Some("c")),
+        ("a", "", Some("gone")),
+    ];
+    assert_eq!(found.collect::<Vec<_>>(), expected);
+}
+
+#[test]
+fn a_stage_with_a_mistake_is_refused_can_be_removed_and_harms_no_other() {
+    let folder = Folder::new();
+    for (flags, why) in [
+        ("['-w', 'echo']", "mine/Cargo.toml: [package.metadata.stage] names no challenge: write "),
+        ("'$(echo)", "mine/Cargo.toml: TOML parse error at line 2"),
+        ("'$(ehco)'", "mine=ehco: there is no such challenge. There are: echo "),
+        ("'$(mine)'", "the flags of mine refer to themselves"),
+    ] {
+        own_stage(&folder, "mine", flags);
+        assert_contains(&folder.refuses("make watch MODULE=mine"), why);
+        folder.does("make run MODULE=echo");
+        folder.does("make remove MODULE=mine");
+    }
+}
+
+#[test]
+fn a_stage_is_compared_with_the_one_whose_challenge_it_faces() {
+    let folder = Folder::new();
+    folder.line("harder = -w echo");
+    folder.stage("mine", "$(echo)");
+    folder.stage("ahead", "$(harder)");
+    assert_eq!(folder.workspace().stage_before("mine").unwrap(), "echo");
+    for (stage, why) in [
+        ("echo", "echo is the first stage: say with FROM="),
+        ("ahead", "ahead faces harder and no stage here does: say with FROM="),
+        ("harder", "no such stage"),
+    ] {
+        assert_contains(&folder.refuses(&format!("make compare MODULE={stage}")), why);
+    }
+    folder.does("make diff MODULE=ahead FROM=echo");
+}

@@ -1,0 +1,42 @@
+//! Commands as values: how they are shown, and what their runs are called.
+
+use workbench_make::{Goal, Invocation, Variable};
+
+#[test]
+fn a_command_is_read_as_it_was_shown() {
+    for value in
+        ["plain", "two words", "it's", "\"quoted\" MODULE=b", "$HOME `ls` \\ !", "#", "ä;*"]
+    {
+        let command =
+            Invocation::of(Goal::Run).with(Variable::Scenario, value).with(Variable::Flags, value);
+        assert_eq!(Invocation::read(&command.to_string()), Some(command));
+    }
+}
+
+#[test]
+fn unknown_words_stay_in_a_command() {
+    let command =
+        Invocation::read("make -C 'my clone' simulate MODULE=a CARGO=c").expect("a command");
+    assert_eq!(
+        command.with_goal(Goal::Shrink).to_string(),
+        "make shrink -C \"my clone\" CARGO=c MODULE=a"
+    );
+}
+
+#[test]
+fn a_run_is_called_by_its_stage_and_its_challenge() {
+    for (command, called) in [
+        ("make simulate MODULE=echo SEED=@seed@", Some("echo")),
+        (
+            "make shrink MODULE=a WORKLOAD=b FLAGS=\"--loss 0.2\" SEED=1",
+            Some("a under b with --loss 0.2"),
+        ),
+        ("make run BIN=\"/my nodes/node.py\" WORKLOAD=echo", Some("node.py under echo")),
+        ("make simulate MODULE=a SCENARIO=it's.toml", Some("a in it's.toml")),
+        ("make my-own-goal MODULE=a", Some("a")),
+        ("workbench test -w echo --bin ./node", None),
+    ] {
+        let title = Invocation::read(command).and_then(|command| command.title());
+        assert_eq!(title.as_deref(), called, "{command}");
+    }
+}

@@ -1,0 +1,12 @@
+//! What make does, in small workspaces. Most tests follow a recipe in this process, and look at what it would build and
+//! start. `makefile` and `update` go through the real make, with scripts in place of the programs.
+
+mod challenges;
+mod folder;
+mod invocation;
+mod makefile;
+mod own_stages;
+mod recipes;
+mod rehearsal;
+mod update;
+mod variables;

@@ -1,0 +1,254 @@
+//! What only the real make shows: its help, what it passes on, and the recipes that it keeps.
+
+use crate::folder::{Folder, RECORDER, assert_contains};
+
+const WORKBENCH: &str = "target/debug/workbench";
+
+#[test]
+fn make_alone_fits_a_terminal_and_lists_the_stages_in_order() {
+    let folder = Folder::with_makefile();
+    folder.stage("a-readers-own", "$(echo)");
+    let text = format!("\n{}", folder.shell("make").succeeds());
+    let targets = "run simulate sweep shrink watch report diff compare new remove test book help";
+    for target in targets.split(' ') {
+        assert_contains(&text, &format!("\nmake {target} "));
+    }
+    assert!(text.lines().count() < 24, "it scrolls away: {text}");
+    let all = format!("\n{}", folder.shell("make help").succeeds());
+    for target in
+        "prune build book-serve test-browser lint bench fuzz soak maelstrom clean".split(' ')
+    {
+        assert_contains(&all, &format!("\nmake {target} "));
+    }
+    assert!(all.lines().all(|line| line.chars().count() <= 80), "wider than a terminal: {all}");
+    assert!(text.ends_with("\nStages: echo second-stage a-readers-own\n"), "{text}");
+}
+
+#[test]
+fn the_projects_own_tests_do_not_wait_for_a_readers_stage() {
+    let folder = Folder::with_makefile();
+    folder.stage("mine", "$(echo)");
+    folder.shell("make test").succeeds();
+    let tests = folder.called("bin/cargo").expect("a call of cargo");
+    assert!(tests.ends_with(" --workspace --exclude browser-tests --exclude mine"), "{tests}");
+    folder.shell("make test MODULE=mine").succeeds();
+    let tests = "test --no-fail-fast --lib --test * --package mine";
+    assert_eq!(folder.called("bin/cargo").as_deref(), Some(tests));
+}
+
+#[test]
+fn a_failed_unit_test_fails_make_test_and_the_other_tests_are_run() {
+    let folder = Folder::with_makefile();
+    let cargo = "#!/bin/sh\necho \"$@\" >>\"$0.args\"\ncase $* in *--lib*) exit 101;; esac\n";
+    folder.program("bin/cargo", cargo);
+    folder.shell("make test").fails();
+    let calls = folder.called("bin/cargo").expect("calls of cargo");
+    for tests in ["--lib", "--test *", "--test book", "--doc"] {
+        assert_contains(&calls, &format!("test --no-fail-fast {tests} "));
+    }
+}
+
+#[test]
+fn maelstrom_is_downloaded_completely_or_not_at_all() {
+    let folder = Folder::with_makefile();
+    let archive = "maelstrom.part/maelstrom.tar.bz2";
+    let address = "https://github.com/jepsen-io/maelstrom/releases/download/v0.2.4/\
+                   maelstrom.tar.bz2";
+    folder.program("other/README", "");
+    folder.program("bin/curl", "");
+    let before = folder.listing();
+    for (curl, message) in [
+        ("exit 22".to_owned(), "Could not fetch"),
+        (format!("echo half >{archive}"), "Could not unpack"),
+        (format!("tar -cf {archive} other"), "does not hold what it should"),
+    ] {
+        folder.program("bin/curl", &format!("#!/bin/sh\n{curl}\n"));
+        let text = folder.shell("make maelstrom").fails();
+        assert_contains(&text, message);
+        assert_contains(&text, address);
+        assert_eq!(folder.listing(), before);
+    }
+
+    folder.program("release/maelstrom/maelstrom", RECORDER);
+    let curl = format!("#!/bin/sh\ntar -cf {archive} -C release maelstrom\n");
+    folder.program("bin/curl", &curl);
+    assert_contains(&folder.shell("make maelstrom").succeeds(), "BENCH=maelstrom");
+    folder.shell("make run MODULE=echo BENCH=maelstrom").succeeds();
+    assert!(folder.called("maelstrom/maelstrom").is_some());
+}
+
+#[test]
+fn maelstrom_is_downloaded_once() {
+    let folder = Folder::with_makefile();
+    folder.program("bin/curl", "#!/bin/sh\nexit 22\n");
+    folder.write("maelstrom/README", "");
+    assert_contains(&folder.shell("make maelstrom").fails(), "Remove the folder");
+    folder.program("maelstrom/maelstrom", RECORDER);
+    assert_contains(&folder.shell("make maelstrom").succeeds(), "already there");
+}
+
+#[test]
+fn the_help_lists_the_stages_that_the_program_knows_and_builds_nothing() {
+    let folder = Folder::with_makefile();
+    folder.line("harder := -w echo\necho = -w echo");
+    folder.write("inline/Cargo.toml", "package.metadata = { stage.flags = '$(echo)' }");
+    folder.write("inline/examples/simulate.rs", "");
+    folder.write("broken/Cargo.toml", "[package.metadata.stage]\nflags = \"");
+    folder.write("library/Cargo.toml", "[package.metadata.docs]\n");
+    let stages = "echo second-stage broken inline";
+    assert_eq!(folder.workspace().stages().join(" "), stages);
+    let help = folder.shell("rm -r target && make help NO_COLOR=1").succeeds();
+    assert_contains(
+        &help,
+        &format!("\nStages: {stages}\nChallenges that have no stage yet: harder\n"),
+    );
+    assert_eq!(folder.called("bin/cargo"), None);
+}
+
+#[test]
+fn the_program_is_built_when_it_is_missing_or_older_than_its_source() {
+    let folder = Folder::with_makefile();
+    for (before, is_built) in [
+        ("rm -r target/make", true),
+        ("true", false),
+        ("touch -t 200001010000 target/make/program", true),
+        ("true", false),
+    ] {
+        folder.shell(&format!("{before} && make report")).succeeds();
+        let build = folder.called("bin/cargo");
+        assert_eq!(
+            build.as_deref(),
+            is_built.then_some("build --package workbench-make --profile make"),
+            "{before}"
+        );
+    }
+}
+
+#[test]
+fn flags_reach_the_workbench_as_a_shell_reads_them_also_when_a_run_is_reproduced() {
+    let folder = Folder::with_makefile();
+    folder.program(WORKBENCH, "#!/bin/sh\nprintf '<%s>' \"$@\"\n");
+    let typed = r#"make run WORKLOAD=echo 'BIN=~/my node' FLAGS='-- "a  b" ~/c $$HOME'"#;
+    let call = folder.shell(&format!("HOME=/me {typed}")).succeeds();
+    assert_contains(&call, "<--bin></me/my node>");
+    assert!(call.ends_with("<--><a  b></me/c></me>"), "{call}");
+    let again = call.split("><").find(|word| word.starts_with("make ")).expect("a command");
+    assert_eq!(folder.shell(&format!("HOME=/me {again}")).succeeds(), call);
+}
+
+/// A node may have a PORT of its own.
+#[test]
+fn nodes_get_the_environment_unchanged() {
+    let folder = Folder::with_makefile();
+    folder.program(WORKBENCH, "#!/bin/sh\necho \"$PORT, $MODULE, $BENCH, $FROM\"\n");
+    let text = folder.shell("PORT=8080 MODULE=echo/ FROM='~/here' make run").succeeds();
+    assert_eq!(text, "8080, echo/, , ~/here\nMODULE=echo/ comes from the environment\n");
+}
+
+#[test]
+fn every_goal_refuses_a_variable_without_effect() {
+    let folder = Folder::with_makefile();
+    let makefile = folder.read("Makefile").replace("\\\n", "");
+    let goals = makefile.lines().find_map(|line| line.strip_prefix(".PHONY:")).expect("goals");
+    folder.program("bin/curl", "#!/bin/sh\nexit 22\n");
+    for goal in goals.split_whitespace() {
+        let text = folder.shell(&format!("make {goal} MODUL=echo")).fails();
+        assert_contains(&text, &format!("MODUL= has no effect on `make {goal}`"));
+    }
+    assert_contains(&folder.shell("make MODULE=echo").fails(), "`make`, which takes no variables");
+    assert_eq!(folder.called("bin/cargo"), None);
+}
+
+#[test]
+fn variables_reach_the_calls_of_cargo() {
+    let folder = Folder::with_makefile();
+    for (typed, call) in [
+        ("run MODULE=echo CARGO='cargo +nightly'", "+nightly build "),
+        ("test MODULE=echo CARGO='cargo +nightly'", "+nightly test "),
+        ("test STAGE=echo/ RUST_BACKTRACE=1", " --package echo"),
+        ("book-serve ALLOWED_HOST=name.example", " serve book 3000 --allowed-host name.example"),
+    ] {
+        folder.shell(&format!("make {typed}")).succeeds();
+        assert_contains(&folder.called("bin/cargo").expect(typed), call);
+    }
+    folder.program("bin/cargo", "#!/bin/sh\necho \"$CHROMIUM\" \"$@\"\n");
+    let text = folder.shell("HOME=/me make test-browser 'CHROMIUM=~/chromium'").succeeds();
+    assert_contains(&text, "/me/chromium test --package browser-tests");
+}
+
+#[test]
+fn a_relative_program_is_relative_to_the_caller() {
+    let folder = Folder::with_makefile();
+    folder.write("it's mine/node.py", "");
+    folder.program("bin/maelstrom", RECORDER);
+    folder
+        .shell("cd it*mine && make -C .. run BENCH=maelstrom WORKLOAD=echo BIN=node.py")
+        .succeeds();
+    assert_contains(&folder.called("bin/maelstrom").expect("a run"), "/it's mine/node.py");
+}
+
+#[test]
+fn a_failed_build_or_verdict_is_reported_with_its_status() {
+    let folder = Folder::with_makefile();
+    folder.program(WORKBENCH, "#!/bin/sh\nexit 1\n");
+    assert_contains(&folder.shell("make run MODULE=echo").fails(), "Error 1\n");
+    folder.program("bin/cargo", "#!/bin/sh\necho does not compile >&2\nexit 101\n");
+    let text = folder.shell("mkdir -p other/src other/examples && make run MODULE=echo").fails();
+    for part in ["Cargo takes other/ for a stage", "does not compile", "Error 101\n"] {
+        assert_contains(&text, part);
+    }
+}
+
+/// With the real cargo, and a small program in place of a simulation.
+#[test]
+fn programs_are_run_from_where_cargo_puts_them() {
+    let folder = Folder::with_makefile();
+    let print = "fn main() { println!(\"{:?}\", std::env::args()); }\n";
+    folder.write("echo/examples/simulate-echo.rs", print);
+    folder.write("Cargo.toml", "[workspace]\nmembers = [\"echo\"]\n");
+    folder.write(".cargo/config.toml", "[build]\ntarget-dir = \"else where\"\n");
+    let text = folder.shell("rm -r bin target/debug && make simulate MODULE=echo").succeeds();
+    assert_contains(&text, "The first build takes a minute or two");
+    assert_contains(&text, "[\"else where/debug/examples/simulate-echo\", \"test\", ");
+}
+
+#[test]
+fn prune_finds_a_built_program_without_cargo() {
+    let folder = Folder::with_makefile();
+    folder.shell("mkdir store && make prune").succeeds();
+    assert_eq!(folder.called(WORKBENCH).as_deref(), Some("prune --keep 20"));
+    let simulation = "target/debug/examples/simulate-echo";
+    folder.program(simulation, RECORDER);
+    folder.shell(&format!("touch {simulation}.d && rm {WORKBENCH} && make prune")).succeeds();
+    assert_eq!(folder.called(simulation).as_deref(), Some("prune --keep 20"));
+    assert_eq!(folder.called("bin/cargo"), None);
+}
+
+#[test]
+fn diff_shows_and_counts_what_changed() {
+    let folder = Folder::with_makefile();
+    let diff = || folder.shell("make diff MODULE=second-stage").succeeds();
+    assert_eq!(diff(), "echo -> second-stage: no difference\n");
+    folder.write("second-stage/src/lib.rs", "//! A server.\nfn more() {}\n");
+    assert_contains(
+        &diff(),
+        "\n+fn more() {}\necho -> second-stage: 1 file changed, 1 insertion(+)\n",
+    );
+}
+
+#[test]
+fn soak_sweeps_the_last_stage_with_every_fault_whatever_the_environment_says() {
+    let folder = Folder::with_makefile();
+    folder.stage("mine", "$(echo)");
+    let simulation = "target/debug/simulate-second-stage";
+    folder.program(simulation, RECORDER);
+    folder
+        .shell("WORKLOAD=echo SCENARIO=cut.toml SEED=7 FLAGS=--strict SEEDS=5 make soak")
+        .succeeds();
+    assert_contains(&folder.called("bin/cargo").expect("calls"), " -- --ignored");
+    let call = folder.called(simulation).expect("a sweep");
+    assert!(call.starts_with("sweep --seeds 5 -w broadcast --rate 10 "), "{call}");
+    assert_contains(&call, "\" --loss 0.2 --duplicate 0.2 --latency 50 --latency-dist exponential");
+    folder.program(simulation, "#!/bin/sh\necho \"$@\"\nexit 1\n");
+    assert_contains(&folder.shell("make soak").fails(), "sweep --seeds 100000 ");
+}

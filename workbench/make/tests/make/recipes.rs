@@ -1,0 +1,99 @@
+//! What each goal builds, and what it starts.
+
+use workbench_make::Build;
+use workbench_make::build::Profile;
+
+use crate::folder::{Folder, assert_contains};
+use crate::rehearsal::{Rehearsal, shown};
+
+/// Pairs of lines: what is typed, and what is started.
+const CALLS: &str = include_str!("calls.txt");
+
+#[test]
+fn each_goal_starts_its_program_with_what_was_typed() {
+    let folder = Folder::new();
+    folder.stage("mine", "$(second-stage)");
+    folder.line("harder = -w echo --rate 99\nharder_targets = --strict");
+    folder.program("maelstrom/maelstrom", "");
+    folder.write("store/index.html", "");
+    for call in CALLS.trim_end().split("\n\n") {
+        let (typed, started) = call.split_once('\n').expect("two lines");
+        assert_eq!(folder.does(typed), started, "{typed}");
+    }
+}
+
+#[test]
+fn each_goal_builds_only_what_it_needs() {
+    let folder = Folder::new();
+    folder.program("maelstrom/maelstrom", "");
+    let workbench = || Build::programs(&["workbench"]);
+    let simulations = |stages| Build::simulations(stages, Profile::Dev);
+    for (typed, builds) in [
+        ("run MODULE=echo", vec![Build::programs(&["workbench", "echo"])]),
+        ("run BIN=node.py WORKLOAD=echo", vec![workbench()]),
+        ("run BENCH=maelstrom MODULE=echo", vec![Build::programs(&["echo"])]),
+        ("run BENCH=maelstrom BIN=node.py WORKLOAD=echo", vec![]),
+        ("sweep MODULE=echo", vec![simulations(&["echo"])]),
+        ("watch MODULE=echo", vec![workbench()]),
+        ("compare MODULE=second-stage", vec![simulations(&["echo", "second-stage"]), workbench()]),
+        ("new MODULE=mine FROM=echo", vec![]),
+        ("diff MODULE=mine", vec![]),
+        ("remove MODULE=mine", vec![]),
+    ] {
+        let rehearsal = Rehearsal::default();
+        rehearsal.follow(&folder, &format!("make {typed}")).expect(typed);
+        assert_eq!(rehearsal.builds.take(), builds, "{typed}");
+    }
+}
+
+#[test]
+fn only_simulations_get_an_optimised_simulator() {
+    let simulation = shown(&Build::simulations(&["echo"], Profile::Dev).command());
+    assert!(simulation.ends_with(" build --package echo --example simulate-echo"), "{simulation}");
+    let workbench = shown(&Build::programs(&["workbench"]).command());
+    assert_contains(&workbench, " --bins --config profile.dev.package.workbench-world.opt-level=0");
+}
+
+#[test]
+fn prune_takes_the_program_that_was_built_last() {
+    let folder = Folder::new();
+    assert_contains(&folder.refuses("make prune"), "there is no store");
+    folder.write("store/index.html", "");
+    let rehearsal = Rehearsal { last_built: Some("simulate-echo".into()), ..Rehearsal::default() };
+    assert_eq!(rehearsal.follow(&folder, "make prune").unwrap(), "simulate-echo prune --keep 20");
+    assert_eq!(rehearsal.builds.take(), []);
+    assert_eq!(folder.does("make prune KEEP="), "built/workbench prune --keep ", "not the default");
+}
+
+#[test]
+fn maelstrom_is_named_by_its_program_or_its_folder() {
+    let folder = Folder::new();
+    folder.program("maelstrom/maelstrom", "");
+    folder.program("my own/maelstrom", "");
+    folder.write("other/a.jar", "");
+    let line = |path| format!("make run BENCH=maelstrom MODULE=echo MAELSTROM='{path}'");
+    for path in ["my own", "my own/", "my own/maelstrom"] {
+        assert_contains(&folder.does(&line(path)), "<my own/maelstrom> test ");
+    }
+    for (path, missing) in
+        [("no-such", "no-such"), ("other", "other/maelstrom"), ("other/a.jar", "other/a.jar")]
+    {
+        assert_contains(
+            &folder.refuses(&line(path)),
+            &format!("there is no program {missing}. `make maelstrom` downloads it"),
+        );
+    }
+}
+
+/// Maelstrom takes them for arguments of the node, and judges a run without them.
+#[test]
+fn flags_with_another_dash_do_not_reach_maelstrom() {
+    let folder = Folder::new();
+    folder.program("maelstrom/maelstrom", "");
+    let line = |flags| format!("make run BENCH=maelstrom MODULE=echo FLAGS='{flags}'");
+    for flags in ["–-nemesis partition", "--rate 5 —nemesis partition", "“--nemesis partition”"]
+    {
+        assert_contains(&folder.refuses(&line(flags)), "Maelstrom would pass ");
+    }
+    assert_contains(&folder.does(&line("-- –-nemesis")), " -- –-nemesis");
+}

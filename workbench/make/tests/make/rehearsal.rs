@@ -1,0 +1,97 @@
+//! Follows a recipe without make and cargo.
+
+use std::cell::RefCell;
+use std::path::PathBuf;
+use std::process::Command;
+
+use workbench_make::recipe::{self, Builder, Context, LastStep};
+use workbench_make::{Build, Goal, MakeError, Typed, Variable, shell};
+
+use crate::folder::Folder;
+
+/// Writes down what it is asked, and says that programs are in `built`.
+#[derive(Default)]
+pub struct Rehearsal {
+    pub builds: RefCell<Vec<Build>>,
+    pub lock_updates: RefCell<usize>,
+    pub last_built: Option<PathBuf>,
+}
+
+impl Builder for Rehearsal {
+    fn build(&self, build: &Build) -> Result<PathBuf, MakeError> {
+        self.builds.borrow_mut().push(build.clone());
+        Ok("built".into())
+    }
+
+    fn last_built(&self) -> Option<PathBuf> {
+        self.last_built.clone()
+    }
+
+    fn update_lock(&self) {
+        *self.lock_updates.borrow_mut() += 1;
+    }
+}
+
+impl Rehearsal {
+    /// What a line such as `make run MODULE=echo` would start, or prints.
+    pub fn follow(&self, folder: &Folder, line: &str) -> Result<String, MakeError> {
+        let asked = &with_typed(line, |typed, goal| typed.invocation(goal))?;
+        let more_flags = &shell::words(asked.get_or(Variable::Flags, ""));
+        let (workspace, typed_in) = (&folder.workspace(), &folder.path(""));
+        Ok(
+            match recipe::follow(&Context {
+                asked,
+                more_flags,
+                typed_in,
+                workspace,
+                builder: self,
+            })? {
+                LastStep::Start(command) => shown(&command),
+                LastStep::Print(text) => text,
+                LastStep::Nothing => String::new(),
+            },
+        )
+    }
+}
+
+impl Folder {
+    #[track_caller]
+    pub fn does(&self, line: &str) -> String {
+        Rehearsal::default().follow(self, line).expect(line)
+    }
+
+    /// Why the line is refused, which must happen before anything is built.
+    #[track_caller]
+    pub fn refuses(&self, line: &str) -> String {
+        let rehearsal = Rehearsal::default();
+        let error = rehearsal.follow(self, line).expect_err(line);
+        assert_eq!(rehearsal.builds.take(), [], "{line}");
+        error.to_string()
+    }
+}
+
+/// Hands over what make would pass on of a line such as `SEED=1 make run MODULE=echo`, and its first goal.
+pub fn with_typed<T>(line: &str, action: impl FnOnce(&Typed, Goal) -> T) -> T {
+    let words = shell::words(line);
+    let typed = words.iter().map(String::as_str).skip_while(|word| *word != "make").skip(1);
+    let goals: Vec<&str> = typed.clone().filter(|word| !word.contains('=')).collect();
+    let names = typed.filter_map(|word| Some(word.split_once('=')?.0)).collect();
+    let environment = &|name: &str| {
+        words
+            .iter()
+            .rev()
+            .find_map(|word| Some(word.strip_prefix(name)?.strip_prefix('=')?.to_owned()))
+    };
+    let goal = goals.first().map_or(Goal::Other, |name| Goal::named(name));
+    action(&Typed { goals, names, environment }, goal)
+}
+
+/// A command in a line. A word with spaces is in angle brackets.
+pub fn shown(command: &Command) -> String {
+    let words = [command.get_program()].into_iter().chain(command.get_args());
+    let words = words.map(|word| word.display().to_string());
+    words
+        .map(|word| if word.contains(' ') { format!("<{word}>") } else { word })
+        .collect::<Vec<_>>()
+        .join(" ")
+}
