@@ -42,3 +42,21 @@ pub fn sweep(runs: impl BufRead) -> io::Result<Option<Json>> {
         "numbers": numbers,
     })))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn findings_of_a_sweep_have_todays_names() {
+        let line = r#"{"seed":7,"verdict":"valid","findings":["not-messages","unasked-replies","failures"],"values":0,"lost":0,"incomplete":0,"msgs_per_op":2.5,"settled_millis":null,"partitions":[]}"#;
+        let outcome = SeedOutcome::read(line).unwrap();
+        assert_eq!(outcome.findings, ["invalid-output", "unexpected-replies", "failures"]);
+        let sweep = sweep(line.as_bytes()).unwrap().unwrap();
+        assert_eq!(
+            (&sweep["introduction"], &sweep["first-seed"]),
+            (&json!("echo or unique-ids"), &json!(7))
+        );
+        assert!(super::sweep(&b""[..]).unwrap().is_none(), "it had judged no seed");
+    }
+}
