@@ -8,15 +8,13 @@
 use std::borrow::Cow;
 use std::vec;
 
-use serde::de::value::MapAccessDeserializer;
+use serde::de::value::{BorrowedStrDeserializer, MapAccessDeserializer};
 use serde::de::{
-    DeserializeSeed, Deserializer, EnumAccess, Error as _, IgnoredAny, MapAccess, VariantAccess,
-    Visitor,
+    self, DeserializeSeed, Deserializer, EnumAccess, Error as _, IgnoredAny, IntoDeserializer,
+    MapAccess, VariantAccess, Visitor,
 };
 use serde::forward_to_deserialize_any;
 use serde_json::value::RawValue;
-
-use crate::request::{Text, forward_str};
 
 /// The fields of a body, the `type` among them.
 pub struct RequestFields<M>(pub M);
@@ -114,5 +112,21 @@ impl<'de, M: MapAccess<'de>> VariantAccess<'de> for Fields<'de, M> {
         visitor: V,
     ) -> Result<V::Value, M::Error> {
         visitor.visit_map(self)
+    }
+}
+
+/// A string, borrowed from the JSON where nothing in it is escaped.
+#[derive(serde::Deserialize)]
+#[serde(transparent)]
+pub struct Text<'a>(#[serde(borrow)] pub Cow<'a, str>);
+
+/// Passes a string to `seed`, borrowed if it is borrowed here.
+pub fn forward_str<'de, S: DeserializeSeed<'de>, E: de::Error>(
+    text: &Cow<'de, str>,
+    seed: S,
+) -> Result<S::Value, E> {
+    match text {
+        Cow::Borrowed(text) => seed.deserialize(BorrowedStrDeserializer::new(text)),
+        Cow::Owned(text) => seed.deserialize(text.as_str().into_deserializer()),
     }
 }

@@ -4,13 +4,13 @@ use std::borrow::Cow;
 use std::fmt;
 use std::marker::PhantomData;
 
-use serde::de::value::{BorrowedStrDeserializer, MapDeserializer};
+use serde::de::value::MapDeserializer;
 use serde::de::{
     self, Deserialize, DeserializeOwned, DeserializeSeed, Deserializer, Error as _,
     IntoDeserializer, MapAccess, Visitor,
 };
 
-use crate::body::RequestFields;
+use crate::body::{RequestFields, Text, forward_str};
 use crate::{Error, ErrorCode, Message, MessageId, Result, excerpt, message};
 
 /// The body of a request to a handler: no reply, and not `init`.
@@ -123,26 +123,10 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for BodyAccess<'de, A> {
     }
 }
 
-/// A string, borrowed from the JSON where nothing in it is escaped.
-#[derive(serde::Deserialize)]
-#[serde(transparent)]
-pub struct Text<'a>(#[serde(borrow)] pub Cow<'a, str>);
-
 fn set_once<T, E: de::Error>(field: &mut Option<T>, value: T, name: &'static str) -> Result<(), E> {
     match field.replace(value) {
         None => Ok(()),
         Some(_) => Err(E::duplicate_field(name)),
-    }
-}
-
-/// Passes a string to `seed`, borrowed if it is borrowed here.
-pub fn forward_str<'de, S: DeserializeSeed<'de>, E: de::Error>(
-    text: &Cow<'de, str>,
-    seed: S,
-) -> Result<S::Value, E> {
-    match text {
-        Cow::Borrowed(text) => seed.deserialize(BorrowedStrDeserializer::new(text)),
-        Cow::Owned(text) => seed.deserialize(text.as_str().into_deserializer()),
     }
 }
 
