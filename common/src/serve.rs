@@ -218,7 +218,7 @@ impl Running {
     /// Whether [`MAX_RUNNING`] requests are being handled.
     fn is_full(&mut self) -> bool {
         // Remove those that are done.
-        while self.handling.try_join_next().is_some() {}
+        while !self.handling.is_empty() && self.handling.try_join_next().is_some() {}
         self.handling.len() >= MAX_RUNNING
     }
 

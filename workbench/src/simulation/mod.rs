@@ -79,7 +79,7 @@ fn simulate_plan(
     journal: Journal,
     logs: Option<PathBuf>,
 ) -> Result<SimulatedRun, Error> {
-    virtual_time::simulate(program, options.run_settings(), plan, seed, journal, logs)
+    virtual_time::simulate(program, options.run_settings(), plan, seed, journal, logs, |run| run)
 }
 
 /// The workbench wrote the journal, so this is a bug.

@@ -8,6 +8,7 @@ use std::thread;
 use std::time::Duration;
 
 use common::Mutex;
+use runner::virtual_time::{SimulatedRun, simulate};
 
 use crate::checker::{Target, Verdict};
 use crate::cluster::tasks::Program;
@@ -20,18 +21,15 @@ use crate::record::outages::{Outage, OutageKind, outages};
 use crate::record::partitions::PartitionSpan;
 use crate::record::recording::Recording;
 use crate::simulation::shrink::FailureKind;
-use crate::simulation::{SimulatedRun, simulate};
 use crate::time::Time;
 use crate::workload::values::{Outcome, ValuesResults};
 
 impl SeedOutcome {
-    fn of(seed: u64, options: &Options, run: Result<SimulatedRun, Error>) -> SeedOutcome {
-        let (recording, slept) = match run {
-            Ok(SimulatedRun { recording, outcome: Ok(()), slept }) => (recording, slept),
-            Ok(SimulatedRun { outcome: Err(error), .. }) | Err(error) => {
-                return SeedOutcome::without_verdict(seed, &error);
-            }
-        };
+    fn of(seed: u64, options: &Options, run: SimulatedRun) -> SeedOutcome {
+        let SimulatedRun { recording, outcome, slept } = run;
+        if let Err(error) = outcome {
+            return SeedOutcome::without_verdict(seed, &error);
+        }
         let results = check(&recording, options);
         let missed = results.targets.iter().filter(|target| target.verdict() != Verdict::Valid);
         let values = results.workload.values();
@@ -122,9 +120,13 @@ fn incomplete(values: &ValuesResults) -> usize {
 
 /// Simulates one seed and judges it.
 pub fn judge_seed(program: &Program, options: &Options, seed: u64) -> SeedOutcome {
-    let options = &options.for_seed(seed);
-    let run = simulate(program.clone(), options, seed, Journal::counting());
-    SeedOutcome::of(seed, options, run)
+    let options = options.for_seed(seed);
+    let judged = options.plan(seed).and_then(|plan| {
+        let settings = options.run_settings();
+        let judge = move |run| SeedOutcome::of(seed, &options, run);
+        simulate(program.clone(), settings, plan, seed, Journal::counting(), None, judge)
+    });
+    judged.unwrap_or_else(|error| SeedOutcome::without_verdict(seed, &error))
 }
 
 /// A sweep in the background. Once dropped, it starts no more runs.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use crate::excerpt::excerpt;
-use crate::json_key::Text;
+use crate::json_key::{Text, plain_string};
 
 /// The fields of a JSON object, in order. If a name is given twice, the last value counts, as under
 /// Maelstrom.
@@ -53,7 +53,8 @@ impl<'a> Fields<'a> {
 
 /// The value of a JSON string; none if the JSON is anything else.
 pub fn string(value: &RawValue) -> Option<Cow<'_, str>> {
-    serde_json::from_str(value.get()).ok().map(|Text(text)| text)
+    let unescaped = || serde_json::from_str(value.get()).ok().map(|Text(text)| text);
+    plain_string(value).map(Cow::Borrowed).or_else(unescaped)
 }
 
 /// Whether a JSON text is a whole number, of any size and sign. `1.0` is not.
@@ -145,7 +146,7 @@ impl<'de> Visitor<'de> for FieldsVisitor {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Fields<'de>, A::Error> {
-        let mut found = Fields::default();
+        let mut found = Fields { fields: Vec::with_capacity(6), repeated: None };
         while let Some((Text(name), value)) = map.next_entry()? {
             match found.fields.iter_mut().find(|(other, _)| *other == name) {
                 Some((_, earlier)) => {

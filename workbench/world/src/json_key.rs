@@ -22,7 +22,13 @@ pub struct JsonValue(Box<RawValue>);
 impl JsonValue {
     /// Keeps a value as it is written. Fails if it is nested too deep, or a string in it is malformed.
     pub fn read(text: &RawValue) -> serde_json::Result<JsonValue> {
-        JsonKey::read(text, MAX_DEPTH).map(|_| JsonValue(text.to_owned()))
+        let bytes = text.get().as_bytes();
+        let brackets = bytes.iter().filter(|byte| matches!(byte, b'[' | b'{')).count();
+        // Without many brackets or an escape, neither can be.
+        if brackets > MAX_DEPTH || bytes.contains(&b'\\') {
+            JsonKey::read(text, MAX_DEPTH)?;
+        }
+        Ok(JsonValue(text.to_owned()))
     }
 
     /// The value that serde makes of `value`; null if it can make none.
@@ -37,9 +43,28 @@ impl JsonValue {
 
     /// The same as [`Json`], if that is written alike.
     pub fn to_json(&self) -> Option<Json> {
-        let json = serde_json::from_str::<Json>(self.0.get()).ok()?;
-        (JsonValue::of(&json).0.get() == self.0.get()).then_some(json)
+        json_written_as(self.0.get())
     }
+
+    /// Whether it is a whole number without a sign, or an array of such, without spaces. No other text of this kind
+    /// is the same value.
+    fn is_only_digits(&self) -> bool {
+        self.0.get().bytes().all(|byte| matches!(byte, b'0'..=b'9' | b',' | b'[' | b']'))
+    }
+}
+
+/// The [`Json`] that serde_json writes as exactly that text, if there is one.
+pub(crate) fn json_written_as(text: &str) -> Option<Json> {
+    let json: Json = serde_json::from_str(text).ok()?;
+    let mut written = Vec::with_capacity(text.len());
+    serde_json::to_writer(&mut written, &json).ok()?;
+    (written == text.as_bytes()).then_some(json)
+}
+
+/// The value of a JSON string in which nothing is escaped.
+pub(crate) fn plain_string(value: &RawValue) -> Option<&str> {
+    let inside = value.get().strip_prefix('"')?.strip_suffix('"')?;
+    inside.bytes().all(|byte| byte != b'\\').then_some(inside)
 }
 
 impl fmt::Display for JsonValue {
@@ -50,6 +75,9 @@ impl fmt::Display for JsonValue {
 
 impl Ord for JsonValue {
     fn cmp(&self, other: &Self) -> Ordering {
+        if let (Some(own), Some(other)) = (plain_string(&self.0), plain_string(&other.0)) {
+            return own.cmp(other);
+        }
         if self.0.get() == other.0.get() {
             return Ordering::Equal;
         }
@@ -65,7 +93,8 @@ impl PartialOrd for JsonValue {
 
 impl PartialEq for JsonValue {
     fn eq(&self, other: &Self) -> bool {
-        self.cmp(other) == Ordering::Equal
+        let may_be_equal = || !self.is_only_digits() || !other.is_only_digits();
+        self.0.get() == other.0.get() || (may_be_equal() && self.cmp(other).is_eq())
     }
 }
 

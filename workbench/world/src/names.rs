@@ -79,11 +79,21 @@ impl NodeNames {
         }
     }
 
+    /// The same into a string whose memory is used again.
+    pub fn copy_name(&self, endpoint: Endpoint, name: &mut String) {
+        name.clear();
+        match endpoint {
+            Endpoint::Node(node) => name.push_str(&self[node]),
+            Endpoint::Client(number) => name.extend(["c", itoa::Buffer::new().format(number)]),
+            Endpoint::Service(service) => name.push_str(service.name()),
+        }
+    }
+
     /// The node, service or client of that name. `c01` is not a client.
     pub fn endpoint(&self, name: &str) -> Option<Endpoint> {
-        let client = || client_number(name).map(Endpoint::Client);
+        let node = || self.place(name).map(Endpoint::Node);
         let service = || Service::of_name(name).map(Endpoint::Service);
-        self.place(name).map(Endpoint::Node).or_else(client).or_else(service)
+        client_number(name).map(Endpoint::Client).or_else(service).or_else(node)
     }
 }
 

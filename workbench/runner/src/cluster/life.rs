@@ -5,7 +5,7 @@ use std::future::poll_fn;
 use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use common::{Host, Message, Mutex, Output, Storage};
 use tokio::runtime::Handle;
@@ -16,6 +16,7 @@ use tokio::time::{Instant, sleep_until};
 
 use super::node_log::NodeLog;
 use super::simulated_disk::SimulatedDisk;
+use super::unread::Unread;
 use super::watchdog::Watchdog;
 use super::{Backlogged, NodeEvent};
 
@@ -27,19 +28,10 @@ const MAX_INBOX_MESSAGES: usize = 100_000;
 pub struct Wiring {
     /// The node's index.
     pub node: usize,
-    pub events: mpsc::UnboundedSender<NodeEvent>,
-    pub unread: Arc<Unread>,
+    pub unread: Arc<Mutex<Unread>>,
     pub log: Arc<NodeLog>,
     pub disk: Arc<Mutex<SimulatedDisk>>,
     pub watchdog: Watchdog,
-}
-
-/// The messages that nodes have sent and the run has not read. A handler that sends in a loop, and never waits, must
-/// not fill the memory.
-pub struct Unread {
-    pub messages: AtomicUsize,
-    /// Further ones are dropped.
-    pub most: AtomicUsize,
 }
 
 /// A node that has been started.
@@ -115,8 +107,7 @@ impl Life {
     /// Ends the node at once: not even its destructors can send or save anything.
     pub fn kill(&self) {
         self.ports.is_killed.store(true, Ordering::Relaxed);
-        let unsent = std::mem::take(&mut self.ports.held.lock().messages);
-        self.ports.wiring.unread.messages.fetch_sub(unsent.len(), Ordering::Relaxed);
+        self.ports.held.lock().messages.clear();
         // Tasks that are ready would run once more before they are dropped.
         self.host.pause();
         self.stop();
@@ -134,19 +125,23 @@ impl Ports {
     }
 
     fn put(&self, output: Output) {
-        let Unread { messages, most } = &*self.wiring.unread;
         match output {
             _ if self.is_killed() => {}
             Output::Log(line) => self.wiring.log.keep(&line),
-            Output::Message(_)
-                if messages.load(Ordering::Relaxed) >= most.load(Ordering::Relaxed) => {}
-            Output::Message(message) => {
-                messages.fetch_add(1, Ordering::Relaxed);
-                match &mut *self.held.lock() {
-                    Held { sync_end: None, is_paused: false, .. } => self.send(message),
-                    Held { sync_end, messages, .. } => messages.push_back((*sync_end, message)),
-                }
+            Output::Message(message) => self.send(message),
+        }
+    }
+
+    /// Sends a message, or holds it. Drops it if there is no room.
+    fn send(&self, message: Message) {
+        let Wiring { node, unread, .. } = &self.wiring;
+        let (mut held, mut unread) = (self.held.lock(), unread.lock());
+        match &mut *held {
+            Held { messages, .. } if messages.len() >= unread.room() => {}
+            Held { sync_end: None, is_paused: false, .. } => {
+                unread.push(NodeEvent::Message { node: *node, message })
             }
+            Held { sync_end, messages, .. } => messages.push_back((*sync_end, message)),
         }
     }
 
@@ -156,13 +151,13 @@ impl Ports {
         if !held.is_paused {
             held.sync_end.take_if(|end| *end <= now);
             let free = held.messages.partition_point(|(sync_end, _)| *sync_end <= Some(now));
-            held.messages.drain(..free).for_each(|(_, message)| self.send(message));
+            for (_, message) in held.messages.drain(..free) {
+                self.wiring
+                    .unread
+                    .lock()
+                    .push(NodeEvent::Message { node: self.wiring.node, message });
+            }
         }
-    }
-
-    fn send(&self, message: Message) {
-        // The receiver is gone when the run is over.
-        let _ = self.wiring.events.send(NodeEvent::Message { node: self.wiring.node, message });
     }
 }
 
@@ -202,9 +197,9 @@ struct Ending(Arc<Ports>);
 
 impl Drop for Ending {
     fn drop(&mut self) {
-        let Wiring { node, events, .. } = &self.0.wiring;
+        let Wiring { node, unread, .. } = &self.0.wiring;
         if !self.0.is_killed() {
-            let _ = events.send(NodeEvent::Ended { node: *node, how: "ended by itself".into() });
+            unread.lock().push(NodeEvent::Ended { node: *node, how: "ended by itself".into() });
         }
     }
 }

@@ -12,6 +12,7 @@ pub mod recent_lines;
 mod simulated_disk;
 pub mod stdout;
 pub mod tasks;
+mod unread;
 pub mod watchdog;
 
 use common::Message;
@@ -80,6 +81,26 @@ impl Cluster {
         match self {
             Cluster::Processes(processes) => processes.next().await,
             Cluster::Tasks(tasks) => tasks.next().await,
+        }
+    }
+
+    /// What a simulated node has done already, if anything. Only [`Cluster::next`] hears processes.
+    pub(crate) fn try_next(&mut self) -> Option<NodeEvent> {
+        match self {
+            Cluster::Processes(_) => None,
+            Cluster::Tasks(tasks) => tasks.try_next(),
+        }
+    }
+
+    /// Whether time passes while the workbench works.
+    pub(crate) fn is_in_real_time(&self) -> bool {
+        matches!(self, Cluster::Processes(_))
+    }
+
+    /// Takes back the `src` and `dest` of a message that has been read.
+    pub(crate) fn recycle(&mut self, names: [String; 2]) {
+        if let Cluster::Tasks(tasks) = self {
+            tasks.recycle(names);
         }
     }
 

@@ -1,12 +1,12 @@
 //! Nodes as tasks in this process: the same servers, without pipes, in virtual time.
 
 use std::fmt;
+use std::future::poll_fn;
 use std::path::Path;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 
-use common::{Handler, Message, Output, serve};
+use common::{Handler, Message, Mutex, Output, serve};
 use rand::RngExt;
 use rand::rngs::StdRng;
 use tokio::sync::mpsc;
@@ -16,8 +16,9 @@ use world::names::NodeNames;
 use world::network::Envelope;
 use world::random;
 
-use super::life::{Life, Unread, Wiring};
+use super::life::{Life, Wiring};
 use super::node_log::NodeLog;
+use super::unread::Unread;
 use super::{Backlogged, NodeEvent, RESTARTED, max_messages_at_once};
 use crate::cluster::watchdog::Watchdog;
 use crate::console::Console;
@@ -28,8 +29,9 @@ pub struct Tasks {
     program: Program,
     names: NodeNames,
     nodes: Vec<NodeTask>,
-    events: mpsc::UnboundedReceiver<NodeEvent>,
-    unread: Arc<Unread>,
+    unread: Arc<Mutex<Unread>>,
+    /// The `src` and `dest` of messages that nodes have sent. Their memory serves for those that nodes get.
+    spare_names: Vec<[String; 2]>,
 }
 
 /// A node, and what it keeps over a restart.
@@ -99,14 +101,12 @@ impl Tasks {
         logs: Option<&Path>,
         console: Option<Arc<Console>>,
     ) -> Result<Tasks, Error> {
-        let (sender, events) = mpsc::unbounded_channel();
-        let most = AtomicUsize::new(2 * max_messages_at_once(names));
-        let unread = Arc::new(Unread { messages: AtomicUsize::new(0), most });
+        let unread = Arc::new(Mutex::new(Unread::default()));
+        unread.lock().allow(2 * max_messages_at_once(names));
         let mut nodes = vec![];
         for (index, name) in names.iter().enumerate() {
             let wiring = Wiring {
                 node: index,
-                events: sender.clone(),
                 unread: unread.clone(),
                 log: Arc::new(NodeLog::create(name, logs, console.clone())?),
                 disk: Arc::default(),
@@ -117,7 +117,13 @@ impl Tasks {
             let life = program.begin_life(&wiring, 0, rng.random());
             nodes.push(NodeTask { life, restarts: 0, rng, wiring });
         }
-        Ok(Tasks { program: program.clone(), names: names.clone(), nodes, events, unread })
+        Ok(Tasks {
+            program: program.clone(),
+            names: names.clone(),
+            nodes,
+            unread,
+            spare_names: vec![],
+        })
     }
 
     /// The same as [`Cluster::kill`](super::Cluster::kill). Its disk loses power, too.
@@ -142,24 +148,32 @@ impl Tasks {
 
     /// Waits for the next thing that a node does.
     pub async fn next(&mut self) -> NodeEvent {
-        let Some(event) = self.events.recv().await else { return std::future::pending().await };
-        if let NodeEvent::Message { .. } = event {
-            self.unread.messages.fetch_sub(1, Ordering::Relaxed);
+        poll_fn(|context| self.unread.lock().poll_pop(context)).await
+    }
+
+    pub(super) fn try_next(&mut self) -> Option<NodeEvent> {
+        self.unread.lock().pop()
+    }
+
+    pub(super) fn recycle(&mut self, names: [String; 2]) {
+        const ENOUGH: usize = 1000;
+        if self.spare_names.len() < ENOUGH {
+            self.spare_names.push(names);
         }
-        event
     }
 
     /// The same as [`Cluster::allow_at_once`](super::Cluster::allow_at_once).
     pub fn allow_at_once(&self, messages: usize) {
         let most = messages + max_messages_at_once(&self.names);
-        self.unread.most.store(most, Ordering::Relaxed);
+        self.unread.lock().allow(most);
     }
 
     /// Adds a message to a node's inbox. Fails if that is full.
     pub fn deliver(&mut self, node: usize, envelope: Envelope) -> Result<(), Backlogged> {
-        let Envelope { src, dest, body, .. } = envelope;
-        let [src, dest] = [src, dest].map(|end| self.names.of_endpoint(end).into_owned());
-        self.nodes[node].life.deliver(Message { src, dest, body })
+        let [mut src, mut dest] = self.spare_names.pop().unwrap_or_default();
+        self.names.copy_name(envelope.src, &mut src);
+        self.names.copy_name(envelope.dest, &mut dest);
+        self.nodes[node].life.deliver(Message { src, dest, body: envelope.body })
     }
 
     /// The last lines that a node logged, if it logged any.

@@ -4,7 +4,8 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
-use common::Mutex;
+use common::{Mutex, excerpt};
+use world::endpoint::Endpoint;
 use world::names::NodeNames;
 use world::network::Envelope;
 
@@ -15,7 +16,15 @@ pub struct Watchdog {
     over: Arc<AtomicBool>,
     /// The index of the node that is working, plus 1; 0 if none is.
     current_node: Arc<AtomicUsize>,
-    delivered: Arc<Mutex<VecDeque<Envelope>>>,
+    delivered: Arc<Mutex<VecDeque<Delivery>>>,
+}
+
+/// A message that was delivered.
+#[derive(Debug)]
+struct Delivery {
+    id: u64,
+    ends: [Endpoint; 2],
+    body: String,
 }
 
 impl Watchdog {
@@ -23,7 +32,8 @@ impl Watchdog {
 
     /// The event loop begins a round.
     pub fn tick(&self) {
-        self.ticks.fetch_add(1, Ordering::Relaxed);
+        // No other thread writes it.
+        self.ticks.store(self.ticks() + 1, Ordering::Relaxed);
     }
 
     /// The run is over. What follows, such as writing a long history, has no rounds.
@@ -47,10 +57,16 @@ impl Watchdog {
     /// Remembers a delivered message.
     pub fn delivered(&self, envelope: &Envelope) {
         let mut delivered = self.delivered.lock();
-        if delivered.len() == Watchdog::MAX_DELIVERED {
-            delivered.pop_front();
-        }
-        delivered.push_back(envelope.clone());
+        let oldest =
+            if delivered.len() == Watchdog::MAX_DELIVERED { delivered.pop_front() } else { None };
+        let mut body = oldest.map(|oldest| oldest.body).unwrap_or_default();
+        body.clear();
+        body.push_str(envelope.body.get());
+        delivered.push_back(Delivery {
+            id: envelope.id,
+            ends: [envelope.src, envelope.dest],
+            body,
+        });
     }
 
     /// Does the work of a node, until it waits.
@@ -73,7 +89,11 @@ impl Watchdog {
 
     /// The last delivered messages, a line each, oldest first.
     pub fn last_delivered(&self, nodes: &NodeNames) -> Vec<String> {
-        self.delivered.lock().iter().map(|envelope| envelope.in_words(nodes)).collect()
+        let in_words = |Delivery { id, ends, body }: &Delivery| {
+            let [src, dest] = ends.map(|end| nodes.of_endpoint(end));
+            format!("#{id} {src} -> {dest} {}", excerpt(body))
+        };
+        self.delivered.lock().iter().map(in_words).collect()
     }
 }
 

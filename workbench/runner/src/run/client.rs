@@ -85,6 +85,12 @@ impl<P> Clients<P> {
         Some(Sending { node: client.node, msg_id, body })
     }
 
+    /// Whether a client still waits for the reply to that request.
+    pub fn awaits(&self, number: u64, msg_id: u64) -> bool {
+        let awaited = self.open.get(&number).and_then(|client| client.awaited.as_ref());
+        awaited.is_some_and(|(awaited, _)| *awaited == msg_id)
+    }
+
     /// Gives up on a request. Gives its purpose if the client still waits for the reply.
     pub fn give_up(&mut self, number: u64, msg_id: u64) -> Option<P> {
         let client = self.open.get_mut(&number)?;

@@ -11,7 +11,7 @@ use world::error::Error;
 
 /// Receives each request to end early.
 #[derive(Debug)]
-pub struct CtrlC(mpsc::Receiver<()>);
+pub struct CtrlC(Option<mpsc::Receiver<()>>);
 
 impl CtrlC {
     /// Receives the signals of Ctrl-C, `kill` and a closing terminal. Under `nohup`, the last one stays
@@ -41,22 +41,23 @@ impl CtrlC {
         drop(listening);
         let listen = move || runtime.block_on(pending::<()>());
         thread::Builder::new().name("signals".into()).spawn(listen)?;
-        Ok(CtrlC(requests))
+        Ok(CtrlC(Some(requests)))
     }
 
     /// Receives nothing, ever.
     pub fn never() -> CtrlC {
-        CtrlC(mpsc::channel(1).1)
+        CtrlC(None)
     }
 
     /// Whether there is a request; takes it.
     pub fn is_pressed(&mut self) -> bool {
-        self.0.try_recv().is_ok()
+        self.0.as_mut().is_some_and(|requests| requests.try_recv().is_ok())
     }
 
     /// Waits for the next request. Dropping the future loses none.
     pub async fn pressed(&mut self) {
-        if self.0.recv().await.is_none() {
+        let Some(requests) = &mut self.0 else { return pending().await };
+        if requests.recv().await.is_none() {
             // The senders are gone.
             pending().await
         }

@@ -1,7 +1,7 @@
 //! A queue of scheduled events, in the order of their times.
 
 use std::cmp::Ordering;
-use std::collections::BinaryHeap;
+use std::collections::{BinaryHeap, VecDeque};
 
 use tokio::time::Instant;
 
@@ -9,6 +9,8 @@ use tokio::time::Instant;
 #[derive(Debug)]
 pub struct EventQueue<T> {
     entries: BinaryHeap<Entry<T>>,
+    /// Timeouts are added in order, and hardly any comes true. In the heap, they would be most of it.
+    timeouts: VecDeque<Entry<T>>,
     next_sequence: u64,
 }
 
@@ -16,35 +18,57 @@ pub struct EventQueue<T> {
 struct Entry<T> {
     due: Instant,
     sequence: u64,
-    event: T,
+    /// In a box: the heap moves its entries often.
+    event: Box<T>,
 }
 
 impl<T> EventQueue<T> {
     /// An empty queue.
     pub fn new() -> EventQueue<T> {
-        EventQueue { entries: BinaryHeap::new(), next_sequence: 0 }
+        EventQueue { entries: BinaryHeap::new(), timeouts: VecDeque::new(), next_sequence: 0 }
     }
 
     /// Schedules `event` for the moment `due`.
     pub fn add(&mut self, due: Instant, event: T) {
-        self.entries.push(Entry { due, sequence: self.next_sequence, event });
-        self.next_sequence += 1;
+        let entry = self.entry(due, event);
+        self.entries.push(entry);
+    }
+
+    /// The same for an event that is likely to be cancelled, and is due no sooner than the last such one.
+    pub fn add_timeout(&mut self, due: Instant, event: T) {
+        let entry = self.entry(due, event);
+        debug_assert!(self.timeouts.back().is_none_or(|last| last.due <= due));
+        self.timeouts.push_back(entry);
+    }
+
+    /// Cancels the oldest timeouts, up to the first that is still needed.
+    pub fn cancel_timeouts_while(&mut self, is_needless: impl Fn(&T) -> bool) {
+        while self.timeouts.front().is_some_and(|entry| is_needless(&entry.event)) {
+            self.timeouts.pop_front();
+        }
     }
 
     /// When the next event is due, if there is one.
     pub fn next_due(&self) -> Option<Instant> {
-        self.entries.peek().map(|entry| entry.due)
+        self.entries.peek().max(self.timeouts.front()).map(|entry| entry.due)
     }
 
     /// Takes the next event, if it is due by `now`.
     pub fn take_due(&mut self, now: Instant) -> Option<T> {
         self.next_due().filter(|&due| due <= now)?;
-        self.entries.pop().map(|entry| entry.event)
+        let is_timeout = self.timeouts.front() > self.entries.peek();
+        let entry = if is_timeout { self.timeouts.pop_front() } else { self.entries.pop() };
+        entry.map(|entry| *entry.event)
     }
 
     /// Takes everything that is left, in no particular order.
     pub fn drain(&mut self) -> impl Iterator<Item = T> {
-        self.entries.drain().map(|entry| entry.event)
+        self.entries.drain().chain(self.timeouts.drain(..)).map(|entry| *entry.event)
+    }
+
+    fn entry(&mut self, due: Instant, event: T) -> Entry<T> {
+        self.next_sequence += 1;
+        Entry { due, sequence: self.next_sequence, event: Box::new(event) }
     }
 }
 
@@ -92,6 +116,18 @@ mod tests {
             taken.push(thing);
         }
         assert_eq!(taken, ['a', 'b', 'c', 'd']);
+    }
+
+    #[test]
+    fn timeouts_keep_their_place_among_other_events_unless_they_are_cancelled() {
+        let now = Instant::now();
+        let mut queue = EventQueue::new();
+        for (timeout, other) in [('A', 'a'), ('B', 'b'), ('C', 'c')] {
+            queue.add_timeout(now, timeout);
+            queue.add(now, other);
+        }
+        queue.cancel_timeouts_while(|timeout| *timeout == 'A');
+        assert_eq!(std::iter::from_fn(|| queue.take_due(now)).collect::<String>(), "aBbCc");
     }
 
     #[test]

@@ -39,16 +39,18 @@ pub struct SimulatedRun {
 }
 
 /// Simulates one run of `program`, and prints nothing. Its nodes write their logs into the folder `logs`, if any.
+/// `then` gets the run on the thread that made it, where it is cheapest to read and to free.
 ///
 /// Fails if the simulation cannot start, or stalls.
-pub fn simulate(
+pub fn simulate<T: Send + 'static>(
     program: Program,
     settings: RunSettings,
     plan: Plan,
     seed: u64,
     journal: Journal,
     logs: Option<PathBuf>,
-) -> Result<SimulatedRun, Error> {
+    then: impl FnOnce(SimulatedRun) -> T + Send + 'static,
+) -> Result<T, Error> {
     in_virtual_time(&settings.nodes.clone(), move |watchdog| async move {
         let meter = SleepMeter::start();
         let logs = logs.as_deref();
@@ -57,7 +59,7 @@ pub fn simulate(
         let ctrl_c = &mut CtrlC::never();
         let inputs = RunInputs { seed, plan, cluster, journal, console, ctrl_c, watchdog };
         let (recording, outcome) = run(&settings, inputs).await;
-        Ok(SimulatedRun { recording, outcome, slept: meter.slept() })
+        Ok(then(SimulatedRun { recording, outcome, slept: meter.slept() }))
     })
 }
 

@@ -20,6 +20,7 @@ use crate::names::NodeNames;
 use crate::network::delays::Delay;
 use crate::network::faults::MessageFaults;
 use crate::random;
+use crate::record::outages::Verb;
 use crate::time::Time;
 use crate::workload::Session;
 
@@ -126,6 +127,12 @@ impl Plan {
             end: scenario.end(),
             final_time: scenario.final_time,
         }
+    }
+
+    /// Whether a node may yet be killed.
+    pub fn has_kills(&self) -> bool {
+        self.node_nemesis.as_deref().is_some_and(NodeNemesis::kills)
+            || self.node_faults.iter().any(|(_, fault)| fault.verb == Verb::Kill)
     }
 
     /// The next operation; none if there is no more.

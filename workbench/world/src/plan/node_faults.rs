@@ -48,6 +48,11 @@ impl NodeNemesis {
         NodeNemesis { time, ..self }
     }
 
+    /// Whether it kills nodes, and does not only pause them.
+    pub(super) fn kills(&self) -> bool {
+        self.series.as_flattened().contains(&Verb::Kill)
+    }
+
     /// Any number of nodes, one, fewer than a third, a minority, a majority, or all. In a small cluster, that may be
     /// none.
     fn victims(&mut self) -> Vec<usize> {

@@ -225,6 +225,15 @@ impl History {
         History::default()
     }
 
+    /// An empty history with room for about so many operations, as far as a run is likely to get.
+    pub fn with_capacity(operations: usize) -> History {
+        let operations = operations.min(200_000) * 5 / 4;
+        History {
+            events: Vec::with_capacity(2 * operations),
+            operations: Vec::with_capacity(operations),
+        }
+    }
+
     /// Every event, in order; an event's `index` is its place here.
     pub fn events(&self) -> &[Event] {
         &self.events

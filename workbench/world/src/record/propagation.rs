@@ -5,7 +5,7 @@ use std::time::Duration;
 use fixedbitset::FixedBitSet;
 use serde_json::value::RawValue;
 
-use crate::record::values_in::values_in;
+use crate::record::values_in::find_values;
 use crate::time::Time;
 
 /// When each node first had each broadcast value.
@@ -19,6 +19,8 @@ pub struct Propagation {
     known: Vec<usize>,
     /// For each partition, the values of which it dropped a copy.
     dropped: Vec<FixedBitSet>,
+    /// The values of the last message. Its memory serves for the next.
+    carried: Vec<usize>,
 }
 
 /// The nodes that a value has reached.
@@ -54,20 +56,29 @@ impl Propagation {
 
     /// A message from another node or from a service is delivered to `node`.
     pub fn delivered(&mut self, body: &RawValue, node: usize, time: Time) {
-        // Most messages bring nothing new, and need not be searched.
-        if self.known[node] < self.values.len() {
-            values_in(body).into_iter().for_each(|value| self.reached(value, node, time));
+        find_values(body, &mut self.carried);
+        for place in 0..self.carried.len() {
+            self.reached(self.carried[place], node, time);
         }
+    }
+
+    /// Whether a message could bring `node` a new value. Most can't, and need not be searched.
+    pub fn lacks_any(&self, node: usize) -> bool {
+        self.known[node] < self.values.len()
     }
 
     /// A message between nodes is dropped by that partition.
     pub fn dropped(&mut self, body: &RawValue, partition: usize) {
         let count = self.values.len();
+        if count == 0 {
+            return;
+        }
         if self.dropped.len() <= partition {
             self.dropped.resize(partition + 1, FixedBitSet::new());
         }
         let is_known = |value: &usize| *value < count;
-        for value in values_in(body).into_iter().filter(is_known) {
+        find_values(body, &mut self.carried);
+        for value in self.carried.iter().copied().filter(is_known) {
             self.dropped[partition].grow_and_insert(value);
         }
     }

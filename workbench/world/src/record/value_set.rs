@@ -47,6 +47,23 @@ impl ValueSet {
         Ok(values_read)
     }
 
+    /// The same from a list as nearly all are: `[0,2,1]`, of issued values, each once. None for any other.
+    pub(crate) fn read_plain(list: &RawValue, issued: usize) -> Option<ValueSet> {
+        let mut values_read = ValueSet::none(issued);
+        let mut value = 0;
+        for byte in list.get().strip_prefix('[').filter(|rest| *rest != "]")?.bytes() {
+            match byte {
+                b'0'..=b'9' => value = 10 * value + usize::from(byte - b'0'),
+                b',' | b']' if !values_read.issued.put(value) => value = 0,
+                _ => return None,
+            }
+            if value >= issued {
+                return None;
+            }
+        }
+        Some(values_read)
+    }
+
     fn none(issued: usize) -> ValueSet {
         ValueSet { issued: FixedBitSet::with_capacity(issued), repeated: vec![], others: vec![] }
     }
@@ -88,5 +105,29 @@ impl ValueSet {
     /// Whether nothing was returned.
     pub fn is_empty(&self) -> bool {
         self.issued.is_clear() && self.others.is_empty()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_list_of_distinct_issued_values_is_plain() {
+        let read = |list, issued| ValueSet::read_plain(serde_json::from_str(list).unwrap(), issued);
+        assert_eq!(read("[11,0,2]", 12), Some(ValueSet::new([0, 2, 11].map(Json::from), 12)));
+        for list in [
+            "[]",
+            "[12]",
+            "[1,1]",
+            "[1.0]",
+            "[-1]",
+            "[[1]]",
+            "[1, 2]",
+            "1",
+            "[99999999999999999999]",
+        ] {
+            assert_eq!((read(list, 12), read(list, 0)), (None, None), "{list}");
+        }
     }
 }

@@ -15,6 +15,13 @@ use serde_json::value::RawValue;
 /// message between nodes. Names and digits with an escape in them are not looked for.
 pub fn values_in(body: &RawValue) -> Vec<usize> {
     let mut found = vec![];
+    find_values(body, &mut found);
+    found
+}
+
+/// The same into a list whose memory is used again.
+pub(super) fn find_values(body: &RawValue, found: &mut Vec<usize>) {
+    found.clear();
     let mut depth = 0;
     // The field of the body that is being read.
     let mut field: &[u8] = b"";
@@ -34,7 +41,7 @@ pub fn values_in(body: &RawValue) -> Vec<usize> {
                         field = text;
                     }
                 } else if depth == 1 && field == b"type" && text == b"error" {
-                    return vec![];
+                    return found.clear();
                 }
             }
             b'0'..=b'9' if depth > 1 || !matches!(field, b"msg_id" | b"in_reply_to") => {
@@ -43,14 +50,14 @@ pub fn values_in(body: &RawValue) -> Vec<usize> {
             _ => {}
         }
     }
-    found
 }
 
 /// The non-negative whole number that is written there.
 fn number(text: &[u8]) -> Option<usize> {
-    // Most names do not begin with a digit.
-    text.first().filter(|first| first.is_ascii_digit())?;
-    str::from_utf8(text).ok()?.parse().ok()
+    let digit = |byte: &u8| byte.is_ascii_digit().then(|| usize::from(byte - b'0'));
+    let (first, rest) = text.split_first()?;
+    rest.iter()
+        .try_fold(digit(first)?, |number, byte| number.checked_mul(10)?.checked_add(digit(byte)?))
 }
 
 /// The length of the token that a JSON text begins with.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::Reply;
 use crate::error_code::ErrorCode;
 use crate::excerpt::excerpt;
-use crate::fields::{Fields, in_words};
+use crate::fields::{Fields, in_words, string};
 use crate::json_key::JsonValue;
 
 /// A request to a key-value service.
@@ -34,24 +34,21 @@ impl KeyRequest {
     /// Reads a request; none if its `type` is unknown. Keys and values may be any JSON, and a missing
     /// one is null. Fails with error 12 (malformed request) if one of them cannot be read.
     pub fn read(fields: &Fields) -> Option<Result<KeyRequest, Reply>> {
-        let has_type = |name| fields.is("type", name);
-        if !["read", "write", "cas"].into_iter().any(has_type) {
-            return None;
-        }
-        Some(
-            KeyRequest::read_known(fields).map_err(|text| error(ErrorCode::MalformedRequest, text)),
-        )
+        let kind = string(fields.get("type")?)
+            .filter(|kind| matches!(&**kind, "read" | "write" | "cas"))?;
+        let request = KeyRequest::read_known(&kind, fields);
+        Some(request.map_err(|text| error(ErrorCode::MalformedRequest, text)))
     }
 
-    fn read_known(fields: &Fields) -> Result<KeyRequest, String> {
+    fn read_known(kind: &str, fields: &Fields) -> Result<KeyRequest, String> {
         let value = |name| match fields.get(name) {
             None => Ok(JsonValue::of(&())),
             Some(text) => JsonValue::read(text)
                 .map_err(|error| format!("`{name}` cannot be read: {}", in_words(&error))),
         };
-        let operation = if fields.is("type", "read") {
+        let operation = if kind == "read" {
             StoreOperation::Read
-        } else if fields.is("type", "write") {
+        } else if kind == "write" {
             StoreOperation::Write { value: value("value")? }
         } else {
             // In Clojure, nil and false alone count as false.

@@ -56,6 +56,13 @@ impl SeqKv {
         self.rng.random_range(last_met.max(self.oldest())..=self.newest)
     }
 
+    fn meet(&mut self, src: &str, state: u64) {
+        match self.last_met.get_mut(src) {
+            Some(last_met) => *last_met = state,
+            None => drop(self.last_met.insert(src.to_owned(), state)),
+        }
+    }
+
     /// What the key holds in that state.
     fn held(&self, key: &JsonValue, state: u64) -> Option<&JsonValue> {
         let values = self.values.get(key)?;
@@ -77,14 +84,14 @@ impl SeqKv {
         let picked = self.pick(src);
         let (reply, change) = request.apply(self.held(&request.key, picked));
         if change.is_none() {
-            self.last_met.insert(src.to_owned(), picked);
+            self.meet(src, picked);
             return reply;
         }
         let (reply, change) = request.apply(self.held(&request.key, self.newest));
         // A new state, even if this time nothing has changed.
         let change = change.cloned();
         self.newest += 1;
-        self.last_met.insert(src.to_owned(), self.newest);
+        self.meet(src, self.newest);
         if let Some(value) = change {
             self.hold(request.key, value);
         }

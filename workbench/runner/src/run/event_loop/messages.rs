@@ -1,6 +1,5 @@
 //! Messages in flight: sent, dropped, delivered, answered.
 
-use std::iter;
 use std::time::Duration;
 
 use common::excerpt;
@@ -34,16 +33,21 @@ impl EventLoop<'_> {
         if self.settings.log_net_send {
             self.show("sent", &envelope);
         }
-        for envelope in iter::once(envelope).chain(duplicate) {
-            if envelope.due > now {
-                if let Some(error) = self.message_limits.under_way(&envelope) {
-                    self.failure.get_or_insert(error);
-                }
-                self.queue.add(envelope.due, Scheduled::Arrival(envelope));
-            } else {
-                self.arrive(envelope);
-            }
+        self.carry(envelope);
+        if let Some(duplicate) = duplicate {
+            self.carry(duplicate);
         }
+    }
+
+    /// Lets a message arrive, now or when it is due.
+    fn carry(&mut self, envelope: Envelope) {
+        if envelope.due <= self.moment {
+            return self.arrive(envelope);
+        }
+        if let Some(error) = self.message_limits.under_way(&envelope) {
+            self.failure.get_or_insert(error);
+        }
+        self.queue.add(envelope.due, Scheduled::Arrival(envelope));
     }
 
     /// A message arrives at a node, a client or a service, or is dropped.
@@ -71,7 +75,7 @@ impl EventLoop<'_> {
         match envelope.dest {
             Endpoint::Node(node) => {
                 self.watchdog.delivered(&envelope);
-                if envelope.is_between_servers() {
+                if envelope.is_between_servers() && self.propagation.lacks_any(node) {
                     self.propagation.delivered(&envelope.body, node, self.now());
                 }
                 self.deliver(node, envelope);
@@ -134,6 +138,9 @@ impl EventLoop<'_> {
                 }
             }
             Answer::Awaited(PendingRequest::Operation(operation)) => {
+                self.queue.cancel_timeouts_while(|timeout| {
+                    matches!(*timeout, Scheduled::Timeout(client, msg_id) if !self.clients.awaits(client, msg_id))
+                });
                 self.take_reply(operation, reply, written);
             }
         }
@@ -153,8 +160,14 @@ impl EventLoop<'_> {
         purpose: PendingRequest,
         limit: Duration,
     ) {
+        let is_operation = matches!(purpose, PendingRequest::Operation(_));
         if let Some(sending) = self.clients.request(client, body, purpose) {
-            self.queue.add(self.moment + limit, Scheduled::Timeout(client, sending.msg_id));
+            let timeout = Scheduled::Timeout(client, sending.msg_id);
+            if is_operation {
+                self.queue.add_timeout(self.moment + limit, timeout);
+            } else {
+                self.queue.add(self.moment + limit, timeout);
+            }
             self.send(Endpoint::Client(client), Endpoint::Node(sending.node), sending.body);
         }
     }

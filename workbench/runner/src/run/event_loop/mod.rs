@@ -149,6 +149,9 @@ impl<'a> EventLoop<'a> {
         let RunInputs { seed, mut plan, cluster, journal, console, ctrl_c, watchdog } = inputs;
         // A small scenario may cost what a run without one does: nodes also talk when no client asks.
         let operations = settings.operations.max(plan.written_operations() as u64);
+        let plan_size = Some(plan.written_operations())
+            .filter(|written| *written > 0)
+            .unwrap_or(operations as usize);
         let message_limits =
             MessageLimits::new(&settings.nodes, settings.session.workers as u64, operations);
         let mut network = Network::new(settings.conditions, plan.take_faults(), seed);
@@ -173,7 +176,7 @@ impl<'a> EventLoop<'a> {
             final_phase: None,
             plan,
             may_plan: false,
-            history: History::new(),
+            history: History::with_capacity(plan_size),
             partitions: vec![],
             propagation: Propagation::new(settings.nodes.count()),
             invalid_output: InvalidOutputLog::default(),
@@ -191,37 +194,56 @@ impl<'a> EventLoop<'a> {
     }
 
     /// Waits for the next event and handles it. Fails if the run cannot go on, or is interrupted.
+    ///
+    /// A round takes two units of tokio's budget, and when that is used up, simulated nodes have their turn. With
+    /// another number, seeds would give other runs.
     pub async fn advance(&mut self) -> Result<(), Error> {
         self.watchdog.tick();
-        self.moment = Instant::now();
+        // A run that lags behind never waits. Ctrl-C must work there, too.
+        if self.ctrl_c.is_pressed() {
+            return Err(Error::Interrupted);
+        }
+        // Virtual time passes only during a wait.
+        if self.cluster.is_in_real_time() {
+            self.moment = Instant::now();
+        }
         // Scheduled events come before those of nodes, so that a partition starts on time.
         if self.queue.next_due().is_some_and(|due| due <= self.moment) {
             self.handle_due();
-            // In a run that lags behind, something is always due. Ctrl-C must work there, too.
-            tokio::select! {
-                biased;
-                () = self.ctrl_c.pressed() => return Err(Error::Interrupted),
-                () = consume_budget() => {}
-            }
+            consume_budget().await;
+            consume_budget().await;
         } else if let Some(event) = self.pending_event.take() {
             self.handle_node_event(event);
         } else {
-            // Reusing the alarm is cheaper than a new one for each message.
-            let next = self.queue.next_due();
-            if let Some(due) = next.filter(|&due| due != self.alarm.deadline()) {
-                self.alarm.as_mut().reset(due);
-            }
-            tokio::select! {
-                biased;
-                () = self.ctrl_c.pressed() => return Err(Error::Interrupted),
-                event = self.cluster.next() => self.pending_event = Some(event),
-                () = &mut self.alarm, if next.is_some() => {}
+            consume_budget().await;
+            if let Some(event) = self.cluster.try_next() {
+                consume_budget().await;
+                self.handle_node_event(event);
+            } else {
+                self.wait().await?;
             }
         }
         if let Some(failure) = self.journal.failure() {
             return Err(Error::path("write", "journal.jsonl")(failure));
         }
         self.failure.take().map_or(Ok(()), Err)
+    }
+
+    /// Waits until a node does something, or an event is due. Fails if it is interrupted.
+    async fn wait(&mut self) -> Result<(), Error> {
+        // Reusing the alarm is cheaper than a new one for each message.
+        let next = self.queue.next_due();
+        if let Some(due) = next.filter(|&due| due != self.alarm.deadline()) {
+            self.alarm.as_mut().reset(due);
+        }
+        tokio::select! {
+            biased;
+            () = self.ctrl_c.pressed() => return Err(Error::Interrupted),
+            event = self.cluster.next() => self.pending_event = Some(event),
+            () = &mut self.alarm, if next.is_some() => {}
+        }
+        self.moment = Instant::now();
+        Ok(())
     }
 
     /// Handles the events that are due, up to the end of a phase, because the next phase begins before

@@ -16,8 +16,15 @@ impl EventLoop<'_> {
         match event {
             NodeEvent::Message { node, message } => {
                 match (self.endpoint(&message.src), self.endpoint(&message.dest)) {
-                    (Ok(src), Ok(dest)) => self.send(src, dest, message.body),
-                    (Err(reason), _) | (_, Err(reason)) => {
+                    (Some(src), Some(dest)) => {
+                        self.cluster.recycle([message.src, message.dest]);
+                        self.send(src, dest, message.body);
+                    }
+                    (src, _) => {
+                        let name = excerpt(if src.is_none() { message.src } else { message.dest });
+                        let reason = format!(
+                            "it names \"{name}\", which is neither a node nor a client nor a service"
+                        );
                         self.record_invalid_line(node, reason, excerpt(message.body.get()));
                     }
                 }
@@ -69,20 +76,11 @@ impl EventLoop<'_> {
         }
     }
 
-    /// The node, client or service of that name. Fails, in a sentence, if there is none.
-    fn endpoint(&self, name: &str) -> Result<Endpoint, String> {
-        match self.settings.nodes.endpoint(name) {
-            Some(Endpoint::Node(node)) => Ok(Endpoint::Node(node)),
-            Some(Endpoint::Client(number)) if self.clients.exists(number) => {
-                Ok(Endpoint::Client(number))
-            }
-            Some(Endpoint::Service(service)) => Ok(Endpoint::Service(service)),
-            _ => {
-                let name = excerpt(name);
-                Err(format!(
-                    "it names \"{name}\", which is neither a node nor a client nor a service"
-                ))
-            }
+    /// The node, client or service of that name, if there is one.
+    fn endpoint(&self, name: &str) -> Option<Endpoint> {
+        match self.settings.nodes.endpoint(name)? {
+            Endpoint::Client(number) if !self.clients.exists(number) => None,
+            endpoint => Some(endpoint),
         }
     }
 

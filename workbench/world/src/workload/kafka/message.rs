@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::Serialize;
-use serde::de::IgnoredAny;
+use serde::de::{DeserializeOwned, IgnoredAny};
+use serde_json::Value as Json;
 use serde_json::value::RawValue;
 
 use crate::edn::Edn;
@@ -30,6 +31,9 @@ pub type Polled<'a> = BTreeMap<Text<'a>, Option<Vec<(i64, &'a RawValue)>>>;
 
 /// The key and the message of a `send`, from its beginning.
 pub fn read_sent(value: &Value) -> Option<(String, LogMessage)> {
+    if let Some([_, Json::String(key), message]) = only_step(value) {
+        return Some((key.clone(), message.into()));
+    }
     let value = value.json()?;
     let [(_, key, message)]: [(IgnoredAny, String, &RawValue); 1] = value.parse()?;
     Some((key, message.into()))
@@ -38,12 +42,18 @@ pub fn read_sent(value: &Value) -> Option<(String, LogMessage)> {
 /// The offset that a `send` was given, from its end.
 pub fn read_offset(value: &Value) -> Option<i64> {
     type Acknowledged = (IgnoredAny, IgnoredAny, (i64, IgnoredAny));
-    let [(_, _, (offset, _))]: [Acknowledged; 1] = value.json()?.parse()?;
+    let [(_, _, (offset, _))]: [Acknowledged; 1] = parse(value)?;
     Some(offset)
 }
 
 /// What a `poll` returned.
 pub fn read_polled(value: &Value) -> Option<Vec<(String, Entries)>> {
+    if let Some([_, Json::Object(polled)]) = only_step(value) {
+        return polled
+            .iter()
+            .map(|(key, entries)| Some((key.clone(), read_entries(entries)?)))
+            .collect();
+    }
     let value = value.json()?;
     let [(_, polled)]: [(IgnoredAny, Polled); 1] = value.parse()?;
     let polled = polled.into_iter().map(|(key, entries)| {
@@ -54,14 +64,44 @@ pub fn read_polled(value: &Value) -> Option<Vec<(String, Entries)>> {
     Some(polled.collect())
 }
 
+fn read_entries(entries: &Json) -> Option<Entries> {
+    let entries = if entries.is_null() { &[] } else { entries.as_array()?.as_slice() };
+    let mut read = Vec::with_capacity(entries.len());
+    for entry in entries {
+        let [offset, message] = entry.as_array()?.as_slice() else { return None };
+        read.push((offset.as_i64()?, message.into()));
+    }
+    Some(read)
+}
+
 /// The keys of an `assign`.
 pub fn read_assigned(value: &Value) -> Option<Vec<String>> {
-    value.json()?.parse()
+    parse(value)
 }
 
 /// The committed offsets that a node has listed for an `assign`, by key; none if the client did not go on from them.
 pub fn read_committed(value: &Value) -> Option<BTreeMap<String, i64>> {
-    value.json()?.parse()
+    parse(value)
+}
+
+/// The parts of an operation's one step, unless the history has it as text.
+fn only_step(value: &Value) -> Option<&[Json]> {
+    let Value::Json(Json::Array(steps)) = value else { return None };
+    let [Json::Array(parts)] = steps.as_slice() else { return None };
+    Some(parts)
+}
+
+fn parse<T: DeserializeOwned>(value: &Value) -> Option<T> {
+    match value {
+        Value::Json(json) => T::deserialize(json).ok(),
+        other => other.json()?.parse(),
+    }
+}
+
+impl From<&Json> for LogMessage {
+    fn from(json: &Json) -> LogMessage {
+        json.as_u64().map_or_else(|| LogMessage::Other(JsonValue::of(json)), LogMessage::Number)
+    }
 }
 
 impl From<&RawValue> for LogMessage {

@@ -119,7 +119,7 @@ impl Exchange for ValueClient {
     fn accept(&self, f: &str, reply: Fields) -> Result<Value, Misfit> {
         if f == self.workload.values.f {
             // An acknowledgement has no content: the history has what was asked.
-            return fields(reply, &format!("{f}_ok"), []).map(|[]| Value::None);
+            return fields(reply, &[f, "_ok"].concat(), []).map(|[]| Value::None);
         }
         let list = self.workload.list;
         let [values] = fields(reply, "read_ok", [list])?;
@@ -139,6 +139,9 @@ impl Exchange for ValueClient {
 /// Reads the list that a read returned in `field`, where so many values have been `issued`. Null is the
 /// empty list, as under Maelstrom: Go writes it for one.
 fn read_list(field: &str, list: &RawValue, issued: usize) -> Result<Value, Misfit> {
+    if let Some(values) = ValueSet::read_plain(list, issued) {
+        return Ok(Value::Set(values));
+    }
     let values: Option<Vec<&RawValue>> = read_as(list, format!("\"{field}\" should be an array"))?;
     let values = ValueSet::read(&values.unwrap_or_default(), issued);
     values.map(Value::Set).map_err(|error| unreadable(field, &error))

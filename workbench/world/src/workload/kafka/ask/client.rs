@@ -8,7 +8,7 @@ use crate::fields::Fields;
 use crate::json_key::JsonValue;
 use crate::record::history::{Failure, Kind, Value};
 use crate::workload::client::{fields, read_as};
-use crate::workload::kafka::message::Polled;
+use crate::workload::kafka::message::{Polled, read_polled};
 use crate::workload::{Client, ClientStep, Misfit, Request};
 
 /// A client of the logs.
@@ -55,22 +55,26 @@ impl LogClient {
     /// Takes the reply to a poll. If it has brought messages, their offsets are committed next.
     fn take_messages(&mut self, reply: Fields) -> Result<ClientStep, Misfit> {
         let [messages] = fields(reply, "poll_ok", ["msgs"])?;
-        let should = "\"msgs\" should be an object like {\"7\": [[0, 5], [1, 6]]}";
-        let polled: Polled = read_as(messages, should)?;
-        let mut committed = BTreeMap::new();
-        for (key, entries) in polled {
-            let highest = entries.iter().flatten().map(|(offset, _)| *offset).max();
-            let next = highest.map_or(0, |highest| highest.saturating_add(1));
-            let position = self.positions.entry(key.0.to_string()).or_insert(next);
-            *position = next.max(*position);
-            committed.extend(highest.map(|highest| (key.0, highest.max(0))));
-        }
         let value = Value::from(JsonValue::of(&[("poll", messages)]));
+        let Some(polled) = read_polled(&value) else {
+            let should = "\"msgs\" should be an object like {\"7\": [[0, 5], [1, 6]]}";
+            return read_as::<Polled>(messages, should).and(Err(Misfit::new(should, "")));
+        };
+        let mut committed = serde_json::Map::new();
+        for (key, entries) in polled {
+            let highest = entries.iter().map(|(offset, _)| *offset).max();
+            let next = highest.map_or(0, |highest| highest.saturating_add(1));
+            let position = self.positions.entry(key.clone()).or_insert(next);
+            *position = next.max(*position);
+            committed.extend(highest.map(|highest| (key, Json::from(highest.max(0)))));
+        }
         if committed.is_empty() {
             return Ok(ClientStep::Done(value));
         }
         self.polled = Some(value);
-        Ok(ClientStep::Send(json!({"type": "commit_offsets", "offsets": committed})))
+        let mut body = json!({"type": "commit_offsets"});
+        body["offsets"] = committed.into();
+        Ok(ClientStep::Send(body))
     }
 }
 

@@ -11,7 +11,7 @@ use self::final_reads::FinalReads;
 use super::objects::Objects;
 use crate::excerpt::excerpt;
 use crate::fields::Fields;
-use crate::json_key::{JsonValue, Text};
+use crate::json_key::{JsonValue, Text, json_written_as};
 use crate::record::history::Value;
 use crate::time::Time;
 use crate::workload::client::{Exchange, fields, read_as, unreadable};
@@ -118,12 +118,24 @@ impl Exchange for Objects {
     fn accept(&self, _f: &str, reply: Fields) -> Result<Value, Misfit> {
         let [transaction] = fields(reply, "txn_ok", ["txn"])?;
         let write = self.write();
+        let fits =
+            |f: &str, is_list| f == write || (f == "r" && (is_list || *self != Objects::Lists));
+        let is_step = |step: &Json| match step.as_array().map(Vec::as_slice) {
+            Some([Json::String(f), _, value]) => fits(f, value.is_null() || value.is_array()),
+            _ => false,
+        };
+        // Most replies are read once. The rest of this function is for the others, and says what is wrong.
+        if let Some(Json::Array(steps)) = json_written_as(transaction.get())
+            && steps.iter().all(is_step)
+        {
+            return Ok(Value::Json(Json::Array(steps)));
+        }
         let should =
             format!("\"txn\" should be an array like [[\"r\", 1, null], [\"{write}\", 2, 5]]");
         let steps: Vec<(Text, &RawValue, &RawValue)> = read_as(transaction, should.as_str())?;
         for (Text(f), _, value) in &steps {
             let is_list = value.get() == "null" || value.get().starts_with('[');
-            if f != write && (f != "r" || (*self == Objects::Lists && !is_list)) {
+            if !fits(f, is_list) {
                 let value = excerpt(value.get());
                 let found = format!(", and has [\"{}\", …, {value}]", excerpt(&**f));
                 return Err(Misfit::new(should, found));

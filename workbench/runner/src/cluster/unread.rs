@@ -1,0 +1,53 @@
+//! What simulated nodes have done, until the run reads it.
+
+use std::collections::VecDeque;
+use std::task::{Context, Poll, Waker, ready};
+
+use tokio::task::coop;
+
+use super::NodeEvent;
+
+/// A queue of events with one reader.
+#[derive(Default)]
+pub struct Unread {
+    events: VecDeque<NodeEvent>,
+    reader: Option<Waker>,
+    /// How many may wait. A handler that sends in a loop, and never waits, must not fill the memory.
+    most: usize,
+}
+
+impl Unread {
+    /// From now on, there is room for so many events.
+    pub fn allow(&mut self, most: usize) {
+        self.most = most;
+    }
+
+    /// For how many more events there is room.
+    pub fn room(&self) -> usize {
+        self.most.saturating_sub(self.events.len())
+    }
+
+    /// Adds an event, even if there is no room.
+    pub fn push(&mut self, event: NodeEvent) {
+        self.events.push_back(event);
+        if let Some(reader) = self.reader.take() {
+            reader.wake();
+        }
+    }
+
+    /// Takes the oldest event, if there is one.
+    pub fn pop(&mut self) -> Option<NodeEvent> {
+        self.events.pop_front()
+    }
+
+    /// The same for a reader that waits. As with tokio's channels, an event takes a unit of its budget.
+    pub fn poll_pop(&mut self, context: &mut Context) -> Poll<NodeEvent> {
+        let budget = ready!(coop::poll_proceed(context));
+        let Some(event) = self.pop() else {
+            self.reader.get_or_insert_with(|| context.waker().clone());
+            return Poll::Pending;
+        };
+        budget.made_progress();
+        Poll::Ready(event)
+    }
+}
