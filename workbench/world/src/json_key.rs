@@ -138,7 +138,10 @@ impl<'a> JsonKey<'a> {
         Ok(match first {
             Some(b'n') | None => JsonKey::Null,
             Some(b't' | b'f') => JsonKey::Bool(text == "true"),
-            Some(b'"') => JsonKey::String(serde_json::from_str::<Text>(text)?.0),
+            Some(b'"') => JsonKey::String(match plain_string(value) {
+                Some(plain) => plain.into(),
+                None => serde_json::from_str::<Text>(text)?.0,
+            }),
             Some(b'[') => {
                 let items: Vec<&RawValue> = serde_json::from_str(text)?;
                 let items = items.into_iter().map(|item| JsonKey::read(item, depth - 1));

@@ -9,7 +9,7 @@ use serde_json::value::RawValue;
 use super::Request;
 use crate::excerpt::excerpt;
 use crate::fields::{Fields, is_whole_number, string, value_in_words};
-use crate::json_key::JsonValue;
+use crate::json_key::{JsonValue, plain_string};
 use crate::record::history::{Failure, Kind, Value};
 
 /// The client of one process. After an operation of unknown outcome, a new one takes its place, which
@@ -141,6 +141,9 @@ pub(super) fn fields<'a, const N: usize>(
 
 /// Reads the field `name` of a reply, which may be any JSON.
 pub(super) fn read(name: &str, value: &RawValue) -> Result<Value, Misfit> {
+    if let Some(text) = plain_string(value) {
+        return Ok(Value::Json(text.into()));
+    }
     let read = JsonValue::read(value).map(Value::from);
     read.map_err(|error| unreadable(name, &error))
 }

@@ -80,7 +80,7 @@ impl<'a> LogHistory<'a> {
             Some(LogOperation { process, node, invocation, completion, action })
         });
         let mut operations: Vec<LogOperation> = operations.collect();
-        operations.sort_by_key(|operation| operation.completion.index);
+        operations.sort_by_cached_key(|operation| operation.completion.index);
         LogHistory { keys: keys.names, operations }
     }
 }

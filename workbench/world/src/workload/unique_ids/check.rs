@@ -1,7 +1,5 @@
 //! No two generated ids are equal (Jepsen's `unique-ids`, for ids of any type).
 
-use std::collections::BTreeMap;
-
 use crate::checker::Verdict;
 use crate::json_key::{JsonKey, JsonValue};
 use crate::record::history::{History, Kind};
@@ -25,18 +23,19 @@ pub fn check(history: &History) -> UniqueIdsResults {
     let events = history.events().iter();
     let generated = events.filter(|event| (event.kind, event.f) == (Kind::Ok, "generate"));
     let ids: Vec<JsonValue> = generated.filter_map(|event| event.value.json()).collect();
-    let mut frequencies: BTreeMap<JsonKey, (&JsonValue, usize)> = BTreeMap::new();
-    for id in &ids {
-        frequencies.entry(JsonKey::from(id)).or_insert((id, 0)).1 += 1;
-    }
-    let mut ids = frequencies.values().map(|(id, _)| (*id).clone());
-    let range = ids.next().map(|least| (least.clone(), ids.next_back().unwrap_or(least)));
-    let repeated = frequencies.values().filter(|(_, count)| *count > 1);
-    let duplicated: Vec<_> = repeated.map(|(id, count)| ((*id).clone(), *count)).collect();
+    let mut sorted: Vec<_> = ids.iter().map(|id| (JsonKey::from(id), id)).collect();
+    // Of equal ids, the first is shown.
+    sorted.sort_by(|(one, _), (other, _)| one.cmp(other));
+    let frequencies =
+        || sorted.chunk_by(|one, other| one.0 == other.0).map(|equal| (equal[0].1, equal.len()));
+    let ends = frequencies().next().zip(frequencies().next_back());
+    let range = ends.map(|((least, _), (greatest, _))| (least.clone(), greatest.clone()));
+    let repeated = frequencies().filter(|(_, count)| *count > 1);
+    let duplicated: Vec<_> = repeated.map(|(id, count)| (id.clone(), count)).collect();
     UniqueIdsResults {
         verdict: Verdict::from_bool(duplicated.is_empty()),
         attempted: history.operations().len(),
-        acknowledged: frequencies.values().map(|(_, count)| count).sum(),
+        acknowledged: ids.len(),
         duplicated,
         range,
     }
