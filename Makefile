@@ -140,7 +140,7 @@ test-browser: book
 bench:
 	$(CARGO) bench --package common --bench message
 	$(CARGO) bench --package echo --bench node
-	$(CARGO) bench --profile dev --package workbench --bench simulation --bench checks
+	$(CARGO) bench --profile dev --package workbench --bench simulation
 
 # libFuzzer needs compiler flags that stable Rust keeps for itself, hence RUSTC_BOOTSTRAP. What it
 # finds beyond the committed corpus stays in fuzz/found.
