@@ -1,82 +1,143 @@
-//! The map in ARCHITECTURE.md: every module of the workbench is on it, and imports run downwards.
+//! The map in ARCHITECTURE.md: every module is on it, imports run downwards, and never in a circle.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The modules of the map, from the top.
-fn map() -> Vec<String> {
+/// The rooms of a workload, from the top.
+const ROOMS: [&str; 5] = ["results", "words", "why", "check", "ask"];
+
+/// A module, by its path from its crate.
+type Module = Vec<String>;
+
+fn folder(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join(name)
+}
+
+/// Each crate's folder, and its modules from the top.
+fn map() -> impl Iterator<Item = (&'static str, Vec<&'static str>)> {
     let page = include_str!("../ARCHITECTURE.md");
     let map = page.split("```text\n").nth(1).and_then(|rest| rest.split("```").next());
-    let modules = map.expect("a map").lines().filter_map(|line| line.split(' ').next());
-    modules.map(str::to_owned).collect()
+    map.expect("a map").split("\n\n").map(|part| {
+        let mut names = part.lines().filter_map(|line| line.split_whitespace().next());
+        (names.next().expect("a folder"), names.collect())
+    })
 }
 
-fn sources(folder: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
-    let nested = entries.flat_map(|path| if path.is_dir() { sources(&path) } else { vec![path] });
-    nested.filter(|path| path.extension().is_some_and(|extension| extension == "rs")).collect()
+/// The code of every module in the folder of `parent`, without its tests.
+fn modules(folder: &Path, parent: &[String]) -> BTreeMap<Module, String> {
+    let mut found = BTreeMap::new();
+    for path in fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {
+        let name = path.file_stem().unwrap().to_str().unwrap();
+        let module = match name {
+            "lib" | "main" | "tests" => continue,
+            "mod" => parent.to_vec(),
+            _ => [parent, &[name.to_owned()]].concat(),
+        };
+        if path.is_dir() {
+            found.extend(modules(&path, &module));
+        } else if path.extension() == Some("rs".as_ref()) {
+            let source = fs::read_to_string(&path).unwrap();
+            let code = source.split("#[cfg(test)]\nmod tests {").next().unwrap();
+            found.insert(module, code.to_owned());
+        }
+    }
+    found
 }
 
-/// The modules that a source names by `crate::…`, its tests apart.
-fn imports(source: &str) -> Vec<&str> {
-    let code = source.split("#[cfg(test)]\nmod tests").next().unwrap_or_default();
-    let is_comment = |line: &&str| line.trim_start().starts_with("//");
-    let lines = code.lines().filter(|line| !is_comment(line));
-    let paths = lines.flat_map(|line| line.split("crate::").skip(1));
-    paths.filter_map(|path| path.split(|c: char| !c.is_alphanumeric() && c != '_').next()).collect()
+/// What the code of a module imports from its own crate. Names of earlier versions, which it only hands on, are left out.
+fn imports(module: &[String], code: &str) -> Vec<Module> {
+    let statements = code.split("use ").skip(1).filter_map(|rest| rest.split(';').next());
+    let paths = statements.flat_map(|statement| {
+        let (start, ends) = statement.split_once('{').unwrap_or((statement, ""));
+        ends.split([',', '}']).map(move |end| format!("{start}{}", end.trim()))
+    });
+    let own = paths.filter(|path| !path.contains("released")).filter_map(|path| {
+        let (from, rest) = match path.split_once("::")? {
+            ("crate", rest) => (&[][..], rest),
+            ("super", rest) => (&module[..module.len() - 1], rest),
+            _ => return None,
+        };
+        Some(from.iter().cloned().chain(rest.split("::").map(str::to_owned)).collect())
+    });
+    own.collect()
+}
+
+/// Which file or folder imports from which other one next to it.
+fn arrows(modules: &BTreeMap<Module, String>) -> BTreeSet<(Module, Module)> {
+    let all = modules.iter().flat_map(|(module, code)| {
+        imports(module, code).into_iter().filter_map(move |imported| {
+            let fork = module.iter().zip(&imported).position(|(one, other)| one != other)?;
+            Some((module[..=fork].to_vec(), imported[..=fork].to_vec()))
+        })
+    });
+    all.filter(|(_, to)| modules.contains_key(to)).collect()
+}
+
+/// Panics if one of those modules of `parent` imports from one that comes before it.
+fn assert_downwards(modules: &BTreeMap<Module, String>, parent: &[String], order: &[&str]) {
+    let place = |module: &Module| match module.strip_prefix(parent)? {
+        [name] => order.iter().position(|other| other == name),
+        _ => None,
+    };
+    for (from, to) in arrows(modules) {
+        let is_upwards = place(&from).zip(place(&to)).is_some_and(|(from, to)| to < from);
+        assert!(!is_upwards, "{from:?} imports {to:?}, which is above it");
+    }
 }
 
 #[test]
 fn every_module_is_on_the_map_and_imports_only_what_is_below_it() {
-    let map = map();
-    let src = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
-    let mut seen = vec![];
-    for path in sources(&src) {
-        let inside = path.strip_prefix(&src).unwrap();
-        let module = inside.iter().next().unwrap().to_str().unwrap().trim_end_matches(".rs");
-        if ["lib", "main"].contains(&module) {
-            continue;
-        }
-        let place = map.iter().position(|name| name == module);
-        let place = place.unwrap_or_else(|| panic!("{module} is not on the map"));
-        seen.push(module.to_owned());
-        if path.ends_with("released.rs") {
-            continue;
-        }
-        let source = fs::read_to_string(&path).unwrap();
-        for imported in imports(&source) {
-            let below = map[place..].iter().any(|name| name == imported);
-            assert!(below, "{} imports {imported}, which is not below it", inside.display());
-        }
+    for (src, order) in map() {
+        let modules = modules(&folder(src), &[]);
+        let names: BTreeSet<&str> = modules.keys().map(|module| &*module[0]).collect();
+        assert_eq!(names, order.iter().copied().collect(), "{src} and its map");
+        assert_downwards(&modules, &[], &order);
     }
-    let gone: Vec<_> = map.iter().filter(|name| !seen.contains(name)).collect();
-    assert!(gone.is_empty(), "on the map, but not in src: {gone:?}");
-}
-
-/// The names of the types that a source defines, its tests apart.
-fn types(source: &str) -> impl Iterator<Item = &str> {
-    let code = source.split("#[cfg(test)]\nmod tests").next().unwrap_or_default();
-    let lines = code.lines().map(str::trim_start);
-    let definitions = lines.filter_map(|line| {
-        let visible = line.strip_prefix("pub").map(|rest| rest.trim_start_matches("(crate)"));
-        let line = visible.unwrap_or(line).trim_start().trim_start_matches("(super) ");
-        ["struct ", "enum ", "trait "].iter().find_map(|keyword| line.strip_prefix(keyword))
-    });
-    definitions.filter_map(|rest| rest.split(|c: char| !c.is_alphanumeric() && c != '_').next())
 }
 
 #[test]
-fn no_two_types_have_the_same_name() {
-    let src = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
-    let mut seen = BTreeMap::new();
-    for path in sources(&src) {
-        let source = fs::read_to_string(&path).unwrap();
-        for name in types(&source) {
-            if let Some(other) = seen.insert(name.to_owned(), path.clone()) {
-                panic!("{name} is defined in {} and in {}", other.display(), path.display());
-            }
+fn no_imports_run_in_a_circle() {
+    for src in map().map(|(src, _)| src).chain(["../common/src"]) {
+        let mut arrows = arrows(&modules(&folder(src), &[]));
+        assert!(arrows.len() > 10, "imports are found in {src}");
+        // An arrow that leads nowhere further, or that nothing leads to, is in no circle.
+        while !arrows.is_empty() {
+            let (starts, ends): (BTreeSet<_>, BTreeSet<_>) = arrows.iter().cloned().unzip();
+            let before = arrows.len();
+            arrows.retain(|(from, to)| ends.contains(from) && starts.contains(to));
+            assert!(arrows.len() < before, "a circle in {src}: {arrows:?}");
         }
     }
-    assert!(seen.len() > 100, "types are found: {}", seen.len());
+}
+
+#[test]
+fn every_workload_has_the_same_rooms() {
+    let modules = modules(&folder("world/src"), &[]);
+    let workloads = modules.iter().filter(|(_, code)| code.contains("impl Workload for"));
+    assert!(workloads.clone().count() > 5, "workloads are found");
+    for (workload, _) in workloads {
+        for room in ROOMS {
+            let module = [&workload[..], &[room.to_owned()]].concat();
+            assert!(modules.contains_key(&module), "{workload:?} has no {room}");
+        }
+        assert_downwards(&modules, workload, &ROOMS);
+    }
+}
+
+#[test]
+fn no_two_types_of_a_crate_have_the_same_name() {
+    for (src, _) in map() {
+        let mut seen = BTreeMap::new();
+        for (module, code) in modules(&folder(src), &[]) {
+            for line in code.lines() {
+                let mut words = line.split_whitespace().skip_while(|word| word.starts_with("pub"));
+                let Some("struct" | "enum" | "trait") = words.next() else { continue };
+                let name = words.next().unwrap().split(['<', '(', ':', ';']).next().unwrap();
+                let other = seen.insert(name.to_owned(), module.clone());
+                assert_eq!(other, None, "{name} is defined in {module:?}, too");
+            }
+        }
+        assert!(seen.len() > 5, "types are found in {src}");
+    }
 }

@@ -4,7 +4,6 @@
 pub mod groups;
 pub mod panics;
 pub mod print;
-mod released;
 pub mod reread;
 pub mod rows;
 pub mod run_info;
@@ -18,5 +17,4 @@ mod upgrade;
 mod upgrade_sweep;
 pub mod whole_run;
 
-pub use released::title;
-pub use world::history_files as history;
+pub use crate::released::{history_files as history, title};

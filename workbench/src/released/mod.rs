@@ -6,6 +6,8 @@ pub mod render;
 use std::fs;
 use std::path::Path;
 
+pub use world::history_files;
+
 pub use crate::output::tally;
 use crate::report::message_window::{MessageWindow, Window};
 use crate::simulation::JudgedRun;
@@ -85,6 +87,16 @@ pub mod partition {
 /// How values spread over the nodes.
 pub mod spread {
     pub use crate::record::propagation::Propagation as Spread;
+}
+
+/// What a run is called.
+pub mod title {
+    use workbench_make::Invocation;
+
+    /// The [`title`](Invocation::title) of a command; none if it is not one of make.
+    pub fn title(command: &str) -> Option<String> {
+        Invocation::read(command)?.title()
+    }
 }
 
 impl JudgedRun {

@@ -10,6 +10,7 @@ pub mod plots;
 mod policy;
 pub mod replay;
 pub mod sweep;
+mod ticks;
 pub mod traffic;
 mod verdict_sign;
 

@@ -7,7 +7,7 @@ use crate::output::run_info::RunInfo;
 use crate::record::journal::Fate;
 use crate::record::message::{MessageRef, read_messages};
 use crate::record::propagation::Propagation;
-use crate::report::plots::ticks::round_up;
+use crate::report::ticks::round_up;
 use crate::time::Time;
 use crate::workload::WorkloadKind;
 

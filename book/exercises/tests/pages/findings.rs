@@ -12,7 +12,7 @@ fn literals<'a>(source: &'a str, begin: &str, end: &str) -> Vec<&'a str> {
 fn every_finding_is_explained() {
     let all = sources("../../workbench/world/src");
     let anomalies = ["kafka", "txn"]
-        .map(|name| sources(format!("../../workbench/world/src/workload/{name}/anomaly.rs")))
+        .map(|name| sources(format!("../../workbench/world/src/workload/{name}/check/anomaly.rs")))
         .concat();
     let mut names = [
         literals(&all, " Finding(", ")"),

@@ -10,9 +10,9 @@ use plotters::prelude::*;
 use plotters::style::text_anchor::{HPos, Pos, VPos};
 
 use super::marks::{Mark, colour};
-use super::ticks::{Tick, ticks_between, ticks_within};
 use crate::output::run_info::RunInfo;
 use crate::record::outages::{OutageKind, grouped};
+use crate::report::ticks::{Tick, ticks_between, ticks_within};
 use crate::text::wrap_to;
 use crate::time::Time;
 

@@ -5,7 +5,7 @@ use std::io;
 use super::Plot;
 use super::frame::{Across, Frame, Item};
 use super::marks::{Mark, MarkShape, colour};
-use super::ticks::{round_up, whole_ticks};
+use crate::report::ticks::{round_up, whole_ticks};
 
 /// A number of each run of a sweep.
 pub struct Histogram {

@@ -6,9 +6,9 @@ use std::io;
 use super::Plot;
 use super::frame::{Across, Frame, Item, duration, end};
 use super::marks::{Mark, MarkShape, colour, thinned};
-use super::ticks::Tick;
 use crate::output::run_info::RunInfo;
 use crate::report::operations::ShownOperation;
+use crate::report::ticks::Tick;
 use crate::text::counted;
 
 /// The shortest time that the axis distinguishes from zero, in milliseconds.

@@ -5,8 +5,8 @@ use std::io;
 use super::Plot;
 use super::frame::{Across, Frame, Item};
 use super::marks::{Mark, MarkShape, colour};
-use super::ticks::ticks;
 use crate::output::run_info::RunInfo;
+use crate::report::ticks::ticks;
 use crate::report::traffic::{Series, Traffic};
 use crate::text::counted;
 

@@ -10,7 +10,6 @@ mod marks;
 mod messages;
 mod propagation;
 mod quantiles;
-pub(super) mod ticks;
 
 use std::io;
 

@@ -5,10 +5,10 @@ use std::io;
 use super::Plot;
 use super::frame::{Across, Frame, Item, duration, end};
 use super::marks::{Mark, MarkShape, colour, thinned};
-use super::ticks::{Tick, ticks};
 use crate::output::run_info::RunInfo;
 use crate::record::outages::OutageKind;
 use crate::record::propagation::Propagation;
+use crate::report::ticks::{Tick, ticks};
 
 const REACHED: Mark = Mark { shape: MarkShape::Dot, colour: colour::BLUE };
 const MISSED: Mark = Mark { shape: MarkShape::Cross, colour: colour::VERMILION };

@@ -6,10 +6,10 @@ use super::Plot;
 use super::frame::{Across, Frame, Item};
 use super::latency::{axis, height};
 use super::marks::{Mark, MarkShape, colour};
-use super::ticks::round_up;
 use crate::checker::quantile;
 use crate::output::run_info::RunInfo;
 use crate::report::operations::ShownOperation;
+use crate::report::ticks::round_up;
 
 /// The quantiles, and how each is marked.
 const QUANTILES: [(f64, &str, Mark); 4] = [
