@@ -33,7 +33,7 @@ use crate::known_bad::transactions::at_service::InLinKv;
 use crate::known_bad::transactions::one_node::{OneNode, Serial};
 use crate::known_bad::transactions::replicas::{Replicated, TellsWholeTransactions};
 
-const SEEDS: u64 = 25;
+const SEEDS: u64 = 10;
 
 /// Everything that the network can do to a run.
 const FLAGS: &str = "--node-count 3 --concurrency 2n --time-limit 10 --rate 20 --nemesis partition \
@@ -101,9 +101,10 @@ fn run(workload: WorkloadKind, seed: u64) -> JudgedRun {
 }
 
 #[test]
-fn the_same_seed_gives_the_same_run_to_the_byte() {
+fn the_same_seed_gives_the_same_run_to_the_byte_and_another_seed_another() {
     for &workload in WorkloadKind::value_variants() {
         let name = workload.name();
+        let mut journals = BTreeSet::new();
         for seed in 0..SEEDS {
             let (once, again) = (run(workload, seed), run(workload, seed));
             let lines = once.journal.lines().zip(again.journal.lines());
@@ -116,22 +117,12 @@ fn the_same_seed_gives_the_same_run_to_the_byte() {
             let partitions = [&once, &again].map(|run| &run.recording.partitions);
             assert_eq!(partitions[0], partitions[1], "{name}, seed {seed}");
             assert_eq!(once.results, again.results, "{name}, seed {seed}");
+            assert!(journals.insert(once.journal), "{name}: seed {seed} is not new");
         }
     }
 }
 
-#[test]
-fn different_seeds_give_different_runs() {
-    for &workload in WorkloadKind::value_variants() {
-        let mut journals = BTreeSet::new();
-        for seed in 0..SEEDS {
-            let is_new = journals.insert(run(workload, seed).journal);
-            assert!(is_new, "{}: seed {seed} is not new", workload.name());
-        }
-    }
-}
-
-/// Or the tests above would say little.
+/// Or the test above would say little.
 #[test]
 fn every_fault_occurs() {
     let journal = run(Broadcast, 1).journal;

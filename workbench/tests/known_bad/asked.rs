@@ -8,7 +8,6 @@ use workbench::challenge::{Challenge, read_challenges};
 use workbench::checker::Verdict;
 use workbench::cluster::tasks::Program;
 use workbench::options::Options;
-use workbench::simulation::judge_run;
 use workbench::workload::Results;
 
 use crate::known_bad::broadcast::{
@@ -28,6 +27,7 @@ use crate::known_bad::protocol::{
     a_value_of_its_own, an_error_now_and_then, an_error_the_second_time, changes,
     refuses_reads_at_n1,
 };
+use crate::known_bad::results;
 use crate::known_bad::transactions::led::Led;
 use crate::known_bad::transactions::one_node::{
     ForgetsEvenValues, Interleaves, Invents, KeepsWhatFailed, OneNode,
@@ -187,7 +187,7 @@ impl Asked {
         let challenge = challenges.iter().find(|challenge| challenge.name == self.challenge);
         let options: Options = challenge.expect("a line of challenges.mk").flags.parse().unwrap();
         (1..=SEEDS).find_map(|seed| {
-            let results = judge_run(self.node.clone(), &options, seed).unwrap().results;
+            let results = results(&self.node, &options, seed).unwrap();
             (results.verdict == Verdict::Invalid).then(|| (seed, invalid(&results).join(", ")))
         })
     }

@@ -15,3 +15,17 @@ mod storms;
 mod table;
 pub mod totals;
 pub mod transactions;
+
+use workbench::cluster::tasks::Program;
+use workbench::error::Error;
+use workbench::finished::check;
+use workbench::options::Options;
+use workbench::record::journal::Journal;
+use workbench::simulation::simulate_run;
+use workbench::workload::Results;
+
+/// What the checks find in the run of that seed. As in a sweep, it has no journal.
+fn results(program: &Program, options: &Options, seed: u64) -> Result<Results, Error> {
+    let (recording, outcome) = simulate_run(program.clone(), options, seed, Journal::counting())?;
+    outcome.map(|()| check(&recording, options))
+}

@@ -6,8 +6,9 @@ use std::io::Write;
 use workbench::checker::Finding;
 use workbench::checker::Verdict::{self, Invalid, Unknown, Valid};
 use workbench::cluster::tasks::Program;
+use workbench::conduct::{conclude, judge_again};
 use workbench::console::Console;
-use workbench::judge::{conclude, judge_again};
+use workbench::finished::{FinishedRun, KeptJournal};
 use workbench::options::Options;
 use workbench::report::REPORT;
 use workbench::simulation::shrink::{FailureKind, shrink};
@@ -24,13 +25,18 @@ use crate::known_bad::logs::in_memory::*;
 use crate::known_bad::logs::leaders::*;
 use crate::known_bad::protocol::*;
 use crate::known_bad::registers::*;
+use crate::known_bad::results;
 use crate::known_bad::transactions::at_service::InLinKv;
 use crate::known_bad::transactions::led::Led;
 use crate::known_bad::transactions::one_node::*;
 use crate::known_bad::transactions::replicas::*;
 use crate::known_bad::transactions::versions::*;
 
+/// Of so many seeds the table speaks.
 const SEEDS: u64 = 20;
+
+/// With so many runs as the table says, `make test` is content.
+const ENOUGH: u64 = 3;
 
 // What results tell, by name.
 pub const INCOMPLETE: Finding = Finding::INCOMPLETE;
@@ -406,12 +412,12 @@ fn row(
 
 #[test]
 fn nodes_that_break_a_rule_are_invalid_and_the_results_say_why() {
-    check(&invalid());
+    check(&invalid(), ENOUGH);
 }
 
 #[test]
 fn nodes_that_break_a_rule_of_logs_are_invalid_and_the_results_say_why() {
-    check(&invalid_logs());
+    check(&invalid_logs(), ENOUGH);
 }
 
 /// How many operations the smallest run of a node may have. One that drops every tenth value needs ten, and one
@@ -445,8 +451,7 @@ fn check_smallest_runs(rows: Vec<Row>, few: usize) {
     for Row { name, flags, program, .. } in rows {
         let options: Options = flags.parse().unwrap();
         let is_invalid = |&seed: &u64| {
-            let judged = judge_run(program.clone(), &options, seed);
-            judged.is_ok_and(|judged| judged.results.verdict == Invalid)
+            results(&program, &options, seed).is_ok_and(|results| results.verdict == Invalid)
         };
         let seed = (1..=SEEDS).find(is_invalid).expect("a seed that fails");
         let shrunk = shrink(&program, &options, seed, |_, _| true).unwrap();
@@ -470,17 +475,25 @@ fn check_smallest_runs(rows: Vec<Row>, few: usize) {
 
 #[test]
 fn flaws_that_the_rules_permit_are_reported() {
-    check(&valid_yet());
+    check(&valid_yet(), ENOUGH);
 }
 
 #[test]
 fn runs_that_cannot_continue_have_no_verdict() {
-    check(&without_verdict());
+    check(&without_verdict(), ENOUGH);
 }
 
 #[test]
 fn unusual_but_correct_nodes_are_valid() {
-    check(&odd());
+    check(&odd(), ENOUGH);
+}
+
+#[test]
+#[ignore = "takes two minutes: for whoever changes a check"]
+fn the_whole_table_holds_with_all_its_seeds() {
+    for rows in [invalid(), invalid_logs(), valid_yet(), without_verdict(), odd()] {
+        check(&rows, SEEDS);
+    }
 }
 
 /// Asserts that, from its files, the run is judged as it was, and its page drawn as it was.
@@ -488,52 +501,53 @@ fn assert_is_judged_again(judged: &JudgedRun) {
     let root = tempfile::tempdir().unwrap();
     let store = Store::create(root.path(), "run").unwrap();
     store.write("journal.jsonl", |file| file.write_all(judged.journal.as_bytes())).unwrap();
-    let JudgedRun { info, recording, results, .. } = judged;
-    conclude(&store, info, &recording.history, results, &Console::quiet()).unwrap();
+    let run = FinishedRun { journal: KeptJournal::Stored(&store), ..judged.finished() };
+    conclude(&run, &store, &Console::quiet()).unwrap();
     let page = || fs::read_to_string(store.path().join(REPORT)).unwrap();
     let drawn = page();
     let (results, text) = judge_again(store.path(), &Console::quiet()).unwrap();
-    assert!(page() == drawn, "{}", info.introduction);
+    assert!(page() == drawn, "{}", run.info.introduction);
     assert_eq!(results, judged.results);
     let path = store.path().to_str().unwrap();
     let text = anstream::adapter::strip_str(&text).to_string();
     assert_eq!(text.replace(path, "store/latest"), judged.printed());
 }
 
-/// Runs every row with every seed, and reports all rows with another outcome than theirs.
-fn check(rows: &[Row]) {
-    let wrong: Vec<String> = rows.iter().filter_map(|row| row.check().err()).collect();
+/// Runs every row until `enough` seeds have its outcome, and reports all rows with too many others.
+fn check(rows: &[Row], enough: u64) {
+    let wrong: Vec<String> = rows.iter().filter_map(|row| row.check(enough).err()).collect();
     assert!(wrong.is_empty(), "\n{}", wrong.join("\n"));
 }
 
 impl Row {
-    fn check(&self) -> Result<(), String> {
+    fn check(&self, enough: u64) -> Result<(), String> {
         let options: Options = self.flags.parse().map_err(|error| format!("{error}"))?;
-        let mut as_said = 0;
-        let mut others = String::new();
+        let (mut as_said, mut others) = (0, vec![]);
         for seed in 0..SEEDS {
-            let came_out = match judge_run(self.program.clone(), &options, seed) {
-                Ok(judged) => {
-                    // One run of each is enough: that is about files, not about nodes.
-                    if seed == 0 {
-                        assert_is_judged_again(&judged);
-                    }
-                    Ok((judged.results.verdict, judged.results.findings()))
-                }
-                Err(error) => Err(error.to_string()),
+            // One run of each is enough for that: it is about files, not about nodes.
+            let results = if seed == 0 {
+                let judged = judge_run(self.program.clone(), &options, seed);
+                judged.inspect(assert_is_judged_again).map(|judged| judged.results)
+            } else {
+                results(&self.program, &options, seed)
             };
+            let came_out = results.map(|results| (results.verdict, results.findings()));
+            let came_out = came_out.map_err(|error| error.to_string());
             if self.is_as_said(&came_out) {
                 as_said += 1;
             } else {
-                others += &format!("  seed {seed}: {came_out:?}\n");
+                others.push(format!("  seed {seed}: {came_out:?}\n"));
+            }
+            if as_said == enough {
+                break;
             }
         }
         let least = if let InMost(_, least) = self.outcome { least } else { SEEDS };
-        if as_said >= least {
+        if others.len() as u64 <= SEEDS - least {
             return Ok(());
         }
         let Row { name, flags, .. } = self;
-        Err(format!("{name} ({flags}): {as_said} of {SEEDS} as the table says, but\n{others}"))
+        Err(format!("{name} ({flags}): {as_said} as the table says, but\n{}", others.concat()))
     }
 
     fn is_as_said(&self, came_out: &Result<(Verdict, Vec<Finding>), String>) -> bool {

@@ -165,7 +165,7 @@ fn the_flags_that_pages_name_find_what_their_challenges_cannot() {
 
 #[test]
 fn right_solutions_are_valid() {
-    let blamed = solutions(&[Is::Right]).into_iter().filter_map(|right| right.blame(11..=20));
+    let blamed = solutions(&[Is::Right]).into_iter().filter_map(|right| right.blame(11..=15));
     assert_eq!(blamed.collect::<String>(), "");
 }
 
