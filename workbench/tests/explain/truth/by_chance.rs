@@ -36,24 +36,43 @@ const NETWORKS: [&str; 4] = [
     "--latency 5 --nemesis partition --nemesis-interval 1",
 ];
 
+/// The same with kills and pauses.
+const OUTAGES: [&str; 4] = [
+    "--nemesis kill --nemesis-interval 0.3",
+    "--nemesis pause --nemesis-interval 0.3 --latency 20",
+    "--nemesis kill,pause --nemesis-interval 0.2 --latency 30 --loss 0.1",
+    "--nemesis partition,kill,pause --nemesis-interval 0.5 --latency 5",
+];
+
 /// Runs nodes with `count` seeds from `first` on, for each workload or for one `only`. Gives how many
 /// sentences explained their runs, and what of that is not so.
-fn search(first: u64, count: u64, only: Option<&str>) -> (usize, Vec<String>) {
+fn search(faults: [&str; 4], first: u64, count: u64, only: Option<&str>) -> (usize, Vec<String>) {
     let (mut sentences, mut untrue) = (0, vec![]);
     for (workload, flags) in WORKLOADS {
         if only.is_some_and(|only| only != workload.name()) {
             continue;
         }
         for seed in first..first + count {
-            let network = NETWORKS[seed as usize % NETWORKS.len()];
-            let flags = format!("-w {} {flags} --time-limit 2 {network}", workload.name());
+            let network = faults[seed as usize % faults.len()];
+            // A client of a dead node waits for the rest of the run. But many clients make the final polls long.
+            let clients = if network.contains("kill") && workload != Kafka {
+                "--concurrency 20n"
+            } else {
+                ""
+            };
+            let flags =
+                format!("-w {} {flags} --time-limit 2 {network} {clients}", workload.name());
             let options: Options = flags.parse().unwrap();
             let Ok(run) = judge_run(chance::nodes(workload, seed), &options, seed) else {
                 continue;
             };
             let (told, wrong) = hold(&run);
             sentences += told.iter().map(|told| told.lines.len()).sum::<usize>();
-            assert!(!told.is_empty() || run.results.workload.verdict() != Verdict::Invalid);
+            // Of a final read that failed, the summary says all that there is to say.
+            let is_unread =
+                run.results.workload.values().is_some_and(|values| !values.unread.is_empty());
+            let is_invalid = run.results.workload.verdict() == Verdict::Invalid;
+            assert!(!told.is_empty() || is_unread || !is_invalid, "{flags} --seed {seed}");
             if !wrong.is_empty() {
                 let habits = Habits::draw(workload, seed);
                 untrue.push(format!("{flags} --seed {seed}\n{habits:?}\n{}", wrong.join("\n")));
@@ -65,7 +84,14 @@ fn search(first: u64, count: u64, only: Option<&str>) -> (usize, Vec<String>) {
 
 #[test]
 fn what_is_said_of_nodes_that_nobody_wrote_is_true() {
-    let (sentences, untrue) = search(1, 20, None);
+    let (sentences, untrue) = search(NETWORKS, 1, 20, None);
+    assert!(untrue.is_empty(), "{}", untrue.join("\n\n"));
+    assert!(sentences > 1_000, "{sentences} sentences");
+}
+
+#[test]
+fn what_is_said_of_them_under_kills_and_pauses_is_true() {
+    let (sentences, untrue) = search(OUTAGES, 1, 20, None);
     assert!(untrue.is_empty(), "{}", untrue.join("\n\n"));
     assert!(sentences > 1_000, "{sentences} sentences");
 }
@@ -74,7 +100,7 @@ fn what_is_said_of_nodes_that_nobody_wrote_is_true() {
 #[test]
 fn what_is_said_of_rare_runs_is_true() {
     for (workload, seed) in [("kafka", 46), ("kafka", 84), ("txn-rw-register", 170)] {
-        assert_eq!(search(seed, 1, Some(workload)).1, [""; 0]);
+        assert_eq!(search(NETWORKS, seed, 1, Some(workload)).1, [""; 0]);
     }
 }
 
@@ -86,7 +112,10 @@ fn a_long_search_finds_nothing_that_is_not_so() {
     let mut words = asked.split(' ');
     let mut number = || words.next().and_then(|word| word.parse().ok()).expect("two numbers");
     let (first, count) = (number(), number());
-    let (sentences, untrue) = search(first, count, words.next());
-    eprintln!("{sentences} sentences, and {} runs of which one is not so", untrue.len());
-    assert!(untrue.is_empty(), "{}", untrue.join("\n\n"));
+    let only = words.next();
+    for faults in [OUTAGES, NETWORKS] {
+        let (sentences, untrue) = search(faults, first, count, only);
+        eprintln!("{sentences} sentences, and {} runs of which one is not so", untrue.len());
+        assert!(untrue.is_empty(), "{}", untrue.join("\n\n"));
+    }
 }

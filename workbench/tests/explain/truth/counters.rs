@@ -239,7 +239,7 @@ fn is_true(
             added == number("added") && (!is_certain || asked.to_string() == text("asked"))
         }
         "dropped" => deltas(text("node"), reader).into_iter().any(|sent| {
-            let ended = sent.dropped.or(sent.lost).map(Time::nanos);
+            let ended = sent.dropped.or(sent.lost).or(sent.missed).map(Time::nanos);
             sent.sent.nanos() == number("sent")
                 && sent.body["delta"] == clue["delta"]
                 && sent.delivered.is_none_or(|at| at.nanos() > answered)

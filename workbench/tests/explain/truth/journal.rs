@@ -1,7 +1,7 @@
 //! The journal and the history of a run, as plain lists of what happened.
 
 use serde_json::Value as Json;
-use workbench::record::history::{Kind, Value};
+use workbench::record::history::{Kind, Process, Value};
 use workbench::simulation::JudgedRun;
 use workbench::time::Time;
 
@@ -9,6 +9,16 @@ pub struct Facts {
     pub messages: Vec<Message>,
     pub operations: Vec<Operation>,
     pub sides: Vec<String>,
+    pub hits: Vec<Hit>,
+}
+
+/// What the nemesis did to a node: `kill`, `start`, `pause` or `resume`.
+pub struct Hit {
+    pub node: String,
+    pub f: &'static str,
+    pub at: Time,
+    /// What that did to its disk.
+    pub disk: Option<String>,
 }
 
 #[derive(Debug)]
@@ -20,6 +30,7 @@ pub struct Message {
     pub delivered: Option<Time>,
     pub dropped: Option<Time>,
     pub lost: Option<Time>,
+    pub missed: Option<Time>,
     pub partition: Option<usize>,
     pub duplicate: bool,
     pub body: Json,
@@ -85,6 +96,7 @@ impl Facts {
                 delivered: time(&line, "delivered"),
                 dropped: time(&line, "dropped"),
                 lost: time(&line, "lost"),
+                missed: time(&line, "missed"),
                 partition: line["partition"].as_u64().map(|number| number as usize),
                 duplicate: line["duplicate"] == true,
                 body: line["body"].clone(),
@@ -115,7 +127,24 @@ impl Facts {
             }
         });
         let sides = run.info.partitions.iter().map(|partition| partition.sides.clone());
+        let mut hits = vec![];
+        for event in run.recording.history.events() {
+            if let (
+                Process::Nemesis,
+                "kill" | "start" | "pause" | "resume",
+                Value::Json(Json::Object(nodes)),
+            ) = (event.process, event.f, &event.value)
+            {
+                hits.extend(nodes.iter().map(|(node, result)| Hit {
+                    node: node.clone(),
+                    f: event.f,
+                    at: event.time,
+                    disk: result[1].as_str().map(str::to_owned),
+                }));
+            }
+        }
         Facts {
+            hits,
             messages: messages.collect(),
             operations: operations.collect(),
             sides: sides.collect(),
@@ -130,6 +159,13 @@ impl Facts {
         let call =
             |(operation, request)| Call { operation, request, reply: self.reply_to(request) };
         self.of(f).zip(requests).map(call).collect()
+    }
+
+    /// The kill of a node at a time, as a sentence has it.
+    pub fn kill(&self, node: &str, time: &str) -> Option<&Hit> {
+        self.hits
+            .iter()
+            .find(|hit| hit.f == "kill" && hit.node == node && hit.at.to_string() == time)
     }
 
     pub fn reply_to(&self, request: &Message) -> Option<&Message> {

@@ -10,6 +10,7 @@ mod counters;
 mod journal;
 mod keys;
 mod logs;
+mod outages;
 mod replies;
 mod transactions;
 mod values;
@@ -23,6 +24,7 @@ use workbench::workload::WorkloadKind;
 use self::journal::Facts;
 
 /// What was said of one broken promise: its facts, and its heading and sentences.
+#[derive(Clone)]
 struct Told {
     facts: Json,
     heading: String,
@@ -53,15 +55,19 @@ fn hold(run: &JudgedRun) -> (Vec<Told>, Vec<String>) {
     let explanation = run.results.explain(nodes, history, run.journal.as_bytes()).unwrap();
     let facts = Facts::read(run);
     let (mut all, mut untrue) = (vec![], vec![]);
-    for reason in &explanation.reasons {
-        let paragraph = reason.in_words(&run.info.partitions);
+    for (reason, paragraph) in
+        explanation.reasons.iter().zip(explanation.paragraphs(&run.info.partitions))
+    {
         let facts_told = serde_json::from_str(&reason.to_json().to_string()).unwrap();
         let (heading, lines) = (paragraph.heading, paragraph.lines);
         let told = Told { facts: facts_told, heading, lines };
+        let mut wrong = outages::untrue(&facts, &told);
         if let Some(reference) = reference(run.info.workload, reason.noun()) {
-            let wrong = reference(&facts, &told).into_iter();
-            untrue.extend(wrong.map(|wrong| format!("{}\n  {wrong}", told.heading)));
+            let mut rest = told.clone();
+            rest.lines.retain(|line| outages::is_true(&facts, line).is_none());
+            wrong.extend(reference(&facts, &rest));
         }
+        untrue.extend(wrong.iter().map(|wrong| format!("{}\n  {wrong}", told.heading)));
         all.push(told);
     }
     (all, untrue)

@@ -67,6 +67,32 @@ fn is_true(facts: &Facts, told: &Told, line: &str) -> Option<bool> {
         let nodes = never.trim_end_matches(" never got it");
         return Some(names(nodes).into_iter().all(never_got) && is_true(facts, told, first)?);
     }
+    if let Some([first, rest]) = scan("{} and was killed at {}", line) {
+        let time = rest.trim_end_matches(", before any copy had left");
+        let killed = facts.kill(&asked.node, time)?.at;
+        let has_left = facts.messages.iter().any(|sent| {
+            let is_copy =
+                sent.src == asked.node && !sent.dest.starts_with('c') && says(sent, value);
+            is_copy && (asked.asked..=killed).contains(&sent.sent)
+        });
+        let is_after = asked.answer.as_ref()?.0 <= killed;
+        return Some(is_true(facts, told, first)? && is_after && (time == rest || !has_left));
+    }
+    let lacks = |node, time| {
+        last_read(node).filter(|read| read.asked.to_string() == time && !has(read, value))
+    };
+    if let Some([node, then, killed, now]) =
+        scan("{} returned it in a read at {}, was killed at {}, and lacked it at {}", line)
+    {
+        let mut reads = facts.of("read").filter(|read| read.node == node && has(read, value));
+        let returned = reads.find(|read| read.asked.to_string() == then)?.answer.as_ref()?.0;
+        return Some((returned..=lacks(node, now)?.asked).contains(&facts.kill(node, killed)?.at));
+    }
+    if let Some([node, now]) = scan("{} was restarted, and lacked it at {}", line) {
+        let between = asked.answer.as_ref()?.0..=lacks(node, now)?.asked;
+        let mut starts = facts.hits.iter().filter(|hit| hit.f == "start" && hit.node == node);
+        return Some(node == asked.node && starts.any(|start| between.contains(&start.at)));
+    }
     if let Some([node, time]) = scan("{} acknowledged it at {}", line) {
         let acknowledged = asked.answer.as_ref().map(|(time, _)| time.to_string());
         return Some(asked.node == node && acknowledged.as_deref() == Some(time));
@@ -146,6 +172,11 @@ fn is_told(
     let Some(fate) = words.strip_prefix(&format!("{}{doubled}, ", copy.sent)) else { return false };
     let read = read.unwrap_or_default();
     let is_so = match (copy.delivered, copy.dropped, copy.lost) {
+        (Some(at), ..) if fate.contains("killed") => {
+            let killed =
+                fate.strip_prefix(&format!("delivered at {at}, before {nodes} was killed at "));
+            killed.and_then(|time| facts.kill(&copy.dest, time)).is_some_and(|kill| at <= kill.at)
+        }
         (Some(at), ..) => [
             format!("delivered at {at}, and yet missing from {nodes}'s read at {read}"),
             format!("delivered at {at}, just as {nodes} was read"),
@@ -159,7 +190,10 @@ fn is_told(
             fate == format!("dropped at {at} by the partition {sides}") || is_ring
         }
         (.., Some(at)) => fate == format!("lost by the network at {at}"),
-        _ => fate == "still under way when the run ended",
+        _ => match copy.missed {
+            Some(at) => fate == format!("missed at {at}, with {nodes} down"),
+            None => fate == "still under way when the run ended",
+        },
     };
     is_so && !(gave_up && is_again)
 }
