@@ -5,7 +5,7 @@ use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::task::{Context, Poll, Waker};
+use std::task::{Context, Poll, Waker, ready};
 
 use crate::disk::InMemory;
 use crate::disk_file::DiskFile;
@@ -80,12 +80,22 @@ impl Host {
         mut task: F,
     ) -> impl Future<Output = F::Output> {
         poll_fn(move |context: &mut Context| {
-            if self.0.is_paused.load(Ordering::Relaxed) {
-                self.0.overdue.lock().push(context.waker().clone());
-                return Poll::Pending;
-            }
+            ready!(self.poll_running(context));
             Pin::new(&mut task).poll(context)
         })
+    }
+
+    /// Waits while the node is paused. That also stops a task of `tokio::spawn`, which nothing else here can.
+    pub(crate) async fn until_running(&self) {
+        poll_fn(|context| self.poll_running(context)).await
+    }
+
+    fn poll_running(&self, context: &mut Context) -> Poll<()> {
+        if self.0.is_paused.load(Ordering::Relaxed) {
+            self.0.overdue.lock().push(context.waker().clone());
+            return Poll::Pending;
+        }
+        Poll::Ready(())
     }
 
     /// The disk of the node `id`.

@@ -155,6 +155,7 @@ impl Node {
         body: &impl Serialize,
         limit: Duration,
     ) -> Result<T> {
+        self.0.host.until_running().await;
         let (pending, reply) = PendingReply::register(self);
         let body = Body { fields: body, msg_id: Some(pending.msg_id), in_reply_to: None };
         self.0.outbox.send(&Outgoing { src: self.id(), dest, body })?;

@@ -24,7 +24,7 @@ use crate::error::Error;
 use crate::options::Options;
 use crate::run::ctrl_c::CtrlC;
 use crate::simulation::caveat::{Caveat, compare};
-use crate::simulation::in_virtual_time;
+use crate::simulation::{check_server, in_virtual_time};
 use crate::store::Store;
 
 /// Simulates a cluster of this stage's servers, in virtual time
@@ -88,6 +88,7 @@ fn test(program: Program, mut options: Options) -> Result<u8, Error> {
     options.check()?;
     let seed = options.seed_or_random();
     options.seed = Some(seed);
+    check_server(&program, &options, seed)?;
     let mut ctrl_c = CtrlC::of_process()?;
     let nodes = options.nodes.clone();
     let is_drawn = options.scenario.is_none();

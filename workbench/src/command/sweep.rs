@@ -28,7 +28,7 @@ use crate::run::ctrl_c::CtrlC;
 use crate::simulation::caveat::{Caveat, caveats};
 use crate::simulation::shrink::shrink_briefly;
 use crate::simulation::sweep::{Next, OrderedSweep, Sweep};
-use crate::simulation::{judge_run, simulate_with_logs};
+use crate::simulation::{check_server, judge_run, simulate_with_logs};
 use crate::store::Store;
 use crate::text::{counted, wrap};
 
@@ -56,6 +56,7 @@ impl SweepArguments {
         let seeds = options.seeds(*seeds);
         let mut ctrl_c = CtrlC::of_process()?;
         let stdout = OwnStdout::take()?;
+        check_server(program, options, seeds.start)?;
         print_stderr(&format!(
             "{}, seeds {} to {}",
             options.introduction(),

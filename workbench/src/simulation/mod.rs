@@ -82,6 +82,13 @@ fn simulate_plan(
     virtual_time::simulate(program, options.run_settings(), plan, seed, journal, logs, |run| run)
 }
 
+/// Fails if the run of that seed kills nodes whose state would survive that. Every run checks this; a command that
+/// asks first stores nothing.
+pub(crate) fn check_server(program: &Program, options: &Options, seed: u64) -> Result<(), Error> {
+    let options = options.for_seed(seed);
+    virtual_time::refuse_statics(program, &options.run_settings(), &options.plan(seed)?)
+}
+
 /// The workbench wrote the journal, so this is a bug.
 const UNREADABLE: &str = "the workbench cannot read its own journal";
 

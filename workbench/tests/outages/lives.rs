@@ -13,7 +13,8 @@ use super::{run, server};
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// n0 tells n1 its age every second, from a task of the node's and from one of tokio's. A request takes a second.
+/// n0 tells n1 its age every second, from a task of the node's and from one of tokio's. Another of tokio's retries
+/// an RPC. A request takes a second.
 struct Ticks;
 
 impl Handler for Ticks {
@@ -29,7 +30,12 @@ impl Handler for Ticks {
             }
         };
         node.spawn(tick(node.clone(), "own"));
-        tokio::spawn(tick(node, "stray"));
+        tokio::spawn(tick(node.clone(), "stray"));
+        tokio::spawn(async move {
+            while node.id() == "n0" {
+                let _ = node.rpc::<Value>("lin-kv", &json!({"type": "unanswered"}), SECOND).await;
+            }
+        });
         Ticks
     }
 
@@ -69,6 +75,10 @@ fn timers_are_overdue_after_a_pause_and_the_node_is_heard_again() {
     let run = ids(Program::of::<Ticks>(), steps);
     assert_eq!(sent(&run, "own", "age")[..2], [(1000, 1000), (30_500, 30_500)]);
     assert_eq!(sent(&run, "stray", "age")[1].0, 30_500);
+    assert_eq!(
+        sent(&run, "unanswered", "msg_id")[..4],
+        [(0, 1), (1000, 2), (30_500, 3), (31_500, 4)]
+    );
     assert_eq!(sent(&run, "generate_ok", "id"), [(30_500, 29_500), (31_500, 1000)]);
     assert_eq!((run.results.stats.total.info, run.results.stats.total.ok), (1, 1));
 }

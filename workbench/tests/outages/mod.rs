@@ -1,6 +1,7 @@
 //! Kills and pauses in virtual time.
 
 mod lives;
+mod statics;
 mod verdicts;
 pub mod wrong;
 

@@ -35,6 +35,8 @@ pub fn simulate(name: &str) -> ExitCode {
         "forwards" => workbench::simulate::<Server<Forwards>>(),
         "panics" => workbench::simulate::<Server<Panics>>(),
         "prints" => workbench::simulate::<Server<Prints>>(),
+        "broadcast-3c" => workbench::simulate::<broadcast_3c::Server>(),
+        "counts-in-a-static" => workbench::simulate::<CountsInAStatic>(),
         "storms" => workbench::simulate::<Storms>(),
         "sleeps" => workbench::simulate::<Sleeps>(),
         "counts-in-lin-kv" => workbench::simulate::<Counts>(),
@@ -284,5 +286,22 @@ impl Handler for KeepsLogs {
                 json!({"type": "list_committed_offsets_ok", "offsets": {}})
             }
         })
+    }
+}
+
+/// Makes ids of a count that a simulated kill can't clear.
+struct CountsInAStatic;
+
+impl Handler for CountsInAStatic {
+    type Request = Value;
+    type Response = Value;
+
+    fn init(_node: Node) -> Self {
+        CountsInAStatic
+    }
+
+    async fn handle(&self, _request: Value) -> Result<Value> {
+        static IDS: Mutex<std::ops::RangeFrom<u64>> = Mutex::new(0..);
+        Ok(json!({"type": "generate_ok", "id": IDS.lock().next()}))
     }
 }

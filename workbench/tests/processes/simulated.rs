@@ -24,6 +24,8 @@ crate::tests![
     a_panic_in_the_background_is_told,
     what_servers_print_is_shown_for_single_runs_alone,
     a_simulation_has_the_command_prune,
+    a_busy_run_is_the_same_whether_or_not_it_listens_for_ctrl_c,
+    a_static_under_kills_is_refused_before_anything_is_stored,
 ];
 
 /// Says which stage's simulation this program is to be.
@@ -228,4 +230,22 @@ fn what_servers_print_is_shown_for_single_runs_alone() {
 
 fn a_simulation_has_the_command_prune() {
     simulation("prune --keep 1").start().finish().fails(254, &["there is no store in "]);
+}
+
+/// The command listens, and compares its run with one that doesn't, such as a sweep has.
+fn a_busy_run_is_the_same_whether_or_not_it_listens_for_ctrl_c() {
+    let busy = simulation("test -w broadcast --node-count 70 --time-limit 1 --rate 5 --seed 1");
+    let finished = busy.with(|command, _| command.env(RUN_AS_SIMULATION, "broadcast-3c")).run();
+    let printed = finished.ends(0, &["Everything looks good"]).stdout;
+    assert!(!printed.contains("may mislead"), "{printed}");
+}
+
+fn a_static_under_kills_is_refused_before_anything_is_stored() {
+    for command in ["test", "sweep"] {
+        let killing = simulation(&format!("{command} -w unique-ids --nemesis kill"));
+        let finished =
+            killing.with(|command, _| command.env(RUN_AS_SIMULATION, "counts-in-a-static")).run();
+        let finished = finished.fails(254, &["survives a simulated kill", "were 0, 1 and 2"]);
+        assert!(!finished.store.join("latest").exists());
+    }
 }

@@ -23,6 +23,10 @@ use super::{Backlogged, NodeEvent};
 /// How many messages may wait to be read by one node.
 const MAX_INBOX_MESSAGES: usize = 100_000;
 
+/// The line in the log of a node that sends during a pause.
+const STRAY_TASK: &str =
+    "--- a simulated pause can't stop a task of tokio::spawn: use node.spawn ---";
+
 /// What all lives of a node are connected to.
 #[derive(Clone)]
 pub struct Wiring {
@@ -59,6 +63,8 @@ struct Held {
     /// When the last sync ends, if one is going on. A real node would be blocked until then.
     sync_end: Option<Instant>,
     is_paused: bool,
+    /// Whether the log has [`STRAY_TASK`].
+    has_warned: bool,
 }
 
 impl Life {
@@ -136,6 +142,9 @@ impl Ports {
     fn send(&self, message: Message) {
         let Wiring { node, unread, .. } = &self.wiring;
         let (mut held, mut unread) = (self.held.lock(), unread.lock());
+        if held.is_paused && !std::mem::replace(&mut held.has_warned, true) {
+            self.wiring.log.keep(STRAY_TASK);
+        }
         match &mut *held {
             Held { messages, .. } if messages.len() >= unread.room() => {}
             Held { sync_end: None, is_paused: false, .. } => {

@@ -9,6 +9,7 @@ pub mod processes;
 pub mod program;
 pub mod reaper;
 pub mod recent_lines;
+mod server_type;
 mod simulated_disk;
 pub mod stdout;
 pub mod tasks;

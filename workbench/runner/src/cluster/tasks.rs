@@ -1,5 +1,6 @@
 //! Nodes as tasks in this process: the same servers, without pipes, in virtual time.
 
+use std::any::TypeId;
 use std::fmt;
 use std::future::poll_fn;
 use std::path::Path;
@@ -18,6 +19,7 @@ use world::random;
 
 use super::life::{Life, Wiring};
 use super::node_log::NodeLog;
+use super::server_type::ServerType;
 use super::unread::Unread;
 use super::{Backlogged, NodeEvent, RESTARTED, max_messages_at_once};
 use crate::cluster::watchdog::Watchdog;
@@ -46,7 +48,11 @@ struct NodeTask {
 /// What runs as each node: a future made from an inbox, an outbox and a seed, which ends when the node
 /// ends.
 #[derive(Clone)]
-pub struct Program(Arc<dyn Fn(Inbox, Outbox, u64) -> NodeFuture + Send + Sync>);
+pub struct Program {
+    node: Arc<dyn Fn(Inbox, Outbox, u64) -> NodeFuture + Send + Sync>,
+    /// None for a closure, which may share what it likes among its nodes.
+    pub(crate) server: Option<Arc<ServerType>>,
+}
 
 /// The messages for a node.
 pub type Inbox = mpsc::Receiver<Message>;
@@ -59,7 +65,7 @@ type NodeFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
 impl Program {
     /// Servers of type `H`.
     pub fn of<H: Handler>() -> Program {
-        Program::new(serve::<H>)
+        Program { server: Some(ServerType::of(TypeId::of::<H>())), ..Program::new(serve::<H>) }
     }
 
     /// Any other node, such as one that no [`Handler`] could be.
@@ -67,24 +73,28 @@ impl Program {
     where
         F: Future<Output = ()> + Send + 'static,
     {
-        Program(Arc::new(move |inbox, outbox, seed| Box::pin(node(inbox, outbox, seed))))
+        Program {
+            node: Arc::new(move |inbox, outbox, seed| Box::pin(node(inbox, outbox, seed))),
+            server: None,
+        }
     }
 
     /// The same program. Its nodes hold `mark` for as long as anything can send messages in their name.
     pub fn marked(&self, mark: Arc<()>) -> Program {
-        let Program(node) = self.clone();
-        Program(Arc::new(move |inbox, outbox, seed| {
+        let Program { node, server } = self.clone();
+        let node = Arc::new(move |inbox, outbox: Outbox, seed| {
             let mark = mark.clone();
             let outbox = move |output| {
                 let _held = &mark;
                 outbox(output);
             };
             node(inbox, Box::new(outbox), seed)
-        }))
+        });
+        Program { node, server }
     }
 
     fn begin_life(&self, wiring: &Wiring, restarts: u32, seed: u64) -> Life {
-        Life::begin(wiring, restarts, |inbox, outbox| (self.0)(inbox, outbox, seed))
+        Life::begin(wiring, restarts, |inbox, outbox| (self.node)(inbox, outbox, seed))
     }
 }
 

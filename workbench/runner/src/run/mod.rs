@@ -11,6 +11,7 @@ mod workers;
 use std::pin::Pin;
 
 pub use event_loop::RunInputs;
+pub(crate) use event_loop::init;
 use serde_json::Value as Json;
 pub use settings::RunSettings;
 use world::error::Error;
@@ -18,7 +19,7 @@ use world::plan::nemesis::NemesisAction;
 use world::record::recording::Recording;
 
 use crate::console::Phase;
-use crate::run::event_loop::{EventLoop, init};
+use crate::run::event_loop::EventLoop;
 
 /// Runs a cluster through set-up, main phase, recovery and final phase, and ends it. Gives the record,
 /// and why there can be no verdict if a phase failed.

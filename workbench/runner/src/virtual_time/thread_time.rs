@@ -34,22 +34,22 @@ impl SleepMeter {
     pub fn start() -> SleepMeter {
         let files = ThreadFiles::of_this_thread();
         let waited = files.waited().unwrap_or_default();
-        SleepMeter {
-            files,
-            started: read(ClockId::Monotonic),
-            worked: read(ClockId::ThreadCPUTime),
-            waited,
-        }
+        SleepMeter { files, started: real_time(), worked: read(ClockId::ThreadCPUTime), waited }
     }
 
     /// How long the thread has slept since, if it hardly worked. Zero if it worked, or waited for a processor.
     pub fn slept(self) -> Duration {
-        let elapsed = read(ClockId::Monotonic) - self.started;
+        let elapsed = real_time() - self.started;
         let worked = read(ClockId::ThreadCPUTime) - self.worked;
         let waited = self.files.waited().unwrap_or_default().saturating_sub(self.waited);
         let could_work = elapsed.saturating_sub(waited);
         if is_hardly_any(worked, could_work) { could_work } else { Duration::ZERO }
     }
+}
+
+/// The time since some moment, whatever tokio's clock says.
+pub fn real_time() -> Duration {
+    read(ClockId::Monotonic)
 }
 
 fn read(clock: ClockId) -> Duration {

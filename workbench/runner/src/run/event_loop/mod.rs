@@ -17,7 +17,7 @@ use final_phase::FinalPhase;
 use operations::OpenOperation;
 use outages::NodeState;
 use phases::SET_UP_LIMIT;
-pub(super) use phases::init;
+pub(crate) use phases::init;
 use tokio::task::coop::consume_budget;
 use tokio::time::{Instant, Sleep, sleep};
 use world::error::Error;
