@@ -81,6 +81,8 @@ make test INSTA_UPDATE=always         accept changed snapshots and pages
 make test-browser                     test reports and book in a real Chromium
 make lint                             check format, lints and documentation
 make bench                            measure the speed of nodes and workbench
+make bench-sweeps                     compare sweeps with madsim, turmoil and
+                                      the commit FROM=
 make fuzz                             feed them malformed input, FUZZ_SECONDS=60
 make soak                             test for hours: SEEDS=100000, every fault
 make maelstrom                        download the real Maelstrom
@@ -88,7 +90,7 @@ make clean                            delete what was built, but not store/
 endef
 
 .PHONY: short_help help run simulate sweep shrink watch lab progress report diff compare new remove prune build test test-browser bench \
-	fuzz soak lint book book-serve dist clean maelstrom no_variables
+	bench-sweeps fuzz soak lint book book-serve dist clean maelstrom no_variables
 
 short_help:
 	$(info $(help_text))@:
@@ -141,6 +143,10 @@ bench:
 	$(CARGO) bench --package common --bench message
 	$(CARGO) bench --package echo --bench node
 	$(CARGO) bench --profile dev --package workbench --bench simulation
+
+bench-sweeps:
+	@$(pass_on)
+	@sh workbench/benchmarks/run.sh $(FROM)
 
 # libFuzzer needs compiler flags that stable Rust keeps for itself, hence RUSTC_BOOTSTRAP. What it
 # finds beyond the committed corpus stays in fuzz/found.

@@ -23,6 +23,10 @@ pub enum Profile {
     Quick,
     /// Cargo's profile `dev`, which the tests use, too.
     Dev,
+    /// As `Dev`, with the stage compiled in one piece: that takes seconds longer, and every run is faster.
+    Sweep,
+    /// The profile `sweep`: the fastest simulation, and minutes to build.
+    LongSweep,
 }
 
 /// One call of `cargo build`.
@@ -46,6 +50,11 @@ impl Build {
         Build { simulates: true, profile, ..Build::programs(stages) }
     }
 
+    /// How much it optimises.
+    pub fn profile(&self) -> Profile {
+        self.profile
+    }
+
     /// The call of cargo.
     pub fn command(&self) -> Command {
         let mut command = cargo();
@@ -67,6 +76,17 @@ impl Build {
                 }
             }
             Profile::Dev => {}
+            Profile::Sweep => {
+                for stage in &self.packages {
+                    command.args([
+                        "--config",
+                        &format!("profile.dev.package.{stage}.codegen-units=1"),
+                    ]);
+                }
+            }
+            Profile::LongSweep => {
+                command.args(["--profile", "sweep"]);
+            }
         }
         command
     }

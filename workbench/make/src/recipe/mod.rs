@@ -9,6 +9,7 @@ mod stages;
 use std::process::Command;
 
 pub use self::context::{Builder, Context};
+use crate::build::Profile;
 use crate::error::{MakeError, refuse};
 use crate::goal::{Goal, Variable};
 
@@ -29,9 +30,9 @@ pub fn follow(make: &Context) -> Result<LastStep, MakeError> {
     Ok(match make.asked.goal() {
         Goal::Run if make.is_for_maelstrom()? => start(maelstrom::run(make)?),
         Goal::Run => start(runs::run(make)?),
-        Goal::Simulate => start(runs::simulate(make, &["test"])?),
+        Goal::Simulate => start(runs::simulate(make, &["test"], Profile::Dev)?),
         Goal::Sweep => start(runs::sweep(make)?),
-        Goal::Shrink => start(runs::simulate(make, &["shrink"])?),
+        Goal::Shrink => start(runs::simulate(make, &["shrink"], Profile::Dev)?),
         Goal::Watch | Goal::Lab => start(runs::watch(make)?),
         Goal::Compare => start(runs::compare(make)?),
         Goal::Progress => start(runs::progress(make)?),
@@ -46,6 +47,7 @@ pub fn follow(make: &Context) -> Result<LastStep, MakeError> {
         Goal::Test
         | Goal::TestBrowser
         | Goal::BookServe
+        | Goal::BenchSweeps
         | Goal::Fuzz
         | Goal::Soak
         | Goal::Other => LastStep::Nothing,

@@ -10,6 +10,9 @@ use crate::goal::Variable::{AllowedHost, Challenge, Port, Scenario, Seeds, Stage
 use crate::invocation::Invocation;
 use crate::workspace::FlagsFor;
 
+/// From this many seeds on, a sweep is worth a build of its own.
+const LONG_SWEEP: u64 = 100_000;
+
 pub(super) fn run(make: &Context) -> Result<Command, MakeError> {
     let (node, flags) = (make.node()?, what_happens(make)?);
     let (mut command, node) = match node {
@@ -25,13 +28,20 @@ pub(super) fn run(make: &Context) -> Result<Command, MakeError> {
 }
 
 pub(super) fn sweep(make: &Context) -> Result<Command, MakeError> {
-    simulate(make, &["sweep", "--seeds", make.asked.get_or(Seeds, "1000")])
+    let seeds = make.asked.get_or(Seeds, "1000");
+    let is_long = seeds.parse().is_ok_and(|seeds: u64| seeds >= LONG_SWEEP);
+    let profile = if is_long { Profile::LongSweep } else { Profile::Sweep };
+    simulate(make, &["sweep", "--seeds", seeds], profile)
 }
 
 /// A call of the stage's simulation that begins with these words.
-pub(super) fn simulate(make: &Context, words: &[&str]) -> Result<Command, MakeError> {
+pub(super) fn simulate(
+    make: &Context,
+    words: &[&str],
+    profile: Profile,
+) -> Result<Command, MakeError> {
     let (stage, flags) = (make.stage()?, what_happens(make)?);
-    let folder = make.builder.build(&Build::simulations(&[stage], Profile::Dev))?;
+    let folder = make.builder.build(&Build::simulations(&[stage], profile))?;
     let mut command = Command::new(folder.join(simulation_of(stage)));
     command.args(words).args(flags).args(last_flags(make, &single_run(make, make.asked)?));
     Ok(command)
@@ -64,7 +74,7 @@ pub(super) fn watch(make: &Context) -> Result<Command, MakeError> {
 pub(super) fn compare(make: &Context) -> Result<Command, MakeError> {
     let (stage, flags) = (make.stage()?, challenge_flags(make)?);
     let stages = [make.other_stage()?, stage];
-    let folder = make.builder.build(&Build::simulations(&stages, Profile::Dev))?;
+    let folder = make.builder.build(&Build::simulations(&stages, Profile::Sweep))?;
     let (mut command, _) = make.workbench(&[])?;
     command.args(["compare", "--seeds", make.asked.get_or(Seeds, "200"), "--reproduce-with"]);
     for stage in stages {

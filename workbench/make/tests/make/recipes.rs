@@ -27,13 +27,14 @@ fn each_goal_builds_only_what_it_needs() {
     let folder = Folder::new();
     folder.program("maelstrom/maelstrom", "");
     let workbench = || Build::programs(&["workbench"]);
-    let simulations = |stages| Build::simulations(stages, Profile::Dev);
+    let simulations = |stages| Build::simulations(stages, Profile::Sweep);
     for (typed, builds) in [
         ("run MODULE=echo", vec![Build::programs(&["workbench", "echo"])]),
         ("run BIN=node.py WORKLOAD=echo", vec![workbench()]),
         ("run BENCH=maelstrom MODULE=echo", vec![Build::programs(&["echo"])]),
         ("run BENCH=maelstrom BIN=node.py WORKLOAD=echo", vec![]),
         ("sweep MODULE=echo", vec![simulations(&["echo"])]),
+        ("sweep MODULE=echo SEEDS=100000", vec![Build::simulations(&["echo"], Profile::LongSweep)]),
         ("watch MODULE=echo", vec![workbench()]),
         ("compare MODULE=second-stage", vec![simulations(&["echo", "second-stage"]), workbench()]),
         ("new MODULE=mine FROM=echo", vec![]),

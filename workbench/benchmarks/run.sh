@@ -1,0 +1,32 @@
+# Times sweeps next to madsim and turmoil, and next to those of an earlier commit, if one is named:
+#
+#     sh workbench/benchmarks/run.sh 26cbc7f
+#
+# It builds for ten minutes or more, and then measures for two.
+set -eu
+cd "$(dirname "$0")/../.."
+export CARGO_TARGET_DIR=target
+servers="cargo build --package benchmark-servers --example servers"
+# As `make sweep` builds a stage, in every commit that has this script.
+in_one_piece="--config profile.dev.package.benchmark-servers.codegen-units=1"
+
+earlier=
+if [ $# -gt 0 ]; then
+    commit=$(git rev-parse --quiet --verify --short "$1^{commit}") || { echo "there is no commit $1" >&2; exit 1; }
+    tree=target/benchmarks/$commit
+    mkdir -p "$tree/workbench/benchmarks"
+    git archive "$commit" | tar -x -C "$tree"
+    cp -Rp workbench/benchmarks/servers "$tree/workbench/benchmarks"
+    git show "$commit:Cargo.toml" | sed 's|^members = \[|&"workbench/benchmarks/servers",|' >"$tree/Cargo.toml"
+    flags=
+    [ -f "$tree/common/src/disk.rs" ] || flags=--no-default-features
+    [ ! -f "$tree/workbench/benchmarks/run.sh" ] || flags=$in_one_piece
+    (cd "$tree" && $servers $flags)
+    earlier=$commit=$tree/target/debug/examples/servers
+fi
+
+$servers $in_one_piece
+$servers --profile sweep
+RUSTFLAGS="--cfg madsim" cargo build --release --manifest-path workbench/benchmarks/peers/Cargo.toml --target-dir target/benchmarks
+
+target/benchmarks/release/in-turns $earlier sweep=target/debug/examples/servers "long sweep=target/sweep/examples/servers"
