@@ -100,6 +100,7 @@ struct ReplyBody<'a> {
 #[derive(Debug)]
 pub struct Services {
     states: BTreeMap<Service, Box<dyn StateMachine>>,
+    keys: usize,
     /// How many compare-and-sets failed because the value was another.
     pub failed_comparisons: usize,
 }
@@ -108,12 +109,12 @@ impl Services {
     /// The services at the beginning of a run. What is left to chance in them is drawn from `seed`.
     pub fn new(seed: u64) -> Services {
         let states = Service::ALL.into_iter().map(|service| (service, service.start(seed)));
-        Services { states: states.collect(), failed_comparisons: 0 }
+        Services { states: states.collect(), keys: 0, failed_comparisons: 0 }
     }
 
     /// How many keys they hold.
     pub fn keys(&self) -> usize {
-        self.states.values().map(|state| state.keys()).sum()
+        self.keys
     }
 
     /// Carries out a request that a service gets from `src`, and gives the body of the reply. There is
@@ -125,7 +126,10 @@ impl Services {
         request: &RawValue,
     ) -> Option<Box<RawValue>> {
         let request = Fields::read(request.get()).ok()?;
-        let reply = self.states.get_mut(&service)?.answer(src, &request)?;
+        let state = self.states.get_mut(&service)?;
+        let others = self.keys - state.keys();
+        let reply = state.answer(src, &request)?;
+        self.keys = others + state.keys();
         let has_failed = matches!(reply, Reply::Error { code: ErrorCode::PreconditionFailed, .. });
         self.failed_comparisons += usize::from(has_failed);
         to_raw_value(&ReplyBody { reply, in_reply_to: request.get("msg_id") }).ok()
