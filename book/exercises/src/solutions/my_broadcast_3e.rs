@@ -25,17 +25,11 @@ pub struct Server {
 #[derive(Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
-    Broadcast {
-        message: i64,
-    },
+    Broadcast { message: i64 },
     /// What nodes send each other.
-    Gossip {
-        messages: BTreeSet<i64>,
-    },
+    Gossip { messages: BTreeSet<i64> },
     Read,
-    Topology {
-        topology: BTreeMap<String, Vec<String>>,
-    },
+    Topology { topology: BTreeMap<String, Vec<String>> },
 }
 
 #[derive(Serialize, Deserialize)]

@@ -30,17 +30,11 @@ pub enum Request {
 #[derive(Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
-    SendOk {
-        offset: usize,
-    },
+    SendOk { offset: usize },
     /// Offsets and messages.
-    PollOk {
-        msgs: BTreeMap<String, Vec<(usize, u64)>>,
-    },
+    PollOk { msgs: BTreeMap<String, Vec<(usize, u64)>> },
     CommitOffsetsOk,
-    ListCommittedOffsetsOk {
-        offsets: BTreeMap<String, usize>,
-    },
+    ListCommittedOffsetsOk { offsets: BTreeMap<String, usize> },
 }
 
 impl Handler for Server {
@@ -96,10 +90,7 @@ impl Server {
     }
 
     /// The offsets of each leader's keys.
-    fn by_leader(
-        &self,
-        offsets: BTreeMap<String, usize>,
-    ) -> BTreeMap<&str, BTreeMap<String, usize>> {
+    fn by_leader(&self, offsets: BTreeMap<String, usize>) -> BTreeMap<&str, BTreeMap<String, usize>> {
         let mut groups = BTreeMap::<_, BTreeMap<_, _>>::new();
         for (key, offset) in offsets {
             groups.entry(self.leader(&key)).or_default().insert(key, offset);

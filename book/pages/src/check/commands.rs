@@ -32,7 +32,8 @@ pub fn faults(parts: &[Part], earlier: &str, repository: &Repository) -> Vec<Fau
         }
         for variable in [Variable::Stage, Variable::Challenge, Variable::From] {
             let Some(value) = command.get(variable) else { continue };
-            if !stages.contains(&value) && !own.contains(value) {
+            let is_commit = command.goal() == Goal::BenchSweeps;
+            if !is_commit && !stages.contains(&value) && !own.contains(value) {
                 let (name, stages) = (variable.name(), stages.join(", "));
                 faults.push((
                     line,

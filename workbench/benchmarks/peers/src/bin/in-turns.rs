@@ -70,10 +70,15 @@ fn messages(names: &[&str], programs: &[&str], latency: u32) {
 }
 
 fn verdicts(names: &[&str], programs: &[&str]) {
-    println!("Verdicts per processor minute:");
+    // Not every commit can draw conditions. Without that, runs are longer, and fewer seeds will do.
+    let can_draw = sweep(programs[0], "echo", 1, "-w echo --draw")
+        .output()
+        .is_ok_and(|ended| ended.status.success());
+    println!("Verdicts per processor minute{}:", if can_draw { "" } else { ", with DRAW=no" });
     println!("{:20}{}", "", names.iter().map(|name| format!("{name:>17}")).collect::<String>());
     for (challenge, seeds) in CHALLENGES {
-        let flags = flags_of(challenge) + " --draw";
+        let (draw, seeds) = if can_draw { (" --draw", seeds) } else { ("", seeds / 6) };
+        let flags = flags_of(challenge) + draw;
         let timed = in_turns(
             programs.iter().map(|program| sweep(program, challenge, seeds, &flags)).collect(),
         );
