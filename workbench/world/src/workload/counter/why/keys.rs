@@ -1,6 +1,7 @@
 //! The keys of services that nodes count with: what they held, who changed them, and what each node knew of them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::iter;
 
 use super::adds::{Add, Adds};
 use super::clue::Clue;
@@ -169,7 +170,13 @@ impl Keys {
                 changes.iter().map(|change| change.difference().filter(|_| is_seen(change)));
             let added = added.try_fold(0_i64, |sum, change| sum.checked_add(change?));
             let of_keys = changes.iter().filter(|change| keys.contains(&change.key));
-            let overwritten = of_keys.filter_map(|change| self.overwritten(node, change, adds));
+            // Both are in the order of time, so only a few adds matter to each change.
+            let (mut later, mut open) = (adds.iter().copied().peekable(), vec![]);
+            let overwritten = of_keys.filter_map(|change| {
+                open.extend(iter::from_fn(|| later.next_if(|add| add.asked <= change.at)));
+                open.retain(|add| add.is_open(change.at, change.at));
+                self.overwritten(node, change, &open)
+            });
             let unstored = self.unstored(node, service, changes, adds);
             Account { node, adds, added, losses: overwritten.collect(), reasons: vec![unstored] }
         });
@@ -188,7 +195,9 @@ impl Keys {
         if open().any(|add| value.checked_add(add.delta) == Some(wrote)) {
             return None;
         }
-        let known = self.known.get(node)?.get(key)?.iter().rev();
+        let (known, first) = (self.known.get(node)?.get(key)?, open().next()?.asked);
+        let known = known[..known.partition_point(|known| known.at <= *sent)].iter().rev();
+        let known = known.take_while(|known| known.at >= first);
         let mut read = known.filter(|known| !known.wrote && known.told <= *sent);
         let (read, read_at) = read.find_map(|known| {
             let read = known.value.filter(|read| *read != value)?;
