@@ -47,6 +47,12 @@ pub mod run {
 pub mod workload {
     pub use world::workload::*;
 
+    /// What the clients of a run ask.
+    pub mod session {
+        pub use world::workload::client::{Misfit, is_ready};
+        pub use world::workload::session::*;
+    }
+
     /// What the workloads share whose clients hand values to the cluster and read them back.
     pub mod values {
         pub use world::record::journal::Fate as CopyFate;

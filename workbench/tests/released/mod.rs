@@ -4,6 +4,7 @@
 //! the first two have lost most of their messages, and the first one some operations: their counts are those of the rest.
 
 mod damaged;
+mod names;
 mod other_forms;
 mod seeds;
 
