@@ -116,16 +116,17 @@ build:
 # Readers' own stages are tested one at a time: one that does not compile yet must not stop the others.
 tested_packages := --workspace --exclude browser-tests $$($(make_program) --exclusions)
 tested_stage := $(patsubst %/,%,$(if $(filter STAGE,$(typed_names)),$(STAGE),$(MODULE)))
-not_optimised := $(foreach name,world runner,--config profile.dev.package.workbench-$(name).opt-level=0)
+optimised := workbench-world workbench-runner
+not_optimised := $(foreach name,$(optimised),--config profile.dev.package.$(name).opt-level=0)
 test:
 	@$(pass_on)
 ifneq ($(tested_stage),)
 	$(CARGO) test --no-fail-fast --lib --test '*' --package $(tested_stage)
 else
-# Unit tests take seconds without the optimiser, and a workbench optimised for them alone a minute. If one
-# fails, the others are run all the same. The tests named PAGE.md come after those that accept what pages show.
-	$(CARGO) test --no-fail-fast --lib $(not_optimised) $(tested_packages); failed=$$?; \
-	$(CARGO) test --no-fail-fast --test '*' $(tested_packages) -- --skip .md || failed=$$?; \
+# The unit tests of two crates take seconds without the optimiser, and optimising them a minute. If a test fails, the
+# others are run all the same. The tests named PAGE.md come after those that accept what pages show.
+	$(CARGO) test --no-fail-fast $(optimised:%=--package %) $(not_optimised) --features common/transcript; failed=$$?; \
+	$(CARGO) test --no-fail-fast --tests $(tested_packages) $(optimised:%=--exclude %) -- --skip .md || failed=$$?; \
 	$(CARGO) test --no-fail-fast --test book $(tested_packages) && \
 	$(CARGO) test --no-fail-fast --doc $(tested_packages) && exit $$failed
 	@echo "Not tested here: how pages look in a browser. \`make test-browser\` does that."

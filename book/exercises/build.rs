@@ -54,7 +54,7 @@ fn generate_mutations() -> Result<(), String> {
         );
     }
     let generated = format!(
-        "{modules}\n/// Every mutation, by name.\npub const ALL: &[Mutation] = &[\n{list}];\n"
+        "{modules}\n/// Every mutation, by name.\npub static ALL: &[Mutation] = &[\n{list}];\n"
     );
     write("mutations.rs", &generated)
 }
@@ -77,7 +77,7 @@ fn generate_pauses() -> Result<(), String> {
         let _ = writeln!(list, "Paused {{ millis: {pause}, program: {program} }},");
     }
     let list =
-        format!("\n/// Every pause, shortest first.\npub const ALL: &[Paused] = &[\n{list}];\n");
+        format!("\n/// Every pause, shortest first.\npub static ALL: &[Paused] = &[\n{list}];\n");
     write("pauses.rs", &(modules + &list))
 }
 

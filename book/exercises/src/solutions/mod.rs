@@ -30,8 +30,8 @@ macro_rules! solutions {
     ($($module:ident, $name:literal from $from:literal $(with $flags:literal)?: $($snapshot:literal $run:literal)*;)*) => {
         $(#[allow(missing_docs)] pub mod $module;)*
 
-        /// Every solution.
-        pub const ALL: &[Solution] = &[$(Solution {
+        /// Every solution. A static: the servers of a constant are compiled again by each crate that uses it.
+        pub static ALL: &[Solution] = &[$(Solution {
             name: $name,
             from: $from,
             flags: concat!($($flags)?),

@@ -27,17 +27,11 @@ pub enum Request {
 #[derive(Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {
-    SendOk {
-        offset: usize,
-    },
+    SendOk { offset: usize },
     /// Offsets and messages.
-    PollOk {
-        msgs: BTreeMap<String, Vec<(usize, u64)>>,
-    },
+    PollOk { msgs: BTreeMap<String, Vec<(usize, u64)>> },
     CommitOffsetsOk,
-    ListCommittedOffsetsOk {
-        offsets: BTreeMap<String, usize>,
-    },
+    ListCommittedOffsetsOk { offsets: BTreeMap<String, usize> },
 }
 
 /// What the node asks the store.

@@ -53,13 +53,9 @@ pub enum Kind {
 #[derive(Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {
-    Txn {
-        txn: Vec<Operation>,
-    },
+    Txn { txn: Vec<Operation> },
     /// What nodes send each other.
-    Copy {
-        writes: Vec<Write>,
-    },
+    Copy { writes: Vec<Write> },
 }
 
 #[derive(Serialize, Deserialize)]

@@ -8,7 +8,9 @@
 #![expect(clippy::print_stdout, reason = "a benchmark speaks to people")]
 
 mod alone;
-#[path = "../../../../book/exercises/src/solutions"]
+// The book has its own line width.
+#[rustfmt::skip]
+#[path = "../../../../../book/exercises/src/solutions"]
 mod solutions {
     pub mod lossy_counter;
     pub mod my_counter;
