@@ -33,4 +33,3 @@ pub use released::{
 pub use runner::{cluster, console};
 pub use simulation::stage::{Simulated, Stage};
 pub use world::{edn, endpoint, error, json_key, names, network, plan, random, service, time};
-use world::{fields, numbers, text};

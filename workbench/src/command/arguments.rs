@@ -5,11 +5,11 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use clap::Parser;
+use world::error::Error;
+use world::plan::scenario::ScenarioFile;
 
 use super::exit::{exit, usage_error};
-use crate::error::Error;
 use crate::options::{Options, check_words};
-use crate::plan::scenario::ScenarioFile;
 
 /// Parses the command line of this process, whose first argument is the name of a command.
 ///

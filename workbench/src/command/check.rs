@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use runner::console::Console;
+use world::error::Error;
 
 use super::exit::print;
 use crate::conduct::judge_again;
-use crate::console::Console;
-use crate::error::Error;
 
 /// Judges a run again, from the files in its folder (Maelstrom: analyze)
 #[derive(Args)]

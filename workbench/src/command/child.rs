@@ -7,8 +7,7 @@ use std::process::{ExitStatus, Stdio};
 use rustix::process::{Pid, Signal, kill_process_group};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::Command;
-
-use crate::error::Error;
+use world::error::Error;
 
 /// What a program wrote, and how it ended.
 #[derive(Debug)]

@@ -6,14 +6,14 @@ use std::process::ExitCode;
 
 use clap::Args;
 use indicatif::ProgressBar;
+use runner::console::{print_stderr, progress_bar};
 use workbench_make::build::SIMULATION_PREFIX;
+use world::error::Error;
+use world::numbers::whole;
 
 use super::exit::{exit, print, usage_error};
 use super::runtime::until_ctrl_c;
 use super::stage_program::StageProgram;
-use crate::console::{print_stderr, progress_bar};
-use crate::error::Error;
-use crate::numbers::whole;
 use crate::options::{Options, with_seed};
 use crate::simulation::comparison::{ComparedStage, Comparison};
 

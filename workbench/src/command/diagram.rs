@@ -4,15 +4,15 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use world::error::Error;
+use world::time::Time;
 
-use crate::error::Error;
 use crate::finished::FinishedRun;
 use crate::output::run_info::RunInfo;
 use crate::output::whole_run::read_with_whole_journal;
 use crate::report::diagram::{busiest_window, diagram};
 use crate::report::message_window::{MessageWindow, Subject, Window};
 use crate::store::Store;
-use crate::time::Time;
 
 /// Draws part of a run as a space-time diagram: an SVG on stdout
 #[derive(Debug, Args)]

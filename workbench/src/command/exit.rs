@@ -2,11 +2,11 @@
 
 use std::process::ExitCode;
 
-use super::maelstrom::instead_of;
-use crate::console::print_stderr;
-use crate::error::{Error, WRONG_ARGUMENTS};
+pub use runner::console::print;
+use runner::console::print_stderr;
+use world::error::{Error, WRONG_ARGUMENTS};
 
-pub use crate::console::print;
+use super::maelstrom::instead_of;
 
 /// The widest that help may be.
 pub const HELP_WIDTH: usize = 80;

@@ -2,14 +2,14 @@
 //!
 //! Each question gets a process of its own, because only the end of its process stops a node that blocks.
 
-use std::io;
-use std::thread;
 use std::time::Duration;
+use std::{io, thread};
+
+use runner::cluster::tasks::Program;
+use runner::console::print_stderr;
+use world::error::{Error, NO_VERDICT};
 
 use super::own_stdout::OwnStdout;
-use crate::cluster::tasks::Program;
-use crate::console::print_stderr;
-use crate::error::{Error, NO_VERDICT};
 use crate::lab::Question;
 
 /// How long an answer may take. A simulation notices a blocked node sooner, and names it.

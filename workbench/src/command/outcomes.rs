@@ -5,10 +5,10 @@ use std::io::{self, Write};
 use std::time::Duration;
 
 use clap::Args;
+use runner::cluster::tasks::Program;
+use world::error::Error;
 
 use super::own_stdout::OwnStdout;
-use crate::cluster::tasks::Program;
-use crate::error::Error;
 use crate::options::Options;
 use crate::simulation::sweep::{Next, Sweep};
 

@@ -5,10 +5,9 @@ use std::fs::File;
 use std::io::{self, Write};
 use std::os::fd::AsFd;
 
+use runner::console::print_to;
 use rustix::stdio::dup2_stdout;
-
-use crate::console::print_to;
-use crate::error::Error;
+use world::error::Error;
 
 /// While this exists, what simulated servers print to stdout is dropped.
 #[derive(Debug)]
@@ -27,7 +26,7 @@ impl OwnStdout {
         take().map_err(|source| Error::System { doing: "redirect stdout".into(), source })
     }
 
-    /// Prints text without colours, as [`print`](crate::console::print) does.
+    /// Prints text without colours, as [`print`](runner::console::print) does.
     pub fn print(&self, text: &str) -> Result<(), Error> {
         print_to(&self.0, text)
     }

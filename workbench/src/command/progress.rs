@@ -9,16 +9,16 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use runner::console::{print, progress_bar};
 use workbench_make::build::simulation_of;
 use workbench_make::{Goal, Invocation, Variable};
+use world::error::Error;
+use world::numbers::whole;
+use world::text::{counted, truncate, wrap};
 
 use super::runtime::until_ctrl_c;
 use super::stage_program::{EXAMPLES, StageProgram};
 use crate::challenge::{Challenge, read_challenges, read_flags, stages_for, watch_command};
-use crate::console::{print, progress_bar};
-use crate::error::Error;
-use crate::numbers::whole;
-use crate::text::{counted, truncate, wrap};
 
 /// How much of the reason for a failure is shown.
 const MAX_REASON_CHARS: usize = 60;

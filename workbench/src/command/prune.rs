@@ -1,18 +1,17 @@
 //! `workbench prune`: removes the oldest runs and sweeps from a store.
 
-use std::fs;
-use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use clap::{Args, ValueEnum};
+use runner::console::print_stderr;
+use world::error::Error;
+use world::workload::WorkloadKind;
 
-use crate::console::print_stderr;
-use crate::error::Error;
 use crate::options::Options;
 use crate::report::index::update_index;
 use crate::store::{self, Store, sub_folders};
-use crate::workload::WorkloadKind;
 
 /// A store of more than a gigabyte gets a hint to prune it.
 const LARGE_BYTES: u64 = 1_000_000_000;

@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use runner::console;
+use world::error::Error;
 
 use super::browser;
-use crate::console;
-use crate::error::Error;
 use crate::report::REPORT;
 use crate::report::draw::render_report;
 use crate::report::index::INDEX;

@@ -2,10 +2,9 @@
 
 use std::future::Future;
 
+use runner::run::ctrl_c::CtrlC;
 use tokio::runtime::Builder;
-
-use crate::error::Error;
-use crate::run::ctrl_c::CtrlC;
+use world::error::Error;
 
 /// Runs a command to its end, on this thread.
 pub fn block_on<T>(command: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {

@@ -3,9 +3,8 @@
 use std::fmt;
 
 use clap::Args;
-
-use crate::checker::Verdict;
-use crate::text::{counted, listed};
+use world::checker::Verdict;
+use world::text::{counted, listed};
 
 /// How a run can end, best first.
 const ENDINGS: [Option<Verdict>; 4] =

@@ -1,21 +1,21 @@
 //! The `shrink` command of a stage's `simulate` example: from a run that fails to the smallest one that does.
 
 use clap::Args;
+use runner::cluster::tasks::Program;
+use runner::console::{print_stderr, progress_bar};
+use runner::run::ctrl_c::CtrlC;
 use tokio::time::Instant;
+use world::checker::Verdict;
+use world::error::Error;
+use world::text::{counted, wrap};
 
 use super::own_stdout::OwnStdout;
 use super::series::NoTestCount;
-use crate::checker::Verdict;
-use crate::cluster::tasks::Program;
-use crate::console::{print_stderr, progress_bar};
-use crate::error::Error;
 use crate::options::Options;
-use crate::run::ctrl_c::CtrlC;
 use crate::simulation::caveat::caveats;
 use crate::simulation::judge_run;
 use crate::simulation::shrink::{MAX_RUNS, MAX_TIME, shrink};
 use crate::simulation::sweep::judge_seed;
-use crate::text::{counted, wrap};
 
 /// Finds the smallest run that fails as this one does, and simulates it
 #[derive(Args)]

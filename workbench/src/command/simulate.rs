@@ -5,6 +5,12 @@ use std::sync::Arc;
 
 use clap::{Args, Parser};
 use common::Handler;
+use runner::cluster::Cluster;
+use runner::cluster::tasks::{Program, Tasks};
+use runner::console::{Console, print_stderr};
+use runner::run::ctrl_c::CtrlC;
+use world::checker::Verdict;
+use world::error::Error;
 
 use super::arguments::parse;
 use super::exit::{HELP_WIDTH, exit, print_and_exit};
@@ -15,14 +21,8 @@ use super::prune::{PruneArguments, print_hint};
 use super::series::NoTestCount;
 use super::shrink::ShrinkArguments;
 use super::sweep::SweepArguments;
-use crate::checker::Verdict;
-use crate::cluster::Cluster;
-use crate::cluster::tasks::{Program, Tasks};
 use crate::conduct::run_and_judge::{no_verdict, run_and_judge};
-use crate::console::{Console, print_stderr};
-use crate::error::Error;
 use crate::options::Options;
-use crate::run::ctrl_c::CtrlC;
 use crate::simulation::caveat::{Caveat, compare};
 use crate::simulation::{check_server, in_virtual_time};
 use crate::store::Store;

@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 
 use tokio::process::Command;
 use workbench_make::build::{Build, Profile, simulation_of};
+use world::error::{Error, WRONG_ARGUMENTS};
 
 use super::child::{self, Finished};
-use crate::error::{Error, WRONG_ARGUMENTS};
 use crate::output::seed_outcome::SeedOutcome;
 
 /// The folder in which cargo puts examples, unless its settings name another.

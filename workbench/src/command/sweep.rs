@@ -5,32 +5,32 @@ use std::io::{self, IsTerminal, Write};
 use std::time::Duration;
 
 use clap::Args;
+use runner::cluster::tasks::Program;
+use runner::console::{self, Console, print_stderr, progress_bar};
+use runner::run::ctrl_c::CtrlC;
 use tokio::time::Instant;
+use world::error::Error;
+use world::numbers::whole;
+use world::record::journal::Journal;
+use world::text::{counted, wrap};
 
 use super::own_stdout::OwnStdout;
 use super::prune::print_hint;
 use super::series::NoTestCount;
-use crate::cluster::tasks::Program;
 use crate::conduct::{conclude, draw_page};
-use crate::console::{self, Console, print_stderr, progress_bar};
-use crate::error::Error;
 use crate::finished::{FinishedRun, KeptJournal};
-use crate::numbers::whole;
 use crate::options::Options;
 use crate::output::rows::Rows;
 use crate::output::seed_outcome::SeedOutcome;
 use crate::output::sweep_info::{SWEEP, SweepInfo};
 use crate::output::tally::{SmallestRun, Tally};
-use crate::record::journal::Journal;
 use crate::report::index::update_index;
 use crate::report::sweep::{EXAMPLE, render_sweep};
-use crate::run::ctrl_c::CtrlC;
 use crate::simulation::caveat::{Caveat, caveats};
 use crate::simulation::shrink::shrink_briefly;
 use crate::simulation::sweep::{Next, OrderedSweep, Sweep};
 use crate::simulation::{check_server, judge_run, simulate_with_logs};
 use crate::store::Store;
-use crate::text::{counted, wrap};
 
 /// Simulates many runs, on all cores, and sums up
 #[derive(Args)]

@@ -4,21 +4,21 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use clap::Args;
+use runner::cluster::Cluster;
+use runner::cluster::processes::{Folders, Processes};
+use runner::cluster::program::NodeCommand;
+use runner::cluster::watchdog::Watchdog;
+use runner::console::Console;
+use runner::run::ctrl_c::CtrlC;
+use world::error::Error;
+use world::numbers::whole;
 
 use super::exit::print;
 use super::prune::print_hint;
 use super::runtime::block_on;
 use super::series::RunSeries;
-use crate::cluster::Cluster;
-use crate::cluster::processes::{Folders, Processes};
-use crate::cluster::program::NodeCommand;
-use crate::cluster::watchdog::Watchdog;
 use crate::conduct::run_and_judge::run_and_judge;
-use crate::console::Console;
-use crate::error::Error;
-use crate::numbers::whole;
 use crate::options::Options;
-use crate::run::ctrl_c::CtrlC;
 use crate::store::Store;
 
 /// Runs a program as the nodes of a cluster, and judges it

@@ -3,13 +3,13 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use world::error::Error;
+use world::time::Time;
 
-use crate::error::Error;
 use crate::output::whole_run::read_with_whole_journal;
 use crate::report::message_window::{MessageWindow, Window};
 use crate::report::replay::trace::trace;
 use crate::store::Store;
-use crate::time::Time;
 
 /// Writes the trace of a run to stdout: what the replay player plays
 #[derive(Args)]

@@ -4,23 +4,23 @@ use std::io::Write;
 use std::panic::resume_unwind;
 use std::sync::Arc;
 
+use runner::cluster::Cluster;
+use runner::cluster::watchdog::Watchdog;
+use runner::console::{self, Console, print};
+use runner::run::ctrl_c::CtrlC;
+use runner::run::{RunInputs, run};
 use tokio::task::spawn_blocking;
+use world::checker::Verdict;
+use world::error::Error;
+use world::record::journal::Journal;
+use world::record::recording::Recording;
 
 use super::{conclude, print_what_is_left};
-use crate::checker::Verdict;
-use crate::cluster::Cluster;
-use crate::cluster::watchdog::Watchdog;
-use crate::console::{self, Console, print};
-use crate::error::Error;
 use crate::finished::{FinishedRun, KeptJournal};
 use crate::options::Options;
 use crate::output::panics::panics;
 use crate::output::print::render_no_verdict;
-use crate::record::journal::Journal;
-use crate::record::recording::Recording;
 use crate::report::index::update_index;
-use crate::run::ctrl_c::CtrlC;
-use crate::run::{RunInputs, run};
 use crate::store::Store;
 
 /// The most planned operations of a run that leaves a scenario: a longer file is not for people.

@@ -3,20 +3,20 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use world::checker::Targets;
+use world::error::Error;
+use world::names::NodeNames;
+use world::network::faults::{MessageFault, MessagePlace};
+use world::network::partition::Partition;
+use world::plan::generator::Assignment;
+use world::plan::node_faults::NodeFault;
+use world::plan::scenario::{Action, DEFAULT_SEED, Scenario, ScenarioFile, Step, render};
+use world::record::outages::Verb;
+use world::time::Time;
 
 use super::limits;
 use super::step::{Intervention, LabStep, Links};
-use crate::checker::Targets;
-use crate::error::Error;
-use crate::names::NodeNames;
-use crate::network::faults::{MessageFault, MessagePlace};
-use crate::network::partition::Partition;
 use crate::options::{Concurrency, Options};
-use crate::plan::generator::Assignment;
-use crate::plan::node_faults::NodeFault;
-use crate::plan::scenario::{Action, DEFAULT_SEED, Scenario, ScenarioFile, Step, render};
-use crate::record::outages::Verb;
-use crate::time::Time;
 
 /// The latency of a new experiment if its challenge has none. Without one, no message is ever in flight.
 const LATENCY: Duration = Duration::from_millis(100);

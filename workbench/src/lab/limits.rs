@@ -1,8 +1,9 @@
 //! How large an experiment may be. A link can hold any experiment, and opening it runs it.
 
-use crate::error::Error;
+use world::error::Error;
+use world::plan::scenario::Scenario;
+
 use crate::options::Options;
-use crate::plan::scenario::Scenario;
 
 const MAX_NODES: usize = 25;
 const MAX_WORKERS: usize = 200;

@@ -1,10 +1,10 @@
 //! What a cluster has promised, in words.
 
 use clap::ValueEnum;
+use world::checker::Availability;
+use world::text::joined;
 
-use crate::checker::Availability;
 use crate::options::Options;
-use crate::text::joined;
 
 /// What must hold in a run with these options, in a few sentences.
 pub fn promise(options: &Options) -> String {

@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
+use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tokio::time::Instant;
+use world::error::Error;
 
 use super::experiment::Prepared;
 use super::{Experiment, LabRun, LabStep, LabVerdict, limits, run};
-use crate::cluster::tasks::Program;
-use crate::error::Error;
 use crate::options::Options;
 use crate::simulation::finish_run;
 use crate::simulation::shrink::{Case, shrink};

@@ -3,25 +3,25 @@
 use std::collections::BTreeMap;
 use std::io::{self, Cursor};
 
+use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
+use world::checker::Verdict;
+use world::error::Error;
+use world::record::history::{Event, Kind};
+use world::text::{joined, listed, truncate};
+use world::time::Time;
 
 use super::experiment::{Experiment, Prepared};
 use super::limits::MAX_MESSAGES;
 use super::promise::promise;
-use crate::checker::Verdict;
-use crate::cluster::tasks::Program;
-use crate::error::Error;
 use crate::finished::FinishedRun;
 use crate::output::run_info::RunInfo;
-use crate::record::history::{Event, Kind};
 use crate::report::message_window::{MessageWindow, Window};
 use crate::report::page::verdict::VerdictWords;
 use crate::report::replay::trace::{in_order, trace};
 use crate::simulation::caveat::compare;
 use crate::simulation::finish_run;
-use crate::text::{joined, listed, truncate};
-use crate::time::Time;
 
 /// How many broken promises are explained.
 const EXPLAINED: usize = 3;

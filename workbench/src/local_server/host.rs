@@ -4,7 +4,7 @@ use std::fmt::{self, Display};
 use std::net::{Ipv4Addr, Ipv6Addr};
 use std::str::FromStr;
 
-use crate::error::Error;
+use world::error::Error;
 
 /// The name or address of a machine, without a port, as browsers write it: in lower case, an IPv6 address in
 /// brackets.

@@ -16,11 +16,12 @@ use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::sync::Arc;
 use std::thread;
 
+use world::error::Error;
+
 pub use self::answer::WebAnswer;
 use self::connection::{Change, Site};
 use self::guard::Guard;
 pub use self::host::HostName;
-use crate::error::Error;
 
 /// A server on 127.0.0.1.
 pub struct LocalServer {

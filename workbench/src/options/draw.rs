@@ -10,13 +10,13 @@ use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 use rand::RngExt;
 use rand::rngs::StdRng;
+use world::checker::Availability;
+use world::network::Distribution::{self, Exponential, Spiky, Uniform};
+use world::random;
+use world::text::{counted, joined};
+use world::workload::WorkloadKind;
 
 use super::{Concurrency, MAX_WORKERS, Options};
-use crate::checker::Availability;
-use crate::network::Distribution::{self, Exponential, Spiky, Uniform};
-use crate::random;
-use crate::text::{counted, joined};
-use crate::workload::WorkloadKind;
 
 /// Whether seeds draw their conditions.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -2,10 +2,11 @@
 
 use std::path::Path;
 
-use crate::error::Error;
+use world::error::Error;
+use world::text::{counted, listed};
+
 use crate::options::settings::given;
 use crate::options::{Drawing, MAX_WORKERS, Options};
-use crate::text::{counted, listed};
 
 impl Options {
     /// Fails, and says why, if a flag that Maelstrom does not have has no effect, or if the scenario is wrong.

@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 use rand::RngExt;
+use world::plan::node_faults::NodeNemesis;
+use world::plan::scenario::Action;
+use world::random;
+use world::record::outages::OutageKind;
+use world::time::Time;
 
 use super::Options;
 use super::draw::pick;
-use crate::plan::node_faults::NodeNemesis;
-use crate::plan::scenario::Action;
-use crate::random;
-use crate::record::outages::OutageKind;
-use crate::time::Time;
 
 /// A fault that the nemesis can inject (`--nemesis`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]

@@ -6,8 +6,7 @@
 use clap::error::ErrorKind;
 use clap::{Command, Error};
 use common::is_invisible;
-
-use crate::text::escape_control;
+use world::text::escape_control;
 
 /// Fails, and says what to write, if one of these words is not what it looks like: a flag of that command, or the
 /// value of one. What follows `--` is the node's, and may be anything.

@@ -24,17 +24,16 @@ use names::Name;
 pub(crate) use reproduce::with_seed;
 use runner::run::RunSettings;
 use serde::Serialize;
-
-use crate::checker::{Availability, Targets};
-use crate::error::Error;
-use crate::names::NodeNames;
-use crate::network::{Conditions, Distribution};
-use crate::numbers::{fraction, give, interval, millis, rate, seconds, whole};
-use crate::plan::scenario::{Scenario, ScenarioFile, Setting};
-use crate::plan::{Draw, Plan};
-use crate::text::counted;
-use crate::workload::broadcast::topology::Topology;
-use crate::workload::{Session, SessionOptions, WorkloadKind, WorkloadOptions};
+use world::checker::{Availability, Targets};
+use world::error::Error;
+use world::names::NodeNames;
+use world::network::{Conditions, Distribution};
+use world::numbers::{fraction, give, interval, millis, rate, seconds, whole};
+use world::plan::scenario::{Scenario, ScenarioFile, Setting};
+use world::plan::{Draw, Plan};
+use world::text::counted;
+use world::workload::broadcast::topology::Topology;
+use world::workload::{Session, SessionOptions, WorkloadKind, WorkloadOptions};
 
 /// The flags of a run. Names, units and defaults are Maelstrom's.
 ///

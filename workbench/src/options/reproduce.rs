@@ -4,9 +4,9 @@ use std::fmt;
 use std::path::Path;
 
 use workbench_make::{Goal, Invocation, Variable};
+use world::text::quoted;
 
 use super::Options;
-use crate::text::quoted;
 
 impl Options {
     /// The command that finds the smallest run that fails as the simulated run with that seed does.

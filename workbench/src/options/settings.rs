@@ -6,10 +6,10 @@ use std::time::Duration;
 use clap::{Arg, Args, Command};
 use serde::{Serialize, Serializer};
 use serde_json::Value as Json;
+use world::error::Error;
+use world::plan::scenario::{DEFAULT_SEED, Scenario, ScenarioFile, render};
 
-use crate::error::Error;
 use crate::options::{Drawing, Options};
-use crate::plan::scenario::{DEFAULT_SEED, Scenario, ScenarioFile, render};
 
 /// Something has to be asked for a command line to be complete.
 const ANY_WORKLOAD: [&str; 2] = ["--workload", "echo"];

@@ -4,10 +4,10 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use clap::ValueEnum;
+use world::text::{counted, joined, plural};
 use world::workload::WorkloadKind;
 
 use super::seed_outcome::SeedOutcome;
-use crate::text::{counted, joined, plural};
 
 /// The runs of a sweep, in groups.
 #[derive(Debug, Default)]

@@ -2,9 +2,10 @@
 
 use std::io::{BufRead, Read};
 
-use crate::names::NodeNames;
+use world::names::NodeNames;
+use world::text::counted;
+
 use crate::store::Store;
-use crate::text::counted;
 
 /// How much of a node's log is searched, in bytes.
 const MAX_SEARCHED: u64 = 10_000_000;

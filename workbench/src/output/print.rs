@@ -3,13 +3,13 @@
 use std::path::Path;
 
 use anstyle::Style;
+use world::error::Error;
+use world::text::wrap;
+use world::workload::{Explanation, Results};
 
 use super::rows::Rows;
 use super::run_info::RunInfo;
 use super::summary::{outage_entry, panic_entry, summary};
-use crate::error::Error;
-use crate::text::wrap;
-use crate::workload::{Explanation, Results};
 
 /// The text, including line ends. `store` is the path of the store to print, and `report` that of the
 /// page, if there is one. The verdict has the colours of `style`.

@@ -8,17 +8,17 @@ use common::{ErrorCode, excerpt};
 use serde::{Deserialize, Deserializer};
 use serde_json::Value as Json;
 use serde_json::value::RawValue;
+use world::error::Error;
+use world::fields::without_place;
 use world::json_file::read_list;
+use world::json_key::JsonValue;
+use world::names::NodeNames;
+use world::record::history::{Failure, History, Kind, OperationId, Value};
+use world::time::Time;
+use world::workload::WorkloadKind;
 
 use super::upgrade;
-use crate::error::Error;
-use crate::fields::without_place;
-use crate::json_key::JsonValue;
-use crate::names::NodeNames;
-use crate::record::history::{Failure, History, Kind, OperationId, Value};
 use crate::store::Store;
-use crate::time::Time;
-use crate::workload::WorkloadKind;
 
 /// What the nemesis does.
 const NEMESIS: [&str; 6] =

@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Display, Write};
 
-use crate::text::wrap;
+use world::text::wrap;
 
 /// The width of the column of labels.
 const LABELS: usize = 16;

@@ -5,22 +5,22 @@ use std::io;
 
 use serde::{Deserialize, Serialize};
 use workbench_make::Invocation;
+use world::checker::{Availability, Targets, Verdict};
+use world::error::Error;
 use world::json_file::{parse, read_text};
+use world::names::NodeNames;
+use world::record::history::History;
+use world::record::invalid_output::InvalidOutput;
+use world::record::journal::TrafficByKind;
+use world::record::outages::{Outage, outages};
+use world::record::partitions::PartitionRecord;
+use world::record::recording::Recording;
+use world::time::Time;
+use world::workload::{self, Input, Results, WorkloadKind, WorkloadOptions};
 
 use super::upgrade;
-use crate::checker::{Availability, Targets, Verdict};
-use crate::error::Error;
-use crate::names::NodeNames;
 use crate::options::Options;
-use crate::record::history::History;
-use crate::record::invalid_output::InvalidOutput;
-use crate::record::journal::TrafficByKind;
-use crate::record::outages::{Outage, outages};
-use crate::record::partitions::PartitionRecord;
-use crate::record::recording::Recording;
 use crate::store::Store;
-use crate::time::Time;
-use crate::workload::{self, Input, Results, WorkloadKind, WorkloadOptions};
 
 /// The facts of a run, as `run.json` has them, with keys in kebab case.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

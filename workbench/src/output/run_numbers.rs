@@ -1,13 +1,13 @@
 //! `summary.json`: the numbers of a judged run, few enough to be read of a thousand runs at once.
 
 use serde::{Deserialize, Serialize};
+use world::error::Error;
 use world::json_file::read_value;
+use world::workload::Results;
+use world::workload::values::Outcome;
 
 use super::upgrade;
-use crate::error::Error;
 use crate::store::Store;
-use crate::workload::Results;
-use crate::workload::values::Outcome;
 
 /// The name of the file.
 pub const SUMMARY: &str = "summary.json";

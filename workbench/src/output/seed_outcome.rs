@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use world::checker::Verdict;
+use world::network::partition::PartitionShape;
+use world::text::counted;
+use world::time::Time;
 
 use super::upgrade;
-use crate::checker::Verdict;
-use crate::network::partition::PartitionShape;
-use crate::text::counted;
-use crate::time::Time;
 
 /// How the run of one seed ended: a line of `runs.jsonl`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]

@@ -2,15 +2,16 @@
 
 use std::fmt::Display;
 
+use world::checker::{Availability, Failures, Verdict};
+use world::record::history::{Failure, with_reason};
+use world::record::invalid_output::{InvalidOutput, InvalidOutputOf};
+use world::record::journal::MessageCounts;
+use world::record::outages::{Outage, grouped};
+use world::record::partitions::PartitionRecord;
+use world::text::{MAX_LISTED, counted, cut, listed};
+use world::workload::Results;
+
 use super::rows::Rows;
-use crate::checker::{Availability, Failures, Verdict};
-use crate::record::history::{Failure, with_reason};
-use crate::record::invalid_output::{InvalidOutput, InvalidOutputOf};
-use crate::record::journal::MessageCounts;
-use crate::record::outages::{Outage, grouped};
-use crate::record::partitions::PartitionRecord;
-use crate::text::{MAX_LISTED, counted, cut, listed};
-use crate::workload::Results;
 
 /// How many kinds of bad replies are shown in full.
 const MAX_BAD_REPLIES: usize = 3;

@@ -5,14 +5,14 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 use workbench_make::Invocation;
+use world::error::Error;
 use world::json_file::read_value;
+use world::workload::WorkloadKind;
 
 pub use super::sweep_numbers::{Spread, SweepNumbers};
 use super::upgrade_sweep;
-use crate::error::Error;
 use crate::options::Options;
 use crate::store::Store;
-use crate::workload::WorkloadKind;
 
 /// The name of the file.
 pub const SWEEP: &str = "sweep.json";

@@ -4,14 +4,15 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use world::checker::Verdict;
+use world::error::NO_VERDICT;
+use world::text::counted;
+use world::workload::Paragraph;
+
 use super::groups::RunGroups;
 use super::rows::Rows;
 use super::seed_outcome::SeedOutcome;
 use super::sweep_numbers::{Spread, SweepNumbers};
-use crate::checker::Verdict;
-use crate::error::NO_VERDICT;
-use crate::text::counted;
-use crate::workload::Paragraph;
 
 /// How many ways to fail are listed.
 const MAX_LISTED: usize = 3;

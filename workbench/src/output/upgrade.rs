@@ -8,11 +8,11 @@ use std::io::{self, BufRead};
 
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
+use world::checker::Availability;
+use world::error::Error;
+use world::fields::without_place;
 use world::json_file::{read_list, read_value};
 
-use crate::checker::Availability;
-use crate::error::Error;
-use crate::fields::without_place;
 use crate::store::Store;
 
 /// Beyond the most nodes that a run could have. The reader of names refuses so many.
@@ -231,12 +231,13 @@ fn rename(object: &mut Json, names: &[(&str, &str)]) {
 mod tests {
     use std::fs;
 
+    use world::names::NodeNames;
+    use world::record::history::Value;
+    use world::workload::WorkloadKind;
+
     use super::*;
-    use crate::names::NodeNames;
     use crate::output::reread::read_stored_history;
     use crate::output::run_info::RunInfo;
-    use crate::record::history::Value;
-    use crate::workload::WorkloadKind;
 
     /// A run of the first version with that command, those results and that history.
     fn store(command: &str, results: &Json, history: &str) -> (tempfile::TempDir, Store) {

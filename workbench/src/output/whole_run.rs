@@ -1,13 +1,13 @@
 //! A stored run, read whole. Whatever is made of a stored run begins here, so that nothing is made of a damaged one.
 
+use world::error::Error;
 use world::json_file::expect;
+use world::record::history::History;
+use world::record::journal::count_messages;
 
 use super::reread::read_stored_history;
 use super::run_info::RunInfo;
 use super::run_numbers::RunNumbers;
-use crate::error::Error;
-use crate::record::history::History;
-use crate::record::journal::count_messages;
 use crate::store::Store;
 
 /// Reads what the run in `store` was and all of its history, and sees to it that its journal is whole.

@@ -2,6 +2,10 @@
 
 use std::io::{self, Write};
 
+use world::error::Error;
+use world::time::Time;
+use world::workload::Explanation;
+
 use super::REPORT;
 use super::diagram::{busiest_window, diagram};
 use super::message_window::{MessageWindow, Window};
@@ -10,11 +14,8 @@ use super::page::{Content, Diagram, page};
 use super::plots::plots;
 use super::replay::trace;
 use super::traffic::Traffic;
-use crate::error::Error;
 use crate::finished::FinishedRun;
 use crate::store::Store;
-use crate::time::Time;
-use crate::workload::Explanation;
 
 /// More messages than this are more than a page can replay, and than anybody looks at.
 pub(super) const MESSAGES: usize = 100_000;

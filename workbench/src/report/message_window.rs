@@ -3,17 +3,17 @@
 use std::collections::BTreeSet;
 use std::io::{self, BufRead};
 
+use world::endpoint::Endpoint;
+use world::error::Error;
+use world::record::journal::Fate;
 pub use world::record::message::Message;
 use world::record::message::{MessageRef, read_messages};
+use world::record::values_in::values_in;
+use world::time::Time;
 
-use crate::endpoint::Endpoint;
-use crate::error::Error;
 use crate::finished::FinishedRun;
 use crate::output::run_info::RunInfo;
-use crate::record::journal::Fate;
-use crate::record::values_in::values_in;
 use crate::store::Store;
-use crate::time::Time;
 
 /// A part of a run, from one moment to another.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

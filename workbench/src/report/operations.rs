@@ -3,11 +3,11 @@
 use std::fmt::Write;
 use std::time::Duration;
 
-use crate::names::NodeNames;
-use crate::record::history::{Event, Failure, History, Kind, Process, Value};
-use crate::record::value_set::ValueSet;
-use crate::text::prefix;
-use crate::time::Time;
+use world::names::NodeNames;
+use world::record::history::{Event, Failure, History, Kind, Process, Value};
+use world::record::value_set::ValueSet;
+use world::text::prefix;
+use world::time::Time;
 
 /// An operation of a client, or an act of the nemesis.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -2,14 +2,15 @@
 
 use std::io::{self, BufRead};
 
-use crate::endpoint::Endpoint;
+use world::endpoint::Endpoint;
+use world::record::journal::Fate;
+use world::record::message::{MessageRef, read_messages};
+use world::record::propagation::Propagation;
+use world::time::Time;
+use world::workload::WorkloadKind;
+
 use crate::output::run_info::RunInfo;
-use crate::record::journal::Fate;
-use crate::record::message::{MessageRef, read_messages};
-use crate::record::propagation::Propagation;
 use crate::report::ticks::round_up;
-use crate::time::Time;
-use crate::workload::WorkloadKind;
 
 /// The moments of something that happens to messages, as counts by stretch of time.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -7,14 +7,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use common::Mutex;
+use runner::cluster::tasks::Program;
 use runner::virtual_time::tells_sleep_from_waiting;
+use world::error::Error;
+use world::record::journal::{Journal, JournalLine};
+use world::text::truncate;
 
 use super::{InMemory, simulate, simulate_run};
-use crate::cluster::tasks::Program;
-use crate::error::Error;
 use crate::options::Options;
-use crate::record::journal::{Journal, JournalLine};
-use crate::text::truncate;
 
 /// What makes a simulated run say less about its server than it seems to.
 #[derive(Debug, Clone, PartialEq, Eq)]

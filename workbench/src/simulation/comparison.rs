@@ -4,10 +4,11 @@
 use std::collections::BTreeMap;
 use std::fmt::{Display, Write};
 
-use crate::checker::{Verdict, at_points};
-use crate::error::Error;
+use world::checker::{Verdict, at_points};
+use world::error::Error;
+use world::text::{counted, truncate, wrap};
+
 use crate::output::seed_outcome::SeedOutcome;
-use crate::text::{counted, truncate, wrap};
 
 /// How many of the seeds with different verdicts are listed.
 const MAX_LISTED_SEEDS: usize = 3;

@@ -13,23 +13,23 @@ use std::sync::Arc;
 
 use anstyle::Style;
 use common::Mutex;
+use runner::cluster::tasks::Program;
 pub use runner::virtual_time::in_virtual_time;
 use runner::virtual_time::{self, SimulatedRun};
+use world::error::Error;
+use world::plan::Plan;
+use world::record::journal::Journal;
+use world::record::recording::Recording;
+use world::time::Time;
+use world::workload::{Explanation, Results};
 
-use crate::cluster::tasks::Program;
-use crate::error::Error;
 use crate::finished::{FinishedRun, KeptJournal, judge};
 use crate::options::Options;
 use crate::output::print::{render_no_verdict, render_places, render_summary};
 use crate::output::run_info::RunInfo;
-use crate::plan::Plan;
-use crate::record::journal::Journal;
-use crate::record::recording::Recording;
 pub use crate::released::tally;
 use crate::report::REPORT;
 use crate::report::message_window::{MessageWindow, Window};
-use crate::time::Time;
-use crate::workload::{Explanation, Results};
 
 /// Simulates one run of `program`, and prints nothing. Gives the record, and why there can be no verdict
 /// if the run did not finish.

@@ -5,11 +5,11 @@ use std::ops::Deref;
 use std::path::Path;
 
 use common::Handler;
+use runner::cluster::tasks::Program;
+use world::plan::scenario::ScenarioFile;
 
 use crate::challenge::{Challenge, challenges_file, read_challenges};
-use crate::cluster::tasks::Program;
 use crate::options::Options;
-use crate::plan::scenario::ScenarioFile;
 use crate::simulation::{JudgedRun, judge_run};
 
 /// A stage and its challenge.

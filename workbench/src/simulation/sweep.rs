@@ -8,21 +8,21 @@ use std::thread;
 use std::time::Duration;
 
 use common::Mutex;
+use runner::cluster::tasks::Program;
 use runner::virtual_time::{SimulatedRun, simulate};
+use world::checker::{Target, Verdict};
+use world::error::Error;
+use world::record::journal::Journal;
+use world::record::outages::{Outage, OutageKind, outages};
+use world::record::partitions::PartitionSpan;
+use world::record::recording::Recording;
+use world::time::Time;
+use world::workload::values::{Outcome, ValuesResults};
 
-use crate::checker::{Target, Verdict};
-use crate::cluster::tasks::Program;
-use crate::error::Error;
 use crate::finished::check;
 use crate::options::Options;
 use crate::output::seed_outcome::{PartitionOutcome, SeedOutcome};
-use crate::record::journal::Journal;
-use crate::record::outages::{Outage, OutageKind, outages};
-use crate::record::partitions::PartitionSpan;
-use crate::record::recording::Recording;
 use crate::simulation::shrink::FailureKind;
-use crate::time::Time;
-use crate::workload::values::{Outcome, ValuesResults};
 
 impl SeedOutcome {
     fn of(seed: u64, options: &Options, run: SimulatedRun) -> SeedOutcome {

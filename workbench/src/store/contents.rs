@@ -1,11 +1,11 @@
 //! What is in the folder of a run or a sweep, and how the folder is removed.
 
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use world::error::Error;
 
 use super::Store;
-use crate::error::Error;
 
 /// The files of runs and sweeps, by any version.
 const FILES: [&str; 21] = [

@@ -7,9 +7,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use common::Mutex;
 use serde::Serialize;
+use world::error::Error;
 
 use super::Store;
-use crate::error::Error;
 
 /// How files are written.
 #[derive(Debug, Default)]

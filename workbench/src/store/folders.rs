@@ -1,14 +1,13 @@
 //! The folders in a store: which of them are runs and sweeps, and which is the newest.
 
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use chrono::{DateTime, Utc};
+use world::error::Error;
 
 use super::folder_name::began;
 use super::{RUN, Store};
-use crate::error::Error;
 
 /// The folders of the workbench's runs and sweeps in the store `root`, the newest first.
 ///

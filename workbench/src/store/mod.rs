@@ -11,14 +11,14 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use chrono::{Local, TimeDelta};
+use world::error::Error;
+use world::text::quoted;
 
 use self::files::Writing;
 use self::folder_name::folder_name;
 use self::folders::newest_run;
 pub use self::folders::{folders, newest, sub_folders};
 use self::lock::Lock;
-use crate::error::Error;
-use crate::text::quoted;
 
 /// The folder of one run: `<store>/<workload>/<timestamp>/`. As under Jepsen, the links `<store>/latest`
 /// and `<store>/current` point to the run that began last, and `<store>/<workload>/latest` to the last

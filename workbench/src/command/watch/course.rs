@@ -3,12 +3,12 @@
 use std::path::Path;
 
 use workbench_make::{Invocation, Variable};
+use world::error::Error;
 
 use crate::challenge::{
     challenge_of, next_challenge, read_challenges, read_flags, set_challenge, stages_for,
     watch_command,
 };
-use crate::error::Error;
 
 /// The challenges of a stage, one after the other.
 #[derive(Debug)]

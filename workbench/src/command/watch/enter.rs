@@ -7,8 +7,7 @@ use std::time::Duration;
 use rustix::event::{PollFd, PollFlags, poll};
 use rustix::process::getpgrp;
 use rustix::termios::tcgetpgrp;
-
-use crate::error::Error;
+use world::error::Error;
 
 /// How long a process in the background waits before it looks again whether it still is there.
 const PAUSE: Duration = Duration::from_secs(1);

@@ -16,6 +16,11 @@ use std::sync::Arc;
 use chrono::Local;
 use clap::Args;
 use indicatif::ProgressBar;
+use runner::console::{print_stderr, progress_bar};
+use runner::run::ctrl_c::CtrlC;
+use world::error::Error;
+use world::numbers::whole;
+use world::plan::scenario::ScenarioFile;
 
 use self::changes::FileChanges;
 use self::course::Course;
@@ -29,14 +34,9 @@ use super::exit::{print, usage_status};
 use super::runtime::block_on;
 use super::stage_program::StageProgram;
 use crate::challenge::challenges_file;
-use crate::console::{print_stderr, progress_bar};
-use crate::error::Error;
 use crate::lab::Experiment;
 use crate::local_server::{HostName, LocalServer};
-use crate::numbers::whole;
 use crate::options::Options;
-use crate::plan::scenario::ScenarioFile;
-use crate::run::ctrl_c::CtrlC;
 
 /// The folder that every stage of the tutorial is built from, besides its own.
 const COMMON: &str = "common";

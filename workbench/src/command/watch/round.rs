@@ -7,18 +7,18 @@ use std::time::Duration;
 
 use serde::Serialize;
 use tokio::time::Instant;
+use world::checker::Verdict;
+use world::error::Error;
+use world::text::{counted, wrap};
 
 use super::course::{Leg, NextChallenge};
-use crate::checker::Verdict;
 use crate::command::child::Finished;
 use crate::command::stage_program::StageProgram;
-use crate::error::Error;
 use crate::output::run_info::RunInfo;
 use crate::output::seed_outcome::SeedOutcome;
 use crate::output::tally::Tally;
 use crate::report::REPORT;
 use crate::store::Store;
-use crate::text::{counted, wrap};
 
 /// What a round does.
 #[derive(Debug, Clone, Copy)]

@@ -1,7 +1,8 @@
 //! The axis of a diagram: round ticks, and the times of the moments that are drawn wide.
 
+use world::time::Time;
+
 use super::layout::Layout;
-use crate::time::Time;
 
 /// A mark on the axis.
 pub struct AxisTick {

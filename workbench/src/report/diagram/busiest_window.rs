@@ -3,15 +3,16 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use world::endpoint::Endpoint;
+use world::names::NodeNames;
+use world::record::journal::Fate;
+use world::time::Time;
+use world::workload::explanation::{Explanation, Focus, FocusMessages};
+use world::workload::values::MissingValue;
+
 use super::MAX_MESSAGES;
 use super::selection::{DiagramMessage, Direction};
-use crate::endpoint::Endpoint;
-use crate::names::NodeNames;
-use crate::record::journal::Fate;
 use crate::report::message_window::{MessageWindow, Subject, Window};
-use crate::time::Time;
-use crate::workload::explanation::{Explanation, Focus, FocusMessages};
-use crate::workload::values::MissingValue;
 
 /// About this many messages are enough.
 const MIN_MESSAGES: usize = 40;

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use crate::endpoint::Endpoint;
-use crate::names::NodeNames;
-use crate::record::partitions::PartitionRecord;
-use crate::service::Service;
+use world::endpoint::Endpoint;
+use world::names::NodeNames;
+use world::record::partitions::PartitionRecord;
+use world::service::Service;
 
 /// The lifelines, from top to bottom: those of nodes, and then those of services.
 pub struct Lanes<'a> {
@@ -117,11 +117,12 @@ fn ring(
 
 #[cfg(test)]
 mod tests {
+    use world::network::partition::{Partition, PartitionShape};
+    use world::random;
+    use world::record::partitions::PartitionSpan;
+    use world::time::Time;
+
     use super::*;
-    use crate::network::partition::{Partition, PartitionShape};
-    use crate::random;
-    use crate::record::partitions::PartitionSpan;
-    use crate::time::Time;
 
     fn partition(shape: PartitionShape, nodes: usize, seed: u64) -> PartitionRecord {
         let (names, mut rng) = (NodeNames::numbered(nodes), random::generator(seed, "test"));

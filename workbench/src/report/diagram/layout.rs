@@ -1,14 +1,15 @@
 //! Where everything in a diagram is, in units of the picture.
 
+use world::endpoint::Endpoint;
+use world::record::journal::Fate;
+use world::record::outages::Outage;
+use world::record::partitions::PartitionRecord;
+use world::time::Time;
+
 use super::lanes::Lanes;
 use super::moments::Moments;
 use super::selection::{DiagramMessage, Direction, Selection};
 use super::text::headline;
-use crate::endpoint::Endpoint;
-use crate::record::journal::Fate;
-use crate::record::outages::Outage;
-use crate::record::partitions::PartitionRecord;
-use crate::time::Time;
 
 /// On either side of the window are the names of nodes and services: so wide is a character of one, about.
 const NAME: f64 = 8.0;

@@ -2,10 +2,11 @@
 
 use std::borrow::Cow;
 
+use world::endpoint::Endpoint;
+use world::record::outages::OutageKind;
+
 use super::layout::{End, Layout, Shape};
 use super::selection::{DiagramMessage, Direction};
-use crate::endpoint::Endpoint;
-use crate::record::outages::OutageKind;
 
 /// A sign that may occur in a picture. They are explained in this order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -6,10 +6,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use world::endpoint::Endpoint;
+use world::record::journal::Fate;
+use world::time::Time;
+
 use super::selection::{DiagramMessage, Direction, Selection};
-use crate::endpoint::Endpoint;
-use crate::record::journal::Fate;
-use crate::time::Time;
 
 /// Between two things that happen to one node in one step.
 const SLOT: f64 = 20.0;

@@ -4,15 +4,16 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::ops::Deref;
 
+use world::endpoint::Endpoint;
+use world::fields::{Fields, string};
+use world::json_key::JsonValue;
+use world::record::values_in::values_in;
+use world::service::Service;
+use world::time::Time;
+use world::workload::WorkloadKind;
+
 use super::MAX_MESSAGES;
-use crate::endpoint::Endpoint;
-use crate::fields::{Fields, string};
-use crate::json_key::JsonValue;
-use crate::record::values_in::values_in;
 use crate::report::message_window::{Message, MessageWindow, Window};
-use crate::service::Service;
-use crate::time::Time;
-use crate::workload::WorkloadKind;
 
 /// What a diagram shows.
 pub struct Selection<'a> {

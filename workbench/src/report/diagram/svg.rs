@@ -2,14 +2,15 @@
 
 use std::fmt::Write;
 
+use world::record::outages::OutageKind;
+use world::text::Escaped;
+
 use super::labels::{LabelPlacer, width};
 use super::layout::{Band, End, HEADLINE, Layout, Point, Shape};
 use super::legend::{self, ROW, SAMPLE, Sign};
 use super::selection::{DiagramMessage, Direction};
 use super::text::{headline, label, title};
 use super::{axis, shapes};
-use crate::record::outages::OutageKind;
-use crate::text::Escaped;
 
 /// The looks of the picture.
 const STYLE: &str = include_str!("style.css");

@@ -2,12 +2,12 @@
 
 use common::excerpt;
 use serde_json::value::RawValue;
+use world::fields::Fields;
+use world::record::journal::Fate;
+use world::text::{counted, cut};
 
 use super::selection::{DiagramMessage, Selection};
-use crate::fields::Fields;
 use crate::output::run_info::RunInfo;
-use crate::record::journal::Fate;
-use crate::text::{counted, cut};
 
 /// How many characters a label may have.
 const LABEL: usize = 20;

@@ -5,17 +5,16 @@
 
 mod row;
 
-use std::fs;
-use std::io;
 use std::path::Path;
+use std::{fs, io};
 
 use askama::Template;
+use runner::console::print_stderr;
+use world::error::Error;
 
 use self::row::IndexRow;
 use super::page;
 use super::policy::policy;
-use crate::console::print_stderr;
-use crate::error::Error;
 use crate::store::lock::Lock;
 use crate::store::{Store, folders};
 

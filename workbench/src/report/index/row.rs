@@ -3,14 +3,15 @@
 use std::io::ErrorKind;
 use std::path::Path;
 
-use crate::error::Error;
+use world::error::Error;
+use world::text::{counted, percent_encoded, truncate};
+
 use crate::output::run_info::{RunInfo, RunOutcome};
 use crate::output::run_numbers::{RunNumbers, ValueNumbers};
 use crate::output::sweep_info::{Spread, SweepInfo};
 use crate::report::REPORT;
 use crate::report::verdict_sign::VerdictSign;
 use crate::store::Store;
-use crate::text::{counted, percent_encoded, truncate};
 
 /// How many characters a row has of each text.
 const MAX_CHARS: usize = 300;

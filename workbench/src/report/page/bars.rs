@@ -1,10 +1,9 @@
 //! A picture of operations as bars in time, one above the other.
 
 use askama::Template;
-
-use crate::text::truncate;
-use crate::time::Time;
-use crate::workload::explanation::{Bar, Bars};
+use world::text::truncate;
+use world::time::Time;
+use world::workload::explanation::{Bar, Bars};
 
 /// In units of which a phone shows all: how wide the picture is, and its column of words.
 const WIDTH: f64 = 400.0;

@@ -3,9 +3,9 @@
 use std::io;
 
 use serde::Serialize;
+use world::text::{prefix, truncate};
 
 use crate::report::operations::ShownOperation;
-use crate::text::{prefix, truncate};
 
 /// How many operations the table has.
 const ROWS: usize = 50_000;

@@ -3,9 +3,10 @@
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 
-use crate::names::NodeNames;
+use world::names::NodeNames;
+use world::text::{counted, escape_control, prefix};
+
 use crate::store::Store;
-use crate::text::{counted, escape_control, prefix};
 
 /// How many lines of a log are shown.
 const LINES: usize = 100;

@@ -13,6 +13,10 @@ use std::borrow::Cow;
 use std::io;
 
 use askama::Template;
+use world::record::outages::changes;
+use world::text::{escape_control, truncate};
+use world::workload::explanation::TextBox;
+use world::workload::{Explanation, Paragraph, Results, Tile};
 
 use self::history::HistoryTable;
 use self::logs::Logs;
@@ -25,11 +29,7 @@ use super::policy::policy;
 use super::replay::{self, Caption, Replay};
 use super::traffic::Traffic;
 use crate::output::run_info::RunInfo;
-use crate::record::outages::changes;
 use crate::store::Store;
-use crate::text::{escape_control, truncate};
-use crate::workload::explanation::TextBox;
-use crate::workload::{Explanation, Paragraph, Results, Tile};
 
 /// How many explanations the page has in full, and how many of them can be seen at once.
 const EXPLAINED: usize = 30;

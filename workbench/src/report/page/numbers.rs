@@ -2,18 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use crate::checker::{Exception, NetResults, quantile};
-use crate::json_key::JsonValue;
+use world::checker::{Exception, NetResults, quantile};
+use world::json_key::JsonValue;
+use world::record::invalid_output::InvalidOutputOf;
+use world::record::journal::TrafficByKind;
+use world::record::outages::grouped;
+use world::text::{counted, truncate};
+use world::time::Time;
+use world::workload::values::SetFullResults;
+use world::workload::{Results, Tile};
+
 use crate::output::run_info::RunInfo;
-use crate::record::invalid_output::InvalidOutputOf;
-use crate::record::journal::TrafficByKind;
-use crate::record::outages::grouped;
 use crate::report::operations::ShownOperation;
 use crate::report::traffic::Traffic;
-use crate::text::{counted, truncate};
-use crate::time::Time;
-use crate::workload::values::SetFullResults;
-use crate::workload::{Results, Tile};
 
 /// A table. The first cell of a row is its heading.
 #[derive(Debug, PartialEq, Eq)]

@@ -1,10 +1,11 @@
 //! The first thing that the page says: how the run ended, in words.
 
-use crate::checker::Verdict;
+use world::checker::Verdict;
+use world::text::{counted, escape_control};
+use world::workload::Results;
+
 use crate::output::run_info::{RunInfo, RunOutcome};
 use crate::report::verdict_sign::VerdictSign;
-use crate::text::{counted, escape_control};
-use crate::workload::Results;
 
 /// How the run ended, for the top of the page.
 #[derive(Debug)]

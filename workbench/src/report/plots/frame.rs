@@ -8,13 +8,13 @@ use plotters::coord::Shift;
 use plotters::coord::ranged1d::{KeyPointHint, NoDefaultFormatting, Ranged, ValueFormatter};
 use plotters::prelude::*;
 use plotters::style::text_anchor::{HPos, Pos, VPos};
+use world::record::outages::{OutageKind, grouped};
+use world::text::wrap_to;
+use world::time::Time;
 
 use super::marks::{Mark, colour};
 use crate::output::run_info::RunInfo;
-use crate::record::outages::{OutageKind, grouped};
 use crate::report::ticks::{Tick, ticks_between, ticks_within};
-use crate::text::wrap_to;
-use crate::time::Time;
 
 /// How wide a plot is, in pixels of which a screen may make more or fewer: a phone shows all of it.
 const WIDTH: u32 = 400;

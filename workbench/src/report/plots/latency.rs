@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 use std::io;
 
+use world::text::counted;
+
 use super::Plot;
 use super::frame::{Across, Frame, Item, duration, end};
 use super::marks::{Mark, MarkShape, colour, thinned};
 use crate::output::run_info::RunInfo;
 use crate::report::operations::ShownOperation;
 use crate::report::ticks::Tick;
-use crate::text::counted;
 
 /// The shortest time that the axis distinguishes from zero, in milliseconds.
 const SHORTEST: f64 = 0.01;
@@ -112,9 +113,9 @@ pub fn axis(highest: f64) -> Vec<Tick> {
 #[cfg(test)]
 mod tests {
     use clap::ValueEnum;
+    use world::workload::WorkloadKind;
 
     use super::*;
-    use crate::workload::WorkloadKind;
 
     #[test]
     fn each_operation_and_outcome_has_a_mark_of_its_own() {

@@ -2,13 +2,14 @@
 
 use std::io;
 
+use world::text::counted;
+
 use super::Plot;
 use super::frame::{Across, Frame, Item};
 use super::marks::{Mark, MarkShape, colour};
 use crate::output::run_info::RunInfo;
 use crate::report::ticks::ticks;
 use crate::report::traffic::{Series, Traffic};
-use crate::text::counted;
 
 const SENT: Mark = Mark { shape: MarkShape::Ring, colour: colour::BLUE };
 const DELIVERED: Mark = Mark { shape: MarkShape::Dot, colour: colour::GREEN };

@@ -2,12 +2,13 @@
 
 use std::io;
 
+use world::record::outages::OutageKind;
+use world::record::propagation::Propagation;
+
 use super::Plot;
 use super::frame::{Across, Frame, Item, duration, end};
 use super::marks::{Mark, MarkShape, colour, thinned};
 use crate::output::run_info::RunInfo;
-use crate::record::outages::OutageKind;
-use crate::record::propagation::Propagation;
 use crate::report::ticks::{Tick, ticks};
 
 const REACHED: Mark = Mark { shape: MarkShape::Dot, colour: colour::BLUE };

@@ -2,11 +2,12 @@
 
 use std::io;
 
+use world::checker::quantile;
+
 use super::Plot;
 use super::frame::{Across, Frame, Item};
 use super::latency::{axis, height};
 use super::marks::{Mark, MarkShape, colour};
-use crate::checker::quantile;
 use crate::output::run_info::RunInfo;
 use crate::report::operations::ShownOperation;
 use crate::report::ticks::round_up;

@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::value::RawValue;
+use world::endpoint::Endpoint;
+use world::fields::Fields;
+use world::record::journal::Fate;
+use world::text::cut;
+use world::workload::{OffsetContent, ShownOffset};
 
-use crate::endpoint::Endpoint;
-use crate::fields::Fields;
-use crate::record::journal::Fate;
 use crate::report::message_window::{Message, MessageWindow};
-use crate::text::cut;
-use crate::workload::{OffsetContent, ShownOffset};
 
 /// How many characters of a message in a log are kept.
 const MAX_CONTENT_CHARS: usize = 12;

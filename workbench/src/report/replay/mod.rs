@@ -6,8 +6,8 @@
 
 use std::fmt::Write;
 
-use crate::text::Escaped;
-use crate::time::Time;
+use world::text::Escaped;
+use world::time::Time;
 
 mod body;
 mod logs;

@@ -36,18 +36,18 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 use serde_json::value::RawValue;
+use world::endpoint::Endpoint;
+use world::names::NodeNames;
+use world::record::journal::Fate;
+use world::record::outages::{Outage, OutageKind};
+use world::record::partitions::PartitionRecord;
+use world::record::values_in::values_in;
+use world::service::Service;
+use world::time::Time;
 
 use super::body::{Field, shape};
 use super::logs::{TraceLogs, logs};
-use crate::endpoint::Endpoint;
-use crate::names::NodeNames;
-use crate::record::journal::Fate;
-use crate::record::outages::{Outage, OutageKind};
-use crate::record::partitions::PartitionRecord;
-use crate::record::values_in::values_in;
 use crate::report::message_window::{Message, MessageWindow};
-use crate::service::Service;
-use crate::time::Time;
 
 /// The nanoseconds of the unit of time.
 const UNIT: i64 = 100_000;

@@ -6,6 +6,9 @@ mod runs;
 use std::io::{self, Write};
 
 use askama::Template;
+use world::error::Error;
+use world::text::{counted, truncate};
+use world::workload::Tile;
 
 use self::runs::{FailingRun, SweepRuns};
 use super::draw::{MESSAGES, draw};
@@ -15,13 +18,10 @@ use super::policy::policy;
 use super::replay::{self, trace};
 use super::verdict_sign::VerdictSign;
 use super::{REPORT, page};
-use crate::error::Error;
 use crate::finished::FinishedRun;
 use crate::output::groups::{FailedRuns, PassedRuns};
 use crate::output::sweep_info::{Spread, SweepInfo};
 use crate::store::Store;
-use crate::text::{counted, truncate};
-use crate::workload::Tile;
 
 /// The folder inside a sweep's that holds the failing run which the page replays, as any run is stored.
 pub const EXAMPLE: &str = "example";

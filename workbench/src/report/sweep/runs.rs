@@ -3,13 +3,13 @@
 use std::io::{self, BufRead};
 
 use world::json_file::{expect, read_lines};
+use world::text::{counted, escape_control, truncate};
 
 use crate::output::groups::RunGroups;
 use crate::output::seed_outcome::SeedOutcome;
 use crate::output::sweep_info::SweepInfo;
 use crate::report::plots::histogram::Histogram;
 use crate::report::verdict_sign::VerdictSign;
-use crate::text::{counted, escape_control, truncate};
 
 /// How many failing runs are listed.
 const MAX_LISTED: usize = 50;

@@ -1,19 +1,19 @@
 //! A run that may be made smaller: its flags, its seed and its scenario, and the ways to change them.
 
 use serde_json::Value as Json;
+use world::endpoint::Endpoint;
+use world::names::NodeNames;
+use world::network::faults::{MessageFault, MessageFaults, MessagePlace};
+use world::network::partition::Partition;
+use world::plan::generator::Assignment;
+use world::plan::node_faults::NodeFault;
+use world::plan::scenario::{Action, Scenario, Step};
+use world::record::outages::Verb;
+use world::text::{counted, joined};
+use world::time::Time;
+use world::workload::Request;
 
-use crate::endpoint::Endpoint;
-use crate::names::NodeNames;
-use crate::network::faults::{MessageFault, MessageFaults, MessagePlace};
-use crate::network::partition::Partition;
 use crate::options::{Concurrency, Options};
-use crate::plan::generator::Assignment;
-use crate::plan::node_faults::NodeFault;
-use crate::plan::scenario::{Action, Scenario, Step};
-use crate::record::outages::Verb;
-use crate::text::{counted, joined};
-use crate::time::Time;
-use crate::workload::Request;
 
 /// What a run is a function of, besides the server.
 #[derive(Debug, Clone, PartialEq)]

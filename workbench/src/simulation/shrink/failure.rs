@@ -2,9 +2,9 @@
 
 use std::fmt;
 
-use crate::checker::{Finding, Verdict, targets};
-use crate::error::Error;
-use crate::workload::Results;
+use world::checker::{Finding, Verdict, targets};
+use world::error::Error;
+use world::workload::Results;
 
 /// How a run failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
+use world::checker::Finding;
+use world::network::delays::Delay;
+use world::network::faults::{MessageFault, MessagePlace};
+
 use super::case::Case;
 use super::failure::FailureKind;
 use super::minimize::minimize;
 use super::search::{Over, Search};
-use crate::checker::Finding;
-use crate::network::delays::Delay;
-use crate::network::faults::{MessageFault, MessagePlace};
 
 /// A latency that is easy to read, and long enough for other operations to happen meanwhile.
 const SLOW: Duration = Duration::from_millis(100);

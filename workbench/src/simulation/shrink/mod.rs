@@ -14,17 +14,17 @@ use std::time::Duration;
 
 pub use case::Case;
 pub use failure::FailureKind;
+use runner::cluster::tasks::Program;
 pub use story::story;
+use world::checker::{Finding, Targets, Verdict};
+use world::error::Error;
+use world::plan::scenario::ScenarioFile;
+use world::text::counted;
 
 use self::search::{Attempt, Search, attempt};
-use crate::checker::{Finding, Targets, Verdict};
-use crate::cluster::tasks::Program;
-use crate::error::Error;
 use crate::options::{Drawing, Options};
 use crate::output::tally::SmallestRun;
-use crate::plan::scenario::ScenarioFile;
 use crate::simulation::JudgedRun;
-use crate::text::counted;
 
 /// The most runs that are tried.
 pub const MAX_RUNS: usize = 2_000;

@@ -1,18 +1,19 @@
 //! The search for the smallest run: what it leaves out and makes simpler, in which order.
 
+use runner::cluster::tasks::Program;
+use world::checker::Verdict;
+use world::error::Error;
+use world::network::delays::Delay;
+use world::network::faults::{MessageFault, MessageFaults, MessagePlace};
+use world::plan::Plan;
+use world::record::journal::Journal;
+
 use super::case::{Case, Span};
 use super::failure::FailureKind;
 use super::minimize::minimize;
 use super::{MAX_MESSAGES, MAX_RUNS};
-use crate::checker::Verdict;
-use crate::cluster::tasks::Program;
-use crate::error::Error;
 use crate::finished::check;
-use crate::network::delays::Delay;
-use crate::network::faults::{MessageFault, MessageFaults, MessagePlace};
 use crate::options::Options;
-use crate::plan::Plan;
-use crate::record::journal::Journal;
 use crate::simulation::{SimulatedRun, simulate_plan};
 
 /// How an attempt ended.

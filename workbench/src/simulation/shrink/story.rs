@@ -4,19 +4,19 @@ use std::fmt::Write;
 
 use common::excerpt;
 use serde_json::value::RawValue;
+use world::endpoint::Endpoint;
+use world::fields::Fields;
+use world::json_key::JsonValue;
+use world::names::NodeNames;
+use world::record::history::{Event, Failure, History, Kind};
+use world::record::journal::Fate;
+use world::record::outages::changes;
+use world::record::partitions::PartitionRecord;
+use world::text::{counted, truncate};
+use world::time::Time;
 
-use crate::endpoint::Endpoint;
-use crate::fields::Fields;
-use crate::json_key::JsonValue;
-use crate::names::NodeNames;
 use crate::output::run_info::RunInfo;
-use crate::record::history::{Event, Failure, History, Kind};
-use crate::record::journal::Fate;
-use crate::record::outages::changes;
-use crate::record::partitions::PartitionRecord;
 use crate::report::message_window::{Message, MessageWindow};
-use crate::text::{counted, truncate};
-use crate::time::Time;
 
 /// How many messages between servers are told one by one: all of them, or those before the final phase. If even
 /// these are more, only those are told that did not arrive once, and the slow ones if they are few.

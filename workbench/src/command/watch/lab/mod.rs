@@ -10,16 +10,16 @@ use common::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tokio::sync::Semaphore;
+use world::error::Error;
+use world::plan::scenario::ScenarioFile;
 
 use self::reruns::{Rerun, news};
 use self::shelf::Shelf;
 use crate::command::runtime::block_on;
 use crate::command::stage_program::StageProgram;
-use crate::error::Error;
 use crate::lab::Experiment;
 use crate::local_server::{LocalServer, WebAnswer};
 use crate::options::Options;
-use crate::plan::scenario::ScenarioFile;
 
 /// How many questions are answered at once. Each takes a process.
 const AT_ONCE: usize = 4;

@@ -2,13 +2,13 @@
 
 use serde::Serialize;
 use serde_json::json;
+use world::error::Error;
+use world::plan::scenario::ScenarioFile;
+use world::text::counted;
 
 use super::shelf::Shelf;
 use crate::command::stage_program::StageProgram;
-use crate::error::Error;
 use crate::lab::{Experiment, LabVerdict, Question};
-use crate::plan::scenario::ScenarioFile;
-use crate::text::counted;
 
 /// A saved experiment, and how it ends.
 #[derive(Debug, Serialize)]

@@ -5,8 +5,7 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use workbench_make::own_stage::crate_name;
-
-use crate::error::Error;
+use world::error::Error;
 
 /// How long a name may be.
 const MAX_NAME: usize = 60;

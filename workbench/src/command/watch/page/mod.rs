@@ -7,9 +7,9 @@ use anstream::adapter::strip_str;
 use common::Mutex;
 use serde::Serialize;
 use tokio::sync::mpsc;
+use world::error::Error;
 
 use super::round::{RoundKind, RoundOutcome};
-use crate::error::Error;
 use crate::lab;
 use crate::local_server::{LocalServer, WebAnswer};
 use crate::report::page::THEME;

@@ -1,7 +1,6 @@
 //! What there is to say of a counter that was checked.
 
-use std::io;
-use std::io::BufRead;
+use std::io::{self, BufRead};
 
 use super::check::CounterResults;
 use super::why;

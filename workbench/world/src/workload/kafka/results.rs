@@ -1,13 +1,11 @@
 //! What there is to say of logs that were checked.
 
-use std::io;
-use std::io::BufRead;
+use std::io::{self, BufRead};
 
 use super::check::anomaly::noun;
 use super::check::{KafkaResults, MORE_SHOWN};
 use super::message::LogMessage;
-use super::why;
-use super::why::overwrite;
+use super::why::{self, overwrite};
 use crate::checker::{Finding, StatsResults, Verdict};
 use crate::edn::Edn;
 use crate::names::NodeNames;

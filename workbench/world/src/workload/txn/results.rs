@@ -1,7 +1,6 @@
 //! What there is to say of transactions that were checked.
 
-use std::io;
-use std::io::BufRead;
+use std::io::{self, BufRead};
 
 use super::check::TransactionResults;
 use super::check::anomaly::Anomaly;

@@ -1,8 +1,7 @@
 //! What there is to say of ids that were checked.
 
 use std::cmp::Reverse;
-use std::io;
-use std::io::BufRead;
+use std::io::{self, BufRead};
 
 use super::check::UniqueIdsResults;
 use super::why::{DuplicatedId, explain};

@@ -1,7 +1,6 @@
 //! The values of a run checked, and what there is to say of them.
 
-use std::io;
-use std::io::BufRead;
+use std::io::{self, BufRead};
 
 use super::ask::ValueOperation;
 use super::check::ValuesResults;

@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use crate::names::NodeNames;
 use crate::record::history::{History, Kind};
 use crate::time::Time;
-use crate::workload::counter::check;
-use crate::workload::counter::check::{Range, whole};
+use crate::workload::counter::check::{self, Range, whole};
 
 /// An add as its node knew it.
 #[derive(Debug, Clone, Copy)]

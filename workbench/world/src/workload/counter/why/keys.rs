@@ -5,8 +5,7 @@ use std::iter;
 
 use super::adds::{Add, Adds};
 use super::clue::Clue;
-use super::ledger;
-use super::ledger::Account;
+use super::ledger::{self, Account};
 use crate::json_key::JsonValue;
 use crate::time::Time;
 use crate::workload::service_requests::{Done, ServiceKey, ServiceRequest};

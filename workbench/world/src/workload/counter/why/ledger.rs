@@ -1,7 +1,6 @@
 //! Compares what nodes added somewhere with what clients had them add.
 
-use super::adds;
-use super::adds::Add;
+use super::adds::{self, Add};
 use super::clue::Clue;
 use crate::workload::counter::check::{in_words, off_by};
 

@@ -6,8 +6,7 @@ mod deltas;
 mod keys;
 mod ledger;
 
-use std::io;
-use std::io::BufRead;
+use std::io::{self, BufRead};
 
 use serde::{Deserialize, Serialize};
 

@@ -1,8 +1,7 @@
 //! Messages that a node wiped out in a key-value service, because it wrote without comparing.
 
 use std::collections::BTreeMap;
-use std::io;
-use std::io::BufRead;
+use std::io::{self, BufRead};
 
 use serde::Serialize;
 use serde_json::value::RawValue;
@@ -10,8 +9,7 @@ use serde_json::value::RawValue;
 use crate::json_key::JsonValue;
 use crate::names::NodeNames;
 use crate::time::Time;
-use crate::workload::service_requests;
-use crate::workload::service_requests::{Done, ServiceKey, ServiceRequest};
+use crate::workload::service_requests::{self, Done, ServiceKey, ServiceRequest};
 
 /// A `write` that replaced another value.
 #[derive(Debug, Clone, PartialEq, Serialize)]

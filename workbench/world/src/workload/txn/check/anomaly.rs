@@ -3,8 +3,7 @@
 use CycleKind::*;
 use TransactionOrder::*;
 
-use crate::workload::txn::model::Model;
-use crate::workload::txn::model::Model::*;
+use crate::workload::txn::model::Model::{self, *};
 
 /// Something that some model forbids. What is easiest to understand comes first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

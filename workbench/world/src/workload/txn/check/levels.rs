@@ -13,8 +13,7 @@ use super::replication::is_altered;
 use super::search::{OrderOutcome, search};
 use super::transaction::ValueId;
 use crate::text::listed;
-use crate::workload::txn::model::Model;
-use crate::workload::txn::model::Model::*;
+use crate::workload::txn::model::Model::{self, *};
 use crate::workload::txn::objects::Objects;
 
 /// What is known of the models that a run can have kept.

@@ -1,8 +1,7 @@
 //! The copies of values that nodes sent each other, and what became of each.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
-use std::io::BufRead;
+use std::io::{self, BufRead};
 use std::ops::RangeInclusive;
 
 use fixedbitset::FixedBitSet;

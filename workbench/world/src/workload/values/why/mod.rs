@@ -4,8 +4,7 @@ mod content;
 pub mod copies;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
-use std::io::BufRead;
+use std::io::{self, BufRead};
 
 use serde::{Deserialize, Serialize};
 
