@@ -64,8 +64,9 @@ impl Handler for Server {
                 Ok(Response::CommitOffsetsOk)
             }
             Request::ListCommittedOffsets { keys } => {
-                let mut offsets = self.committed.lock().clone();
-                offsets.retain(|key, _| keys.contains(key));
+                let committed = self.committed.lock();
+                let offset = |key| committed.get(&key).map(|&offset| (key, offset));
+                let offsets = keys.into_iter().filter_map(offset).collect();
                 Ok(Response::ListCommittedOffsetsOk { offsets })
             }
         }
