@@ -143,7 +143,7 @@ test-browser: book
 bench:
 	$(CARGO) bench --package common --bench message
 	$(CARGO) bench --package echo --bench node
-	$(CARGO) bench --profile dev --package workbench --bench simulation
+	$(CARGO) bench --profile dev --package workbench --bench simulation --config profile.dev.package.workbench.opt-level=2
 
 bench-sweeps:
 	@$(pass_on)

@@ -1,7 +1,7 @@
 //! How fast the workbench is: verdicts a minute, messages a second and memory, for small clusters
 //! and large ones, simulated and as processes.
 //!
-//!     cargo bench --profile dev --package workbench --bench simulation
+//!     cargo bench --profile dev --package workbench --bench simulation --config profile.dev.package.workbench.opt-level=2
 //!
 //! Words after `--` choose parts: `verdicts`, `messages`, `processes`, `hour`, `history`.
 //!
