@@ -182,10 +182,12 @@ fn all() -> Vec<Asked> {
 }
 
 impl Asked {
-    /// The first seed whose run is invalid, and what made it so.
-    fn found(&self, challenges: &[Challenge]) -> Option<(u64, String)> {
+    /// The first seed whose run is invalid, and what made it so. Clients ask no more often than `max_rate`.
+    fn found(&self, challenges: &[Challenge], max_rate: f64) -> Option<(u64, String)> {
         let challenge = challenges.iter().find(|challenge| challenge.name == self.challenge);
-        let options: Options = challenge.expect("a line of challenges.mk").flags.parse().unwrap();
+        let mut options: Options =
+            challenge.expect("a line of challenges.mk").flags.parse().unwrap();
+        options.rate = options.rate.min(max_rate);
         (1..=SEEDS).find_map(|seed| {
             let results = results(&self.node, &options, seed).unwrap();
             (results.verdict == Verdict::Invalid).then(|| (seed, invalid(&results).join(", ")))
@@ -242,9 +244,19 @@ fn every_item_that_a_page_asks_for_has_a_node_that_breaks_it() {
 
 #[test]
 fn a_sweep_finds_each_sentence_broken_and_no_other() {
+    assert_each_is_found(200.0);
+}
+
+#[test]
+#[ignore = "takes a minute: for whoever changes a challenge"]
+fn it_does_so_at_the_full_rate_of_each_challenge() {
+    assert_each_is_found(f64::INFINITY);
+}
+
+fn assert_each_is_found(max_rate: f64) {
     let challenges = read_challenges(&root()).unwrap();
     let wrong = all().into_iter().filter_map(|row| {
-        let found = row.found(&challenges);
+        let found = row.found(&challenges, max_rate);
         let is_as_said = found.as_ref().is_some_and(|(_, findings)| findings == row.findings);
         (!is_as_said).then(|| format!("{}: {}: {found:?}\n", row.challenge, row.sentence))
     });

@@ -131,14 +131,14 @@ impl Solution {
     }
 }
 
+/// Shrinks every fourth; `make soak` shrinks all.
 #[test]
 fn wrong_solutions_are_found_and_their_smallest_runs_are_small() {
-    let missed = solutions(&[Is::Wrong]).into_iter().filter_map(|wrong| {
-        let operations = wrong.first_failing(WATCHED).map(|run| wrong.smallest(run.seed));
-        let is_missed = operations.is_none_or(|operations| operations > SMALL);
-        is_missed.then(|| format!("{}: {operations:?} operations\n", wrong.name()))
+    let missed = solutions(&[Is::Wrong]).into_iter().enumerate().filter(|(place, wrong)| {
+        let is_large = |run: SeedOutcome| place % 4 == 0 && wrong.smallest(run.seed) > SMALL;
+        wrong.first_failing(WATCHED).is_none_or(is_large)
     });
-    assert_eq!(missed.collect::<String>(), "");
+    assert_eq!(missed.map(|(_, wrong)| wrong.name()).collect::<Vec<_>>(), [""; 0]);
 }
 
 #[test]
@@ -197,7 +197,7 @@ fn only_the_wrong_solutions_that_pages_name_pass() {
         }
         let (operations, shrunk) = (wrong.smallest(seed), start.elapsed().as_secs_f64());
         eprintln!("{seed:5}  {found:8.2}  {shrunk:9.2}  {operations:10}  {name}");
-        wrong.is == Is::Unseen
+        wrong.is == Is::Unseen || operations > SMALL
     });
     assert_eq!(surprises.map(|wrong| wrong.name()).collect::<Vec<_>>(), [""; 0]);
 }

@@ -39,11 +39,11 @@ fn the_projects_own_tests_do_not_wait_for_a_readers_stage() {
 #[test]
 fn a_failed_unit_test_fails_make_test_and_the_other_tests_are_run() {
     let folder = Folder::with_makefile();
-    let cargo = "#!/bin/sh\necho \"$@\" >>\"$0.args\"\ncase $* in *--lib*) exit 101;; esac\n";
+    let cargo = "#!/bin/sh\necho \"$@\" >>\"$0.args\"\ncase $* in *opt-level*) exit 101;; esac\n";
     folder.program("bin/cargo", cargo);
     folder.shell("make test").fails();
     let calls = folder.called("bin/cargo").expect("calls of cargo");
-    for tests in ["--lib", "--test *", "--test book", "--doc"] {
+    for tests in ["--package workbench-world", "--tests", "--test book", "--doc"] {
         assert_contains(&calls, &format!("test --no-fail-fast {tests} "));
     }
 }
