@@ -8,6 +8,7 @@
 #![expect(clippy::print_stdout, reason = "a benchmark speaks to people")]
 
 mod alone;
+#[expect(clippy::enum_variant_names, reason = "the protocol has named them")]
 // The book has its own line width.
 #[rustfmt::skip]
 #[path = "../../../../../book/exercises/src/solutions"]
