@@ -44,7 +44,8 @@ fn endless(faults: &str) -> Bench {
 }
 
 fn a_node_that_may_be_killed_runs_in_a_folder_of_its_own() {
-    let mut running = endless("kill").start();
+    // No machine starts processes that fast. Their logs and Ctrl-C must get through all the same.
+    let mut running = endless("kill").flags("--node-count 8 --nemesis-interval 0.001").start();
     (0..2).for_each(|_| drop(running.wait_for("n0: begins life")));
     running.signal(Signal::INT);
     let lives = running.finish().text("node-disks/n0/lives");

@@ -19,6 +19,7 @@ use outages::NodeState;
 use phases::SET_UP_LIMIT;
 pub(crate) use phases::init;
 use tokio::task::coop::consume_budget;
+use tokio::task::yield_now;
 use tokio::time::{Instant, Sleep, sleep};
 use world::error::Error;
 use world::network::{Envelope, Network};
@@ -209,7 +210,9 @@ impl<'a> EventLoop<'a> {
         }
         // Scheduled events come before those of nodes, so that a partition starts on time.
         if self.queue.next_due().is_some_and(|due| due <= self.moment) {
-            self.handle_due();
+            if self.handle_due() {
+                yield_now().await;
+            }
             consume_budget().await;
             consume_budget().await;
         } else if let Some(event) = self.pending_event.take() {
@@ -248,16 +251,21 @@ impl<'a> EventLoop<'a> {
 
     /// Handles the events that are due, up to the end of a phase, because the next phase begins before
     /// anything else happens. The limit is for runs that lag behind, where more and more is due.
-    fn handle_due(&mut self) {
+    ///
+    /// It also stops when it has killed, started or paused processes, and gives whether it has. That can take longer than
+    /// the time to the next fault, and their output and Ctrl-C must be read in between.
+    fn handle_due(&mut self) -> bool {
         const LIMIT: usize = 1000;
         for _ in 0..LIMIT {
-            let Some(due) = self.queue.take_due(self.moment) else { return };
+            let Some(due) = self.queue.take_due(self.moment) else { break };
             let ends_phase = matches!(due, Scheduled::PhaseEnd(_));
+            let is_slow = matches!(due, Scheduled::NodeFaults(_)) && self.cluster.is_in_real_time();
             self.handle(due);
-            if ends_phase {
-                return;
+            if ends_phase || is_slow {
+                return is_slow;
             }
         }
+        false
     }
 
     fn handle(&mut self, due: Scheduled) {
