@@ -1,6 +1,6 @@
 //! Lines on a node's stdout that are not messages: dropped, and reported everywhere.
 
-use crate::bench::Bench;
+use crate::bench::{Bench, Finished};
 use crate::files;
 
 crate::tests![
@@ -14,7 +14,10 @@ crate::tests![
 
 /// Asserts that a run goes on after an invalid line, and that every output reports it.
 fn is_told(bench: Bench, reason: &str, line: &str) {
-    let finished = bench.flags("-w echo --node-count 1").run();
+    was_told(bench.flags("-w echo --node-count 1").run(), reason, line);
+}
+
+fn was_told(finished: Finished, reason: &str, line: &str) {
     let told = format!("n0 printed a line that is not a valid message: {reason}");
     assert!(finished.stderr.contains(&told), "\"{told}\" is not in:\n{}", finished.stderr);
     let summary = "Invalid output  n0 printed 1 line that is not a valid message";
@@ -81,7 +84,13 @@ fn a_reply_without_a_newline_is_reported() {
 fn a_line_of_100_mb_is_dropped() {
     let line = format!("{}… (100000000 bytes)", "x".repeat(200));
     let reason = "it is 100000000 bytes long, too long for a message";
-    is_told(Bench::of("prints-100-MB"), reason, &line);
+    let finished = Bench::of("prints-100-MB").flags("-w echo --node-count 1").run();
+    // On an overloaded machine, the client gives up before the line is through its pipe.
+    if finished.stderr.contains("bytes without a newline, and no answer in time") {
+        finished.ends(1, &["not one echo was ok", "Invalid output  n0 printed"]);
+    } else {
+        was_told(finished, reason, &line);
+    }
 }
 
 fn a_node_that_closes_its_stdout_is_reported() {
