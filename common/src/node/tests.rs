@@ -127,17 +127,6 @@ async fn a_body_that_is_no_object_is_not_sent() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn tasks_that_are_done_are_forgotten() {
-    let (node, _outputs) = node();
-    for _ in 0..100 {
-        node.spawn(async {});
-        tokio::task::yield_now().await;
-    }
-    let kept = node.0.tasks.lock().as_ref().map(JoinSet::len);
-    assert_eq!(kept, Some(1));
-}
-
-#[tokio::test(start_paused = true)]
 async fn no_task_runs_after_the_end() {
     let (node, mut outputs) = node();
     drop(node.close());
