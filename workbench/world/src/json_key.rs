@@ -75,13 +75,25 @@ impl fmt::Display for JsonValue {
 
 impl Ord for JsonValue {
     fn cmp(&self, other: &Self) -> Ordering {
-        if let (Some(own), Some(other)) = (plain_string(&self.0), plain_string(&other.0)) {
-            return own.cmp(other);
+        if let Some(order) = order_of_strings(self.0.get(), other.0.get()) {
+            return order;
         }
         if self.0.get() == other.0.get() {
             return Ordering::Equal;
         }
         JsonKey::from(self).cmp(&JsonKey::from(other))
+    }
+}
+
+/// The order of two JSON strings, if it is decided before anything is escaped in them.
+fn order_of_strings(one: &str, other: &str) -> Option<Ordering> {
+    let mut pairs = one.strip_prefix('"')?.bytes().zip(other.strip_prefix('"')?.bytes());
+    match pairs.find(|(one, other)| one != other || *one == b'\\') {
+        None => Some(Ordering::Equal),
+        Some((b'\\', _) | (_, b'\\')) => None,
+        Some((b'"', _)) => Some(Ordering::Less),
+        Some((_, b'"')) => Some(Ordering::Greater),
+        Some((one, other)) => Some(one.cmp(&other)),
     }
 }
 
@@ -240,6 +252,11 @@ mod tests {
             json!(""),
             json!("10"),
             json!("9"),
+            json!("9\n"),
+            json!("9 "),
+            json!("9\""),
+            number(r#""9\u007a""#),
+            json!("9ü"),
             json!([]),
             json!([1, 2]),
             json!([2]),
@@ -251,6 +268,7 @@ mod tests {
         for (i, a) in rising.iter().enumerate() {
             for (j, b) in rising.iter().enumerate() {
                 assert_eq!(JsonKey::from(a).cmp(&JsonKey::from(b)), i.cmp(&j), "{a} and {b}");
+                assert_eq!(a.cmp(b), i.cmp(&j), "{a} and {b}");
             }
         }
     }

@@ -1,8 +1,8 @@
 //! What the thread of a simulation does with its time. It should always work; on a busy machine it also waits for
 //! its turn; it sleeps only if a node blocks it.
 
-use std::fs::File;
-use std::os::unix::fs::FileExt;
+use std::fs;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use rustix::time::{ClockId, clock_gettime};
@@ -41,6 +41,9 @@ impl SleepMeter {
     pub fn slept(self) -> Duration {
         let elapsed = real_time() - self.started;
         let worked = read(ClockId::ThreadCPUTime) - self.worked;
+        if !is_hardly_any(worked, elapsed) {
+            return Duration::ZERO;
+        }
         let waited = self.files.waited().unwrap_or_default().saturating_sub(self.waited);
         let could_work = elapsed.saturating_sub(waited);
         if is_hardly_any(worked, could_work) { could_work } else { Duration::ZERO }
@@ -60,23 +63,20 @@ fn read(clock: ClockId) -> Duration {
 /// What Linux tells of a thread, also to other threads. Other systems tell nothing.
 #[derive(Debug)]
 pub struct ThreadFiles {
-    /// `number (name) state …`
-    stat: Option<File>,
-    /// `worked waited turns`, in nanoseconds.
-    schedstat: Option<File>,
+    /// Its folder in `/proc`.
+    folder: Option<PathBuf>,
 }
 
 impl ThreadFiles {
     /// Those of the thread that asks.
     pub fn of_this_thread() -> ThreadFiles {
-        let open = |name| File::open(format!("/proc/thread-self/{name}")).ok();
-        ThreadFiles { stat: open("stat"), schedstat: open("schedstat") }
+        ThreadFiles { folder: fs::read_link("/proc/thread-self").ok() }
     }
 
     /// Whether it sleeps now, and neither works nor waits for a processor or a disk.
     pub fn is_asleep(&self) -> Option<bool> {
-        let stat = text(self.stat.as_ref()?)?;
-        // A name may contain anything, also parentheses.
+        let stat = self.text("stat")?;
+        // `number (name) state …`. A name may contain anything, also parentheses.
         let (_, state) = stat.rsplit_once(") ")?;
         Some(state.starts_with('S'))
     }
@@ -92,16 +92,15 @@ impl ThreadFiles {
     }
 
     fn nanoseconds(&self, field: usize) -> Option<Duration> {
-        let schedstat = text(self.schedstat.as_ref()?)?;
+        // `worked waited turns`
+        let schedstat = self.text("schedstat")?;
         schedstat.split_whitespace().nth(field)?.parse().ok().map(Duration::from_nanos)
     }
-}
 
-/// What a file of `/proc` says now.
-fn text(file: &File) -> Option<String> {
-    let mut bytes = [0; 1024];
-    let length = file.read_at(&mut bytes, 0).ok()?;
-    Some(String::from_utf8_lossy(&bytes[..length]).into_owned())
+    fn text(&self, file: &str) -> Option<String> {
+        let bytes = fs::read(Path::new("/proc").join(self.folder.as_ref()?).join(file)).ok()?;
+        Some(String::from_utf8_lossy(&bytes).into_owned())
+    }
 }
 
 #[cfg(test)]

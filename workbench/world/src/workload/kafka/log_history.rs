@@ -94,6 +94,12 @@ struct KeyNames {
 
 impl KeyNames {
     fn place(&mut self, name: String) -> usize {
+        // Clients use a few keys at a time, and then go on to new ones.
+        const RECENT: usize = 8;
+        let mut recent = self.names.iter().enumerate().rev().take(RECENT);
+        if let Some((place, _)) = recent.find(|(_, other)| **other == name) {
+            return place;
+        }
         let names = &mut self.names;
         *self.places.entry(name).or_insert_with_key(|name| {
             names.push(name.clone());

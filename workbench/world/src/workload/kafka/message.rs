@@ -41,6 +41,11 @@ pub fn read_sent(value: &Value) -> Option<(String, LogMessage)> {
 
 /// The offset that a `send` was given, from its end.
 pub fn read_offset(value: &Value) -> Option<i64> {
+    if let Some([_, _, Json::Array(entry)]) = only_step(value)
+        && let [offset, _] = entry.as_slice()
+    {
+        return offset.as_i64();
+    }
     type Acknowledged = (IgnoredAny, IgnoredAny, (i64, IgnoredAny));
     let [(_, _, (offset, _))]: [Acknowledged; 1] = parse(value)?;
     Some(offset)

@@ -2,6 +2,7 @@
 //!
 //! Maelstrom reads nothing in the end. So none of this is found in a run without final reads.
 
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 use std::fmt;
 
@@ -283,12 +284,14 @@ fn write_cycles(transactions: &Transactions, orders: Vec<Dependency>) -> Vec<Evi
     let transactions = transactions.all.len();
     let mut graph = Graph::new();
     let nodes: Vec<_> = (0..transactions).map(|_| graph.add_node(())).collect();
-    let mut links = BTreeMap::new();
-    for link in orders {
-        let [before, after] = [link.before, link.after].map(|place| place.transaction);
+    let ends = |link: &Dependency| (link.before.transaction, link.after.transaction);
+    for link in &orders {
+        let (before, after) = ends(link);
         graph.add_edge(nodes[before], nodes[after], Some(link.relation));
-        links.entry((before, after)).or_insert(link);
     }
+    // The first link between each two.
+    let links =
+        LazyCell::new(|| BTreeMap::from_iter(orders.iter().rev().map(|link| (ends(link), *link))));
     let cycles = cycles::find(&graph, transactions, None, &|_| (CycleKind::Writes, None));
     let evidence = cycles.found.into_iter().map(|cycle| {
         let next = cycle.iter().cycle().skip(1);

@@ -3,6 +3,7 @@
 pub mod analysis;
 pub mod anomaly;
 mod cycles;
+mod datum;
 mod elle;
 mod endings;
 pub mod evidence;

@@ -8,10 +8,11 @@ use petgraph::algo::kosaraju_scc;
 use petgraph::graph::DiGraph;
 
 use super::anomaly::Anomaly;
+use super::datum::Datum;
 use super::evidence::{Contradiction, Evidence, Findings};
 use super::graph::Version;
 use super::reads::{Unfit, collisions, seen};
-use super::transaction::{Access, Datum, KeyId, StepId, Transaction, Transactions, ValueId};
+use super::transaction::{Access, KeyId, StepId, Transaction, Transactions, ValueId};
 
 /// Finds all anomalies but cycles, and what became of each value.
 ///

@@ -1,24 +1,11 @@
 //! Transactions as the checks see them: typed, with a number for each key and each value.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
-use std::fmt;
 
 use serde_json::Value as Json;
 
-use crate::edn::Edn;
+use super::datum::{Datum, Numbering};
 use crate::record::history::{Event, History, Kind, Process, Value};
-
-/// A key or a value, as clients and nodes write it: nearly always a whole number.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Datum {
-    /// What a read returns of a key that nobody has written.
-    Null,
-    /// A whole number.
-    Integer(i64),
-    /// Anything else, as JSON.
-    Other(String),
-}
 
 /// The number of a key: its place in [`Known::keys`].
 pub type KeyId = usize;
@@ -34,7 +21,7 @@ pub struct Known {
     pub keys: Vec<KnownKey>,
     /// The values of all keys.
     pub values: Vec<KnownValue>,
-    by_name: BTreeMap<Datum, KeyId>,
+    by_name: Numbering,
 }
 
 /// A key, and its values by what they are.
@@ -44,7 +31,7 @@ pub struct KnownKey {
     pub name: Datum,
     /// What it holds before anybody has written it: null.
     pub initial: ValueId,
-    values: BTreeMap<Datum, ValueId>,
+    values: Numbering,
 }
 
 /// A value of a key.
@@ -214,13 +201,13 @@ impl Known {
     /// The number of a key.
     fn key(&mut self, key: &Json) -> KeyId {
         let name = Datum::from(key);
-        if let Some(&key) = self.by_name.get(&name) {
+        if let Some(key) = self.by_name.get(&name) {
             return key;
         }
         let (key, initial) = (self.keys.len(), self.values.len());
-        self.by_name.insert(name.clone(), key);
-        self.keys.push(KnownKey { name, initial, values: [(Datum::Null, initial)].into() });
-        self.values.push(KnownValue { key, name: Datum::Null, asked: None });
+        self.by_name.insert(&name, key);
+        self.keys.push(KnownKey { name, initial, values: Numbering::default() });
+        self.value(key, Datum::Null);
         key
     }
 
@@ -233,10 +220,10 @@ impl Known {
     /// The number of a value of that key.
     fn value(&mut self, key: KeyId, name: Datum) -> ValueId {
         let values = &mut self.keys[key].values;
-        if let Some(&value) = values.get(&name) {
+        if let Some(value) = values.get(&name) {
             return value;
         }
-        values.insert(name.clone(), self.values.len());
+        values.insert(&name, self.values.len());
         self.values.push(KnownValue { key, name, asked: None });
         self.values.len() - 1
     }
@@ -249,37 +236,5 @@ impl Known {
     /// Whether that is the null which each key holds at first.
     pub fn is_initial(&self, value: ValueId) -> bool {
         self.keys[self.values[value].key].initial == value
-    }
-}
-
-impl From<&Json> for Datum {
-    fn from(json: &Json) -> Datum {
-        match json.as_i64() {
-            Some(integer) => Datum::Integer(integer),
-            None if json.is_null() => Datum::Null,
-            None => Datum::Other(json.to_string()),
-        }
-    }
-}
-
-impl fmt::Display for Datum {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Datum::Null => f.write_str("null"),
-            Datum::Integer(integer) => write!(f, "{integer}"),
-            Datum::Other(text) => f.write_str(text),
-        }
-    }
-}
-
-impl From<&Datum> for Edn {
-    fn from(datum: &Datum) -> Edn {
-        match datum {
-            Datum::Null => Edn::Nil,
-            Datum::Integer(integer) => Edn::from(*integer),
-            Datum::Other(text) => {
-                Edn::from(&serde_json::from_str::<Json>(text).unwrap_or_default())
-            }
-        }
     }
 }

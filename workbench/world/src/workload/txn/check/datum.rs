@@ -1,0 +1,106 @@
+//! The keys and values of transactions, and the numbers that the checks give them.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use serde_json::Value as Json;
+
+use crate::edn::Edn;
+
+/// A key or a value, as clients and nodes write it: nearly always a whole number.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Datum {
+    /// What a read returns of a key that nobody has written.
+    Null,
+    /// A whole number.
+    Integer(i64),
+    /// Anything else, as JSON.
+    Other(String),
+}
+
+impl From<&Json> for Datum {
+    fn from(json: &Json) -> Datum {
+        match json.as_i64() {
+            Some(integer) => Datum::Integer(integer),
+            None if json.is_null() => Datum::Null,
+            None => Datum::Other(json.to_string()),
+        }
+    }
+}
+
+impl fmt::Display for Datum {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Datum::Null => f.write_str("null"),
+            Datum::Integer(integer) => write!(f, "{integer}"),
+            Datum::Other(text) => f.write_str(text),
+        }
+    }
+}
+
+impl From<&Datum> for Edn {
+    fn from(datum: &Datum) -> Edn {
+        match datum {
+            Datum::Null => Edn::Nil,
+            Datum::Integer(integer) => Edn::from(*integer),
+            Datum::Other(text) => {
+                Edn::from(&serde_json::from_str::<Json>(text).unwrap_or_default())
+            }
+        }
+    }
+}
+
+/// The number of each datum that has one. Clients count their keys and values up, so nearly all are found in a list.
+#[derive(Debug, Default)]
+pub struct Numbering {
+    counted: Vec<Option<usize>>,
+    others: BTreeMap<Datum, usize>,
+}
+
+impl Numbering {
+    /// By how much the list may grow at once.
+    const MAX_GAP: usize = 32;
+
+    /// The number of a datum, if it has one.
+    pub fn get(&self, name: &Datum) -> Option<usize> {
+        let counted = place(name).and_then(|place| *self.counted.get(place)?);
+        counted.or_else(|| self.others.get(name).copied())
+    }
+
+    /// Gives a datum that has no number this one.
+    pub fn insert(&mut self, name: &Datum, number: usize) {
+        match place(name).filter(|place| *place < self.counted.len() + Numbering::MAX_GAP) {
+            Some(place) => {
+                self.counted.resize(self.counted.len().max(place + 1), None);
+                self.counted[place] = Some(number);
+            }
+            None => drop(self.others.insert(name.clone(), number)),
+        }
+    }
+}
+
+/// The place of a datum in the list null, 0, 1, 2, …
+fn place(name: &Datum) -> Option<usize> {
+    match name {
+        Datum::Null => Some(0),
+        Datum::Integer(integer) => usize::try_from(*integer).ok()?.checked_add(1),
+        Datum::Other(_) => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_datum_keeps_its_number_also_when_the_list_grows_past_it() {
+        let integers = [50, 0, 30, 60, -1, i64::MAX].map(Datum::Integer);
+        let names = [&integers[..], &[Datum::Null, Datum::Other("0".into())]].concat();
+        let mut numbering = Numbering::default();
+        for (number, name) in names.iter().enumerate() {
+            assert_eq!(numbering.get(name), None);
+            numbering.insert(name, number);
+        }
+        assert!(names.iter().filter_map(|name| numbering.get(name)).eq(0..names.len()));
+    }
+}
