@@ -13,6 +13,11 @@ in_quotes = '$(subst ','\'',$(1))'
 # Refuses variables without effect, and then does what the goal asks, unless its recipe is here.
 pass_on = exec $(make_program) $@ $(foreach name,MAKECMDGOALS typed_names PWD,$(call in_quotes,$(value $(name))))
 
+# FLAGS may name a challenge as make does: FLAGS='$(broadcast-3c_targets)'.
+ifneq ($(findstring $$,$(value FLAGS)),)
+include workbench/challenges.mk
+endif
+
 # Only for the help, which answers before anything is built.
 listed_names = $(shell awk -F '[ \t:?+]*=' '/^[a-z][a-z0-9-]*[ \t:?+]*=/ && !seen[$$1]++ { print $$1 }' workbench/challenges.mk)
 stage_folders = $(sort $(shell { ls -d */examples/simulate.rs; grep -l 'metadata\.stage' */Cargo.toml; } 2>/dev/null | cut -d / -f 1))

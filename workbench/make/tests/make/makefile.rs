@@ -125,6 +125,15 @@ fn the_program_is_built_when_it_is_missing_or_older_than_its_source() {
 }
 
 #[test]
+fn flags_may_name_those_of_a_challenge() {
+    let folder = Folder::with_makefile();
+    folder.program(WORKBENCH, RECORDER);
+    folder.shell("make run MODULE=echo FLAGS='$(second-stage)'").succeeds();
+    let call = folder.called(WORKBENCH).expect("a run");
+    assert!(call.ends_with(" -w broadcast --rate 10"), "{call}");
+}
+
+#[test]
 fn flags_reach_the_workbench_as_a_shell_reads_them_also_when_a_run_is_reproduced() {
     let folder = Folder::with_makefile();
     folder.program(WORKBENCH, "#!/bin/sh\nprintf '<%s>' \"$@\"\n");
