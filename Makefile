@@ -148,7 +148,8 @@ test-browser: book
 bench:
 	$(CARGO) bench --package common --bench message
 	$(CARGO) bench --package echo --bench node
-	$(CARGO) bench --profile dev --package workbench --bench simulation --config profile.dev.package.workbench.opt-level=2
+	$(CARGO) bench --profile dev --package workbench --bench simulation \
+		$(foreach setting,opt-level=2 codegen-units=1,--config profile.dev.package.workbench.$(setting))
 
 bench-sweeps:
 	@$(pass_on)

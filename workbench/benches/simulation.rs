@@ -1,9 +1,8 @@
 //! How fast the workbench is: verdicts a minute, messages a second and memory, for small clusters
 //! and large ones, simulated and as processes.
 //!
-//!     cargo bench --profile dev --package workbench --bench simulation --config profile.dev.package.workbench.opt-level=2
-//!
-//! Words after `--` choose parts: `verdicts`, `messages`, `processes`, `hour`, `history`.
+//! `make bench` runs it. In its call of cargo, words after `--` choose parts: `verdicts`, `messages`, `processes`,
+//! `hour`, `history`.
 //!
 //! This program is both sides: the benchmark, and, when told to by `RUN_AS_NODE`, a node.
 
@@ -215,7 +214,7 @@ const PARTS: [(&str, fn()); 5] = [
         println!("Runs with partitions, simulated on all cores, and checked:");
         // A value costs messages by the square of the nodes, so the largest cluster runs for a
         // moment.
-        for (nodes, seeds, seconds) in [(5, 1000, 20), (25, 20, 20), (100, 2, 20), (500, 2, 1)] {
+        for (nodes, seeds, seconds) in [(25, 20, 20), (100, 2, 20), (500, 2, 1)] {
             verdicts(nodes, seeds, seconds);
         }
     }),
@@ -244,7 +243,14 @@ fn main() -> ExitCode {
     }
     // What `cargo bench` passes on: options that do not matter here, and words that choose parts.
     let wanted: Vec<String> = std::env::args().skip(1).filter(|a| !a.starts_with('-')).collect();
-    let is_wanted = |name: &str| wanted.is_empty() || wanted.iter().any(|word| name == word);
-    PARTS.iter().filter(|(name, _)| is_wanted(name)).for_each(|(_, part)| part());
+    for (name, part) in PARTS {
+        if wanted == [name] {
+            part();
+        } else if wanted.is_empty() || wanted.iter().any(|word| word == name) {
+            // In a process of its own: the allocator keeps the memory of the part before.
+            let this = std::env::current_exe().expect("the path of this program");
+            assert!(Command::new(this).arg(name).status().expect("a process").success(), "{name}");
+        }
+    }
     ExitCode::SUCCESS
 }

@@ -27,6 +27,7 @@ use std::{env, fs};
 use common::Handler;
 use rustix::time::{ClockId, clock_gettime};
 use workbench::Stage;
+use workbench::Verdict;
 use workbench::cluster::tasks::Program;
 use workbench::error::Error;
 use workbench::finished::{FinishedRun, KeptJournal};
@@ -114,7 +115,9 @@ fn measure(Usual { name, mut options, program }: Usual, times: u32) -> Result<()
     timed(|| run.write_record(store).and_then(|()| run.write_results(&explanation, store)))?;
     timed(|| draw(&run, &explanation, store))?;
     let journal = store.bytes("journal.jsonl") as f64 / 1e6;
-    println!("{journal:8.1}{:7}  {:?}", memory(), run.info.outcome);
+    println!("{journal:8.1}{:7}", memory());
+    let is_valid = run.results.as_ref().is_some_and(|results| results.verdict == Verdict::Valid);
+    assert_eq!(is_valid, name.ends_with("right"), "{name} has the wrong verdict");
     Ok(())
 }
 

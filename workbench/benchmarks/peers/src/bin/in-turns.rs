@@ -8,7 +8,7 @@ use nix::sys::resource::{UsageWho, getrusage};
 use nix::sys::time::TimeValLike;
 use serde_json::Value as Json;
 
-const TURNS: usize = 3;
+const TURNS: usize = 5;
 
 /// The challenges, each with as many seeds as take about half a second.
 const CHALLENGES: [(&str, u32); 16] = [
