@@ -16,6 +16,7 @@ use chromiumoxide::cdp::js_protocol::runtime::{
     ConsoleApiCalledType, EventConsoleApiCalled, EventExceptionThrown,
 };
 use chromiumoxide::keys::get_key_definition;
+use chromiumoxide::layout::Point;
 use chromiumoxide::listeners::EventStream;
 use chromiumoxide::page::ScreenshotParams;
 use futures_util::{FutureExt, StreamExt};
@@ -150,15 +151,14 @@ impl Page {
 
     /// Clicks the first element that `selector` finds, where it is on the screen.
     pub async fn click(&self, selector: &str) -> Result<()> {
-        self.in_view(selector).await?.click().await?;
+        self.page.click(self.point_of(selector).await?).await?;
         Ok(())
     }
 
     /// Taps it with a finger. From then on, the page is on a touch screen.
     pub async fn tap(&self, selector: &str) -> Result<()> {
         self.page.execute(SetTouchEmulationEnabledParams::new(true)).await?;
-        self.wait_for(&format!("document.querySelector({selector:?})?.checkVisibility()")).await?;
-        let point = self.in_view(selector).await?.clickable_point().await?;
+        let point = self.point_of(selector).await?;
         let finger = vec![TouchPoint::new(point.x, point.y)];
         for kind in [TouchType::TouchStart, TouchType::TouchEnd] {
             self.page.execute(DispatchTouchEventParams::new(kind, finger.clone())).await?;
@@ -166,12 +166,13 @@ impl Page {
         Ok(())
     }
 
-    async fn in_view(&self, selector: &str) -> Result<chromiumoxide::Element> {
-        let element = self.page.find_element(selector).await?;
-        // A page may scroll smoothly, and then the element would not yet be where it is clicked.
-        let scroll = "function() { this.scrollIntoView({ block: 'center', behavior: 'instant' }) }";
-        element.call_js_fn(scroll, false).await?;
-        Ok(element)
+    /// Waits until an element is shown and stands still, and gives its middle. It is looked up anew in each frame: a
+    /// page that is drawn again may replace it.
+    async fn point_of(&self, selector: &str) -> Result<Point> {
+        self.wait_for(&format!("document.querySelector({selector:?})?.checkVisibility()")).await?;
+        let script = format!("({})({selector:?})", include_str!("point_of.js"));
+        let (x, y) = self.evaluate(&script).await?;
+        Ok(Point::new(x, y))
     }
 
     /// Presses and releases a key, named as in a `KeyboardEvent`: `Tab`, `ArrowRight`, `l`, ` `.
