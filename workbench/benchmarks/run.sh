@@ -6,9 +6,10 @@
 set -eu
 cd "$(dirname "$0")/../.."
 export CARGO_TARGET_DIR=target
-servers="cargo build --package benchmark-servers --example servers"
-# As `make sweep` builds a stage, in every commit that has this script.
+servers="cargo rustc --package benchmark-servers --example servers"
+# Each commit is built as its `make sweep` builds a stage.
 in_one_piece="--config profile.dev.package.benchmark-servers.codegen-units=1"
+without_assertions="-- -Cdebug-assertions=off -Coverflow-checks=on"
 
 earlier=
 if [ $# -gt 0 ]; then
@@ -21,12 +22,13 @@ if [ $# -gt 0 ]; then
     flags=
     [ -f "$tree/common/src/disk.rs" ] || flags=--no-default-features
     [ ! -f "$tree/workbench/benchmarks/run.sh" ] || flags=$in_one_piece
+    ! grep -qs WITHOUT_ASSERTIONS "$tree/workbench/make/src/build.rs" || flags="$flags $without_assertions"
     (cd "$tree" && $servers $flags)
     earlier=$commit=$tree/target/debug/examples/servers
 fi
 
-$servers $in_one_piece
-$servers --profile sweep
+$servers $in_one_piece $without_assertions
+$servers --profile sweep $without_assertions
 RUSTFLAGS="--cfg madsim" cargo build --release --manifest-path workbench/benchmarks/peers/Cargo.toml --target-dir target/benchmarks
 
 target/benchmarks/release/in-turns $earlier sweep=target/debug/examples/servers "long sweep=target/sweep/examples/servers"

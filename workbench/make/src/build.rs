@@ -16,11 +16,13 @@ pub fn simulation_of(stage: &str) -> String {
     format!("{SIMULATION_PREFIX}{stage}")
 }
 
-/// How much a build optimises.
+/// Nearly all code of a simulation's own crate is generic code of other crates, and debug assertions there only make the
+/// standard library check itself. The stage's library keeps its assertions. No profile can tell these two apart.
+const WITHOUT_ASSERTIONS: [&str; 2] = ["-Cdebug-assertions=off", "-Coverflow-checks=on"];
+
+/// How much the build of a simulation optimises.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Profile {
-    /// As `Dev`, but not the simulator: that takes longer than all the rest, and pays only for simulations.
-    Quick,
     /// Cargo's profile `dev`, which the tests use, too.
     Dev,
     /// As `Dev`, with the stage compiled in one piece: that takes seconds longer, and every run is faster.
@@ -29,63 +31,48 @@ pub enum Profile {
     LongSweep,
 }
 
-/// One call of `cargo build`.
+/// One call of cargo.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Build {
-    packages: Vec<String>,
-    /// Whether it builds their simulations, in place of their own programs.
-    simulates: bool,
-    profile: Profile,
+pub enum Build {
+    /// The programs of these packages: the workbench, or a stage's node. The simulator is not optimised: that takes
+    /// longer than all the rest.
+    Programs(Vec<String>),
+    /// The program that simulates this stage.
+    Simulation(String, Profile),
 }
 
 impl Build {
-    /// The programs of these packages: the workbench, or a stage's node.
+    /// The programs of these packages.
     pub fn programs(packages: &[&str]) -> Build {
-        let packages = packages.iter().map(|&name| name.to_owned()).collect();
-        Build { packages, simulates: false, profile: Profile::Quick }
+        Build::Programs(packages.iter().map(|&name| name.to_owned()).collect())
     }
 
-    /// The programs that simulate these stages.
-    pub fn simulations(stages: &[&str], profile: Profile) -> Build {
-        Build { simulates: true, profile, ..Build::programs(stages) }
+    /// The program that simulates this stage.
+    pub fn simulation(stage: &str, profile: Profile) -> Build {
+        Build::Simulation(stage.to_owned(), profile)
     }
 
-    /// How much it optimises.
-    pub fn profile(&self) -> Profile {
-        self.profile
-    }
-
-    /// The call of cargo.
-    pub fn command(&self) -> Command {
+    /// The call of cargo, with these flags besides.
+    pub fn command(&self, flags: &[&str]) -> Command {
+        let setting = |package, setting| {
+            ["--config".into(), format!("profile.dev.package.{package}.{setting}")]
+        };
         let mut command = cargo();
-        command.arg("build");
-        for package in &self.packages {
-            command.args(["--package", package]);
-            if self.simulates {
-                command.args(["--example", &simulation_of(package)]);
+        match self {
+            Build::Programs(packages) => {
+                command.arg("build").args(packages.iter().flat_map(|name| ["--package", name]));
+                command.arg("--bins");
+                command.args(SIMULATOR.iter().flat_map(|name| setting(*name, "opt-level=0")));
+                command.args(flags);
             }
-        }
-        if !self.simulates {
-            command.arg("--bins");
-        }
-        match self.profile {
-            Profile::Quick => {
-                for package in SIMULATOR {
-                    command
-                        .args(["--config", &format!("profile.dev.package.{package}.opt-level=0")]);
-                }
-            }
-            Profile::Dev => {}
-            Profile::Sweep => {
-                for stage in &self.packages {
-                    command.args([
-                        "--config",
-                        &format!("profile.dev.package.{stage}.codegen-units=1"),
-                    ]);
-                }
-            }
-            Profile::LongSweep => {
-                command.args(["--profile", "sweep"]);
+            Build::Simulation(stage, profile) => {
+                command.args(["rustc", "--package", stage, "--example", &simulation_of(stage)]);
+                match profile {
+                    Profile::Dev => &mut command,
+                    Profile::Sweep => command.args(setting(stage, "codegen-units=1")),
+                    Profile::LongSweep => command.args(["--profile", "sweep"]),
+                };
+                command.args(flags).arg("--").args(WITHOUT_ASSERTIONS);
             }
         }
         command
@@ -93,17 +80,20 @@ impl Build {
 
     /// Builds, with cargo's messages on stderr. Gives the folder of the programs, which cargo's settings may move.
     pub fn run(&self) -> Result<PathBuf, MakeError> {
-        let mut command = self.command();
-        command.args(["--message-format", "json-render-diagnostics"]).stderr(Stdio::inherit());
+        let mut command = self.command(&["--message-format", "json-render-diagnostics"]);
+        command.stderr(Stdio::inherit());
         let output = command.output().map_err(MakeError::path("run", command.get_program()))?;
         if !output.status.success() {
             return Err(MakeError::Failed(output.status));
         }
         let messages = String::from_utf8_lossy(&output.stdout);
         let Some(folder) = last_program(&messages).and_then(Path::parent) else {
+            let packages = match self {
+                Build::Programs(packages) => &packages.join(" and "),
+                Build::Simulation(stage, _) => stage,
+            };
             return refuse(&format!(
-                "cargo has built no program of {}: a stage needs a src/main.rs",
-                self.packages.join(" and ")
+                "cargo has built no program of {packages}: a stage needs a src/main.rs"
             ));
         };
         let here = std::env::current_dir().unwrap_or_default();

@@ -71,7 +71,7 @@ struct Cargo;
 
 impl Builder for Cargo {
     fn build(&self, build: &Build) -> Result<PathBuf, MakeError> {
-        if build.profile() == build::Profile::LongSweep {
+        if let Build::Simulation(_, build::Profile::LongSweep) = build {
             say("A sweep this long gets a faster program, which takes some minutes to build.");
         } else if self.last_built().is_none() {
             say("The first build takes a minute or two, and so does that of the first simulation.");

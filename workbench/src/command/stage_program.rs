@@ -34,8 +34,8 @@ impl StageProgram {
     /// Builds the program. What cargo says has colours if what is printed here may have some.
     pub async fn build(&self) -> Result<Finished, Error> {
         let colour = if has_colour() { "always" } else { "never" };
-        let mut cargo = Command::from(Build::simulations(&[&self.stage], Profile::Dev).command());
-        child::run(cargo.args(["--quiet", "--color", colour])).await
+        let build = Build::simulation(&self.stage, Profile::Dev);
+        child::run(&mut build.command(&["--quiet", "--color", colour]).into()).await
     }
 
     /// Runs a command of the simulation, such as `test`, with these arguments.

@@ -1,5 +1,6 @@
 //! The goals that run nodes: which program each of them builds, and with which arguments it starts it.
 
+use std::path::PathBuf;
 use std::process::Command;
 
 use super::context::{Context, NodeProgram};
@@ -41,10 +42,14 @@ pub(super) fn simulate(
     profile: Profile,
 ) -> Result<Command, MakeError> {
     let (stage, flags) = (make.stage()?, what_happens(make)?);
-    let folder = make.builder.build(&Build::simulations(&[stage], profile))?;
-    let mut command = Command::new(folder.join(simulation_of(stage)));
+    let mut command = Command::new(simulation(make, stage, profile)?);
     command.args(words).args(flags).args(last_flags(make, &single_run(make, make.asked)?));
     Ok(command)
+}
+
+/// Builds the program that simulates a stage.
+fn simulation(make: &Context, stage: &str, profile: Profile) -> Result<PathBuf, MakeError> {
+    Ok(make.builder.build(&Build::simulation(stage, profile))?.join(simulation_of(stage)))
 }
 
 /// The workbench builds the stage itself, after every save.
@@ -74,13 +79,14 @@ pub(super) fn watch(make: &Context) -> Result<Command, MakeError> {
 pub(super) fn compare(make: &Context) -> Result<Command, MakeError> {
     let (stage, flags) = (make.stage()?, challenge_flags(make)?);
     let stages = [make.other_stage()?, stage];
-    let folder = make.builder.build(&Build::simulations(&stages, Profile::Sweep))?;
     let (mut command, _) = make.workbench(&[])?;
     command.args(["compare", "--seeds", make.asked.get_or(Seeds, "200"), "--reproduce-with"]);
     for stage in stages {
         command.arg(single_run(make, &make.asked.clone().with(Stage, stage))?.to_string());
     }
-    command.args(stages.map(|stage| folder.join(simulation_of(stage))));
+    for stage in stages {
+        command.arg(simulation(make, stage, Profile::Sweep)?);
+    }
     command.args(flags).args(make.asked.added_flags(make.more_flags));
     Ok(command)
 }

@@ -27,16 +27,16 @@ fn each_goal_builds_only_what_it_needs() {
     let folder = Folder::new();
     folder.program("maelstrom/maelstrom", "");
     let workbench = || Build::programs(&["workbench"]);
-    let simulations = |stages| Build::simulations(stages, Profile::Sweep);
+    let sweep = |stage| Build::simulation(stage, Profile::Sweep);
     for (typed, builds) in [
         ("run MODULE=echo", vec![Build::programs(&["workbench", "echo"])]),
         ("run BIN=node.py WORKLOAD=echo", vec![workbench()]),
         ("run BENCH=maelstrom MODULE=echo", vec![Build::programs(&["echo"])]),
         ("run BENCH=maelstrom BIN=node.py WORKLOAD=echo", vec![]),
-        ("sweep MODULE=echo", vec![simulations(&["echo"])]),
-        ("sweep MODULE=echo SEEDS=100000", vec![Build::simulations(&["echo"], Profile::LongSweep)]),
+        ("sweep MODULE=echo", vec![sweep("echo")]),
+        ("sweep MODULE=echo SEEDS=100000", vec![Build::simulation("echo", Profile::LongSweep)]),
         ("watch MODULE=echo", vec![workbench()]),
-        ("compare MODULE=second-stage", vec![simulations(&["echo", "second-stage"]), workbench()]),
+        ("compare MODULE=second-stage", vec![workbench(), sweep("echo"), sweep("second-stage")]),
         ("new MODULE=mine FROM=echo", vec![]),
         ("diff MODULE=mine", vec![]),
         ("remove MODULE=mine", vec![]),
@@ -49,9 +49,9 @@ fn each_goal_builds_only_what_it_needs() {
 
 #[test]
 fn only_simulations_get_an_optimised_simulator() {
-    let simulation = shown(&Build::simulations(&["echo"], Profile::Dev).command());
-    assert!(simulation.ends_with(" build --package echo --example simulate-echo"), "{simulation}");
-    let workbench = shown(&Build::programs(&["workbench"]).command());
+    let simulation = shown(&Build::simulation("echo", Profile::Dev).command(&["--quiet"]));
+    assert_contains(&simulation, " rustc --package echo --example simulate-echo --quiet -- ");
+    let workbench = shown(&Build::programs(&["workbench"]).command(&[]));
     assert_contains(&workbench, " --bins --config profile.dev.package.workbench-world.opt-level=0");
 }
 

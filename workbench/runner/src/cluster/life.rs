@@ -4,8 +4,8 @@ use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::io;
 use std::pin::Pin;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, MutexGuard};
 
 use common::{Host, Message, Mutex, Output, Storage};
 use tokio::runtime::Handle;
@@ -52,6 +52,8 @@ struct Ports {
     wiring: Wiring,
     runtime: Handle,
     is_killed: AtomicBool,
+    /// Whether the node has ever been paused, or has saved. Most never do, and their messages need not look at `held`.
+    may_hold: AtomicBool,
     held: Mutex<Held>,
 }
 
@@ -74,9 +76,8 @@ impl Life {
         restarts: u32,
         node: impl FnOnce(mpsc::Receiver<Message>, Box<dyn Fn(Output) + Send + Sync>) -> F,
     ) -> Life {
-        let (is_killed, held) = Default::default();
-        let ports =
-            Arc::new(Ports { wiring: wiring.clone(), runtime: Handle::current(), is_killed, held });
+        let ((is_killed, may_hold, held), runtime) = (Default::default(), Handle::current());
+        let ports = Arc::new(Ports { wiring: wiring.clone(), runtime, is_killed, may_hold, held });
         let host = Host::new(Arc::new(DiskPort(ports.clone())), restarts);
         let (inbox, messages) = mpsc::channel(MAX_INBOX_MESSAGES);
         let (outbox, ending) = (ports.clone(), Ending(ports.clone()));
@@ -101,7 +102,7 @@ impl Life {
 
     /// Pauses or resumes the node.
     pub fn set_paused(&self, is_paused: bool) {
-        self.ports.held.lock().is_paused = is_paused;
+        self.ports.hold().is_paused = is_paused;
         if is_paused {
             self.host.pause();
         } else {
@@ -130,6 +131,12 @@ impl Ports {
         self.is_killed.load(Ordering::Relaxed)
     }
 
+    /// For a change that may hold messages back.
+    fn hold(&self) -> MutexGuard<'_, Held> {
+        self.may_hold.store(true, Ordering::Relaxed);
+        self.held.lock()
+    }
+
     fn put(&self, output: Output) {
         match output {
             _ if self.is_killed() => {}
@@ -141,16 +148,19 @@ impl Ports {
     /// Sends a message, or holds it. Drops it if there is no room.
     fn send(&self, message: Message) {
         let Wiring { node, unread, .. } = &self.wiring;
-        let (mut held, mut unread) = (self.held.lock(), unread.lock());
-        if held.is_paused && !std::mem::replace(&mut held.has_warned, true) {
-            self.wiring.log.keep(STRAY_TASK);
-        }
-        match &mut *held {
-            Held { messages, .. } if messages.len() >= unread.room() => {}
-            Held { sync_end: None, is_paused: false, .. } => {
-                unread.push(NodeEvent::Message { node: *node, message })
+        let held = self.may_hold.load(Ordering::Relaxed).then(|| self.held.lock());
+        let mut unread = unread.lock();
+        match held.filter(|held| held.is_paused || held.sync_end.is_some()).as_deref_mut() {
+            None if unread.room() == 0 => {}
+            None => unread.push(NodeEvent::Message { node: *node, message }),
+            Some(held) => {
+                if held.is_paused && !std::mem::replace(&mut held.has_warned, true) {
+                    self.wiring.log.keep(STRAY_TASK);
+                }
+                if held.messages.len() < unread.room() {
+                    held.messages.push_back((held.sync_end, message));
+                }
             }
-            Held { sync_end, messages, .. } => messages.push_back((*sync_end, message)),
         }
     }
 
@@ -184,7 +194,7 @@ impl Storage for DiskPort {
         }
         let ports = self.0.clone();
         let end = ports.wiring.disk.lock().save(bytes, Instant::now());
-        if ports.held.lock().sync_end.replace(end) != Some(end) {
+        if ports.hold().sync_end.replace(end) != Some(end) {
             self.0.runtime.spawn(async move {
                 sleep_until(end).await;
                 ports.release();

@@ -7,7 +7,7 @@ use std::path::Path;
 use std::pin::Pin;
 use std::sync::Arc;
 
-use common::{Handler, Message, Mutex, Output, serve};
+use common::{Handler, Message, Output, serve};
 use rand::RngExt;
 use rand::rngs::StdRng;
 use tokio::sync::mpsc;
@@ -20,7 +20,7 @@ use world::random;
 use super::life::{Life, Wiring};
 use super::node_log::NodeLog;
 use super::server_type::ServerType;
-use super::unread::Unread;
+use super::unread::Reader;
 use super::{Backlogged, NodeEvent, RESTARTED, max_messages_at_once};
 use crate::cluster::watchdog::Watchdog;
 use crate::console::Console;
@@ -31,7 +31,7 @@ pub struct Tasks {
     program: Program,
     names: NodeNames,
     nodes: Vec<NodeTask>,
-    unread: Arc<Mutex<Unread>>,
+    events: Reader,
     /// The `src` and `dest` of messages that nodes have sent. Their memory serves for those that nodes get.
     spare_names: Vec<[String; 2]>,
 }
@@ -111,13 +111,13 @@ impl Tasks {
         logs: Option<&Path>,
         console: Option<Arc<Console>>,
     ) -> Result<Tasks, Error> {
-        let unread = Arc::new(Mutex::new(Unread::default()));
-        unread.lock().allow(2 * max_messages_at_once(names));
+        let events = Reader::default();
+        events.unread.lock().allow(2 * max_messages_at_once(names));
         let mut nodes = vec![];
         for (index, name) in names.iter().enumerate() {
             let wiring = Wiring {
                 node: index,
-                unread: unread.clone(),
+                unread: events.unread.clone(),
                 log: Arc::new(NodeLog::create(name, logs, console.clone())?),
                 disk: Arc::default(),
                 watchdog: watchdog.clone(),
@@ -131,7 +131,7 @@ impl Tasks {
             program: program.clone(),
             names: names.clone(),
             nodes,
-            unread,
+            events,
             spare_names: vec![],
         })
     }
@@ -158,11 +158,11 @@ impl Tasks {
 
     /// Waits for the next thing that a node does.
     pub async fn next(&mut self) -> NodeEvent {
-        poll_fn(|context| self.unread.lock().poll_pop(context)).await
+        poll_fn(|context| self.events.poll_pop(context)).await
     }
 
     pub(super) fn try_next(&mut self) -> Option<NodeEvent> {
-        self.unread.lock().pop()
+        self.events.pop()
     }
 
     pub(super) fn recycle(&mut self, names: [String; 2]) {
@@ -175,7 +175,7 @@ impl Tasks {
     /// The same as [`Cluster::allow_at_once`](super::Cluster::allow_at_once).
     pub fn allow_at_once(&self, messages: usize) {
         let most = messages + max_messages_at_once(&self.names);
-        self.unread.lock().allow(most);
+        self.events.unread.lock().allow(most);
     }
 
     /// Adds a message to a node's inbox. Fails if that is full.

@@ -1,8 +1,11 @@
 //! What simulated nodes have done, until the run reads it.
 
 use std::collections::VecDeque;
+use std::mem::swap;
+use std::sync::Arc;
 use std::task::{Context, Poll, Waker, ready};
 
+use common::Mutex;
 use tokio::task::coop;
 
 use super::NodeEvent;
@@ -34,20 +37,36 @@ impl Unread {
             reader.wake();
         }
     }
+}
 
+/// The reader of the queue. It takes all events at once, because a lock for each costs more than most of them do.
+#[derive(Default)]
+pub struct Reader {
+    pub unread: Arc<Mutex<Unread>>,
+    taken: VecDeque<NodeEvent>,
+}
+
+impl Reader {
     /// Takes the oldest event, if there is one.
     pub fn pop(&mut self) -> Option<NodeEvent> {
-        self.events.pop_front()
+        if self.taken.is_empty() {
+            swap(&mut self.taken, &mut self.unread.lock().events);
+        }
+        self.taken.pop_front()
     }
 
     /// The same for a reader that waits. As with tokio's channels, an event takes a unit of its budget.
     pub fn poll_pop(&mut self, context: &mut Context) -> Poll<NodeEvent> {
         let budget = ready!(coop::poll_proceed(context));
-        let Some(event) = self.pop() else {
-            self.reader.get_or_insert_with(|| context.waker().clone());
-            return Poll::Pending;
-        };
+        if self.taken.is_empty() {
+            let mut unread = self.unread.lock();
+            if unread.events.is_empty() {
+                unread.reader.get_or_insert_with(|| context.waker().clone());
+                return Poll::Pending;
+            }
+            swap(&mut self.taken, &mut unread.events);
+        }
         budget.made_progress();
-        Poll::Ready(event)
+        self.taken.pop_front().map_or(Poll::Pending, Poll::Ready)
     }
 }
