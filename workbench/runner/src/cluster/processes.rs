@@ -205,9 +205,9 @@ impl Processes {
         vec![("stdout", stdout.lines()), ("stderr", stderr.lines())]
     }
 
-    /// What a node has written to stdout without a newline.
+    /// What a node has written to stdout, and left without a newline.
     pub fn pending(&self, node: usize) -> Option<Pending> {
-        self.nodes[node].stdout.pending()
+        self.nodes[node].stdout.overdue()
     }
 
     /// Kills every node and every process that they have started, and waits until they have ended.

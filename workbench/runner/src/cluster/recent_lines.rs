@@ -2,8 +2,10 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
+use std::time::Duration;
 
 use common::{Mutex, excerpt_of};
+use tokio::time::Instant;
 
 /// The last 32 lines of a node's stdout or stderr, as many as Maelstrom shows, and what follows them
 /// without a newline. Clones share them.
@@ -17,6 +19,8 @@ struct Recent {
     pending: Vec<u8>,
     /// Its total length.
     pending_bytes: usize,
+    /// When it began.
+    pending_since: Option<Instant>,
 }
 
 /// What a node has written without a newline.
@@ -58,6 +62,9 @@ impl RecentLines {
             }
             None => bytes,
         };
+        if recent.pending_bytes == 0 {
+            recent.pending_since = (!rest.is_empty()).then(Instant::now);
+        }
         let room = RecentLines::MAX_PENDING_BYTES - recent.pending.len();
         recent.pending.extend_from_slice(&rest[..rest.len().min(room)]);
         recent.pending_bytes += rest.len();
@@ -73,6 +80,13 @@ impl RecentLines {
         let recent = self.0.lock();
         let bytes = recent.pending_bytes;
         (bytes > 0).then(|| Pending { bytes, text: excerpt_of(&recent.pending, bytes) })
+    }
+
+    /// The same if its newline is overdue. Many programs write a line in several pieces, so one may just be under way.
+    pub(super) fn overdue(&self) -> Option<Pending> {
+        const PATIENCE: Duration = Duration::from_millis(500);
+        let since = self.0.lock().pending_since?;
+        self.pending().filter(|_| since.elapsed() >= PATIENCE)
     }
 }
 
@@ -94,5 +108,17 @@ mod tests {
         assert_eq!(recent_lines.pending(), Some(Pending { bytes: 5000, text }));
         recent_lines.watch(b"");
         assert_eq!(recent_lines.pending(), None);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_line_that_has_just_begun_is_not_overdue() {
+        let recent_lines = RecentLines::default();
+        recent_lines.watch(b"fir");
+        assert_eq!(recent_lines.overdue(), None);
+        tokio::time::advance(Duration::from_secs(1)).await;
+        recent_lines.watch(b"st");
+        assert_eq!(recent_lines.overdue(), Some(Pending { bytes: 5, text: "first".into() }));
+        recent_lines.watch(b"\nsec");
+        assert_eq!(recent_lines.overdue(), None);
     }
 }
