@@ -104,6 +104,10 @@ fn characters_that_only_look_like_typed_ones_are_named() {
             "a no-break space here, as in text copied from a web page. Type a space",
         ),
         (
+            "topology =\u{a0}\"line\"",
+            "a no-break space here, as in text copied from a web page. Type a space",
+        ),
+        (
             "node\u{2013}count = 2",
             "a typographic dash here, as in text copied from a web page. Type -",
         ),
@@ -115,6 +119,8 @@ fn characters_that_only_look_like_typed_ones_are_named() {
     }
     let other = mistake("workload = \"echo\"  # “echo”\nnode-count = two");
     assert!(!other.contains("typographic"), "it stands in a comment: {other}");
+    let fenced = mistake("```toml\nworkload = \"echo\"\n```\n");
+    assert!(fenced.contains("line 1: this is not valid TOML: this line is the fence"), "{fenced}");
 }
 
 #[test]

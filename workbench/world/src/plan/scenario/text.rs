@@ -75,11 +75,14 @@ const TYPOGRAPHIC: [(&[char], &str, &str); 4] = [
     (&['‐', '‑', '–', '—', '−'], "a typographic dash", "-"),
 ];
 
-/// Whether the line of a mistake has, up to the mistake's end, a character that was not typed: then that is the reason.
+/// Whether the line of a mistake has, up to the mistake's end, something that came with copying it: then that is the reason.
 fn typographic(text: &str, place: &Range<usize>) -> Option<String> {
     let start = text.get(..place.start)?.rfind('\n').map_or(0, |end| end + 1);
-    let part = text.get(start..place.end.max(place.start + 1))?;
-    part.chars().find_map(|character| {
+    if text[start..].trim_start().starts_with("```") {
+        return Some("this line is the fence of a code block, as on a page. Remove it".into());
+    }
+    let is_up_to_end = |(index, _): &(usize, char)| start + index < place.end.max(place.start + 1);
+    text[start..].char_indices().take_while(is_up_to_end).find_map(|(_, character)| {
         let (_, what, typed) = TYPOGRAPHIC.iter().find(|(all, ..)| all.contains(&character))?;
         Some(format!(
             "there is {what} here, as in text copied from a web page. Type {typed} instead"
