@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use workbench::cluster::tasks::Program;
 use workbench::options::Options;
 use workbench::report::diagram::{busiest_window, diagram};
 use workbench::report::plots::plots;
@@ -13,6 +14,7 @@ use workbench::{Stage, Verdict};
 
 use super::wrong::{CASES, named};
 use super::{run, server};
+use crate::known_bad::transactions::one_node::{OneNode, Serial};
 
 /// A short run for the server of that name, with more `flags`.
 fn options(name: &str, flags: &str) -> Options {
@@ -180,4 +182,16 @@ fn a_value_that_was_never_sent_comes_with_the_outage_before_it() {
     let run = run(server("values::EVICTS_A_SILENT_PEER"), include_str!("wrong/one-paused.toml"));
     let why = "  it was never sent to n1\n  n1 was paused from 0.100 s to 1.900 s\n";
     assert!(run.printed().contains(why), "{}", run.printed());
+}
+
+#[test]
+fn what_the_final_reads_of_transactions_miss_comes_with_the_kill_after_the_write() {
+    for nodes in [1, 2] {
+        let scenario = format!(
+            "workload = 'txn-rw-register'\nnode-count = {nodes}\nfinal-reads = true
+            steps = [{{ at = 0, node = 'n0', op = 'txn', value = [['w', 8, 1]] }}, {{ at = 1, kill = 'n0' }}]"
+        );
+        let printed = run(Program::of::<OneNode<Serial>>(), &scenario).printed();
+        assert!(printed.contains("\n  n0 was killed at 1.000 s and restarted at"), "{printed}");
+    }
 }

@@ -12,6 +12,7 @@ use super::objects::Objects;
 use crate::names::NodeNames;
 use crate::record::history::{History, Kind};
 use crate::text::{ID, counted, cut, joined, listed};
+use crate::time::Time;
 
 /// How many transactions have a name. More are only counted.
 const MAX_TRANSACTIONS: usize = 8;
@@ -152,7 +153,22 @@ impl Teller<'_> {
         };
         let transactions =
             named.iter().zip(1..).map(|(place, number)| self.transaction(*place, number));
-        Some(AnomalyStory::new(anomaly, transactions.collect(), sentences))
+        Some(AnomalyStory::new(
+            anomaly,
+            transactions.collect(),
+            sentences,
+            self.final_reads(evidence),
+        ))
+    }
+
+    /// The final reads among the evidence: which node was asked, and when.
+    fn final_reads(&self, evidence: &Evidence) -> Vec<(String, Time)> {
+        let (Evidence::Diverged { reads, .. } | Evidence::LostWrite { reads, .. }) = evidence
+        else {
+            return vec![];
+        };
+        let told = reads.iter().map(|read| self.transaction(read.transaction, 0));
+        told.map(|told| (told.node, told.asked)).collect()
     }
 
     /// `n0 returns key 5 = 2, written by T1, and n1 returns key 5 = null`

@@ -25,6 +25,9 @@ pub struct AnomalyStory {
     pub transactions: Vec<ToldTransaction>,
     /// What happened, a sentence each.
     pub sentences: Vec<String>,
+    /// The final reads that the sentences tell of: which node was asked, and when.
+    #[serde(skip)]
+    final_reads: Vec<(String, Time)>,
 }
 
 /// A transaction of a story.
@@ -49,9 +52,15 @@ impl AnomalyStory {
         anomaly: Anomaly,
         transactions: Vec<ToldTransaction>,
         sentences: Vec<String>,
+        final_reads: Vec<(String, Time)>,
     ) -> AnomalyStory {
         let (noun, models) = (anomaly.noun(), models(anomaly));
-        AnomalyStory { anomaly: anomaly.name(), noun, models, transactions, sentences }
+        AnomalyStory { anomaly: anomaly.name(), noun, models, transactions, sentences, final_reads }
+    }
+
+    /// Which node each transaction was sent to, and when.
+    fn asked(&self) -> Vec<(String, Time)> {
+        self.transactions.iter().map(|told| (told.node.clone(), told.asked)).collect()
     }
 }
 
@@ -118,7 +127,10 @@ impl Reason for AnomalyStory {
     }
 
     fn focus(&self) -> Focus {
-        let asked = self.transactions.iter().map(|told| (told.node.clone(), told.asked));
-        Focus { words: self.noun.to_owned(), messages: FocusMessages::AskedAt(asked.collect()) }
+        Focus { words: self.noun.to_owned(), messages: FocusMessages::AskedAt(self.asked()) }
+    }
+
+    fn suspects(&self) -> Vec<(String, Time)> {
+        [self.asked(), self.final_reads.clone()].concat()
     }
 }
