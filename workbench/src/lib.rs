@@ -27,8 +27,8 @@ pub use common::Transcript;
 #[cfg(feature = "allocator")]
 pub use mimalloc::MiMalloc as Allocator;
 pub use released::{
-    checker, elements, history, journal, judge, partition, record, run, simulate, spread, stage,
-    workload,
+    carried, checker, elements, explain, history, journal, judge, net, partition, record, run,
+    simulate, spread, stage, sweep, topology, workload,
 };
 pub use runner::{cluster, console};
 pub use simulation::stage::{Simulated, Stage};

@@ -47,6 +47,27 @@ fn a_run_has_the_earlier_names_as_well() {
 }
 
 #[test]
+fn a_sweep_and_a_journal_are_where_they_were_at_first() {
+    use workbench::carried::carried;
+    use workbench::cluster::tasks::Program;
+    use workbench::journal::Line;
+    use workbench::report::scene::{Scene, Window};
+    use workbench::simulation::{Judged, judge_run};
+    use workbench::sweep::{SeedOutcome, judge_seed};
+    use workbench::time::Time;
+
+    let (program, options) = (Program::of::<ForwardingServer>(), stage().flags.parse().unwrap());
+    let SeedOutcome { verdict, values, .. } = judge_seed(&program, &options, 1);
+    assert_eq!(verdict, Some(Verdict::Invalid));
+
+    let run: Judged = judge_run(program, &options, 1).unwrap();
+    let lines = run.journal.lines().map(|line| serde_json::from_str::<Line>(line).unwrap());
+    assert_eq!(lines.flat_map(|line| carried(line.body)).max(), Some(values - 1));
+    let scene: Scene = run.scene(Window { from: Time::ZERO, to: Time::MAX });
+    assert!(scene.messages.len() > values);
+}
+
+#[test]
 fn a_transcript_has_the_earlier_names_as_well() {
     let transcript = Transcript::new::<Server>(1)
         .tell(INIT)

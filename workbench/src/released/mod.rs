@@ -19,6 +19,9 @@ pub mod checker {
     pub use world::workload::values::{
         Element, OddReads, Outcome, SetFullResults, StaleElement, ValuesResults, check as values,
     };
+    pub use world::workload::{
+        EchoResults, Input, Results, UniqueIdsResults, WorkloadKind, WorkloadResults, check,
+    };
 }
 
 /// What a run leaves behind: operations, messages, partitions and outages.
@@ -39,6 +42,8 @@ pub mod record {
 /// A run, from `init` to the final read.
 pub mod run {
     pub use runner::run::*;
+    pub use world::record::partitions::PartitionSpan as Cut;
+    pub use world::record::recording::Recording;
 
     pub use crate::finished::check;
 }
@@ -82,13 +87,50 @@ pub mod elements {
 
 /// The place of [`record::journal`](crate::record::journal) then.
 pub mod journal {
-    pub use crate::record::journal::*;
+    pub use crate::record::journal::{JournalLine as Line, *};
 }
 
 /// The place of [`network::partition`](crate::network::partition) then.
 pub mod partition {
-    pub use crate::network::partition::*;
+    pub use crate::network::partition::{PartitionShape as Shape, *};
 }
+
+/// The place of [`network`](crate::network) then.
+pub mod net {
+    pub use world::endpoint::Endpoint;
+    pub use world::network::{Disposition as Luck, Distribution, Envelope as Flight, Network};
+}
+
+/// The values that a message carries.
+pub mod carried {
+    pub use world::record::values_in::values_in as carried;
+}
+
+/// Why promises were broken.
+pub mod explain {
+    pub use world::workload::{DuplicatedId, Explanation, Paragraph, WrongEcho};
+}
+
+/// What nodes are told of their neighbours.
+pub mod topology {
+    pub use world::workload::broadcast::topology::Topology;
+}
+
+/// The place of [`simulation::sweep`](crate::simulation::sweep) then.
+pub mod sweep {
+    pub use crate::output::seed_outcome::{PartitionOutcome as CutOutcome, SeedOutcome};
+    pub use crate::simulation::sweep::{Next, Sweep, judge_seed};
+}
+
+/// The place of [`message_window`](crate::report::message_window) then.
+pub mod scene {
+    pub use crate::report::message_window::{
+        Message, MessageWindow as Scene, StateBefore as Past, Window,
+    };
+}
+
+/// The name of [`JudgedRun`] then.
+pub type Judged = JudgedRun;
 
 /// How values spread over the nodes.
 pub mod spread {

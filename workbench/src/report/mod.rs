@@ -14,7 +14,8 @@ mod ticks;
 pub mod traffic;
 mod verdict_sign;
 
-pub use crate::released::render;
+pub use crate::released::record::edn;
+pub use crate::released::{render, scene};
 
 /// The name of the page that shows a run.
 pub const REPORT: &str = "report.html";
