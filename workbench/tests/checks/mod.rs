@@ -14,3 +14,4 @@ mod run;
 mod set_full;
 mod summary;
 mod transactions;
+mod wrong_sums;

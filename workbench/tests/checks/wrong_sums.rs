@@ -1,0 +1,436 @@
+//! What is said of a wrong sum.
+
+use std::ops::Range;
+
+use serde_json::{Value as Json, json};
+use workbench::time::Time;
+use workbench::workload::WorkloadKind::GCounter;
+use workbench::workload::counter::WrongRead;
+use workbench::workload::explanation::Reason;
+
+use crate::checks::counter::{add, add_in_doubt, final_read};
+use crate::checks::run::{Run, nodes};
+
+/// Processes add so much at once, and are told that it is done when `ms` ends.
+fn add_together(run: &mut Run, ms: Range<i64>, deltas: &[(u64, i64)]) {
+    let ask = |&(process, delta): &(u64, i64)| run.ask(ms.start, process, "add", json!(delta));
+    let adds: Vec<_> = deltas.iter().map(ask).collect();
+    for (add, (_, delta)) in adds.into_iter().zip(deltas) {
+        run.ok(ms.end, add, json!(delta));
+    }
+}
+
+/// A line of the journal.
+fn line(id: u64, src: &str, dest: &str, ms: u64, body: Json) -> String {
+    let time = ms * 1_000_000;
+    let line =
+        json!({"id": id, "src": src, "dest": dest, "sent": time, "delivered": time, "body": body});
+    format!("{line}\n")
+}
+
+fn told(run: &Run, journal: &str) -> String {
+    let explanation = run.check(GCounter).explain(&nodes(), &run.history, journal.as_bytes());
+    let explanation = explanation.unwrap();
+    explanation.in_words(&[])
+}
+
+/// A request to `seq-kv` and its reply, at once.
+fn asked(id: u64, node: &str, ms: u64, mut request: Json, mut reply: Json) -> String {
+    request["msg_id"] = id.into();
+    reply["in_reply_to"] = id.into();
+    line(id, node, "seq-kv", ms, request) + &line(id + 1, "seq-kv", node, ms, reply)
+}
+
+fn read_sum() -> Json {
+    json!({"type": "read", "key": "sum"})
+}
+
+/// What a read is answered while there is no such key.
+fn none() -> Json {
+    json!({"type": "error", "code": 20})
+}
+
+fn write(key: &str, value: i64) -> Json {
+    json!({"type": "write", "key": key, "value": value})
+}
+
+fn done() -> Json {
+    json!({"type": "write_ok"})
+}
+
+/// A read of the sum that finds `value`.
+fn finds(value: i64) -> (Json, Json) {
+    (read_sum(), json!({"type": "read_ok", "value": value}))
+}
+
+/// A write of the sum that is carried out.
+fn sets(value: i64) -> (Json, Json) {
+    (write("sum", value), done())
+}
+
+/// What nodes ask `seq-kv` and its replies, one exchange each millisecond from 11 ms on.
+fn exchanges(steps: &[(&str, (Json, Json))]) -> String {
+    let exchange = |(place, (node, (request, reply))): (u64, &(&str, (Json, Json)))| {
+        asked(2 * place, node, 11 + place, request.clone(), reply.clone())
+    };
+    (0..).zip(steps).map(exchange).collect()
+}
+
+#[test]
+fn a_write_over_what_another_had_written_is_named() {
+    let mut run = Run::new();
+    add_together(&mut run, 10..15, &[(0, 2), (1, 3)]);
+    final_read(&mut run, 1, 3);
+    final_read(&mut run, 0, 3);
+    let (read, write) = (read_sum(), |value| write("sum", value));
+    let journal = [
+        asked(1, "n0", 11, read.clone(), none()),
+        asked(3, "n1", 12, read, none()),
+        asked(5, "n0", 13, write(2), done()),
+        asked(7, "n1", 14, write(3), done()),
+    ];
+    insta::assert_snapshot!(told(&run, &journal.concat()).replace("seq-kv", "lin-kv"));
+}
+
+#[test]
+fn an_add_that_is_counted_twice_is_named() {
+    let mut run = Run::new();
+    add(&mut run, 10, 0, 2);
+    final_read(&mut run, 1, 4);
+    let count = json!({"type": "count", "delta": 2});
+    let journal = line(1, "n0", "n1", 11, count.clone()) + &line(2, "n0", "n1", 900, count);
+    insta::assert_snapshot!(told(&run, &journal));
+}
+
+#[test]
+fn an_add_that_never_reached_a_node_is_named() {
+    let mut run = Run::new();
+    add(&mut run, 10, 0, 2);
+    add(&mut run, 20, 0, 1);
+    final_read(&mut run, 1, 2);
+    let journal = line(1, "n0", "n1", 11, json!({"type": "count", "delta": 2}));
+    insta::assert_snapshot!(told(&run, &journal));
+}
+
+#[test]
+fn a_past_value_of_a_service_is_named() {
+    let mut run = Run::new();
+    add(&mut run, 10, 0, 2);
+    add(&mut run, 20, 0, 1);
+    final_read(&mut run, 1, 2);
+    let cas = |from, to, number| json!({"type": "cas", "key": "sum", "from": from, "to": to, "msg_id": number});
+    let done = |number| json!({"type": "cas_ok", "in_reply_to": number});
+    let journal = [
+        line(1, "n0", "seq-kv", 11, cas(0, 2, 1)),
+        line(2, "seq-kv", "n0", 11, done(1)),
+        line(3, "n0", "seq-kv", 21, cas(2, 3, 2)),
+        line(4, "seq-kv", "n0", 21, done(2)),
+        line(5, "n1", "seq-kv", 30_000, json!({"type": "read", "key": "sum", "msg_id": 9})),
+        line(6, "seq-kv", "n1", 30_000, json!({"type": "read_ok", "value": 2, "in_reply_to": 9})),
+    ];
+    insta::assert_snapshot!(told(&run, &journal.concat()));
+}
+
+#[test]
+fn a_node_may_lose_an_update_to_itself() {
+    let mut run = Run::new();
+    add_together(&mut run, 10..15, &[(0, 2), (3, 3)]);
+    final_read(&mut run, 0, 3);
+    let journal = [
+        asked(1, "n0", 11, read_sum(), none()),
+        asked(3, "n0", 12, read_sum(), none()),
+        asked(5, "n0", 13, write("sum", 2), done()),
+        asked(7, "n0", 14, write("sum", 3), done()),
+    ];
+    let words = told(&run, &journal.concat());
+    assert!(
+        words.contains("over the 2 that n0\n    had written at 0.013 s: +2 was lost"),
+        "{words}"
+    );
+}
+
+/// The sum was 5 when n0 and n1 read it; n1's write of 8 takes 2 back. n0 kept an add of 1 for itself.
+#[test]
+fn a_change_is_the_difference_to_what_the_node_had_read() {
+    let mut run = Run::new();
+    add_together(&mut run, 10..12, &[(0, 5)]);
+    add_together(&mut run, 12..17, &[(0, 2), (1, 3)]);
+    add(&mut run, 30, 0, 1);
+    final_read(&mut run, 1, 8);
+    let journal = exchanges(&[
+        ("n0", finds(0)),
+        ("n0", sets(5)),
+        ("n0", finds(5)),
+        ("n1", finds(5)),
+        ("n0", sets(7)),
+        ("n1", sets(8)),
+    ]);
+    let words = told(&run, &journal).replace("\n    ", " ");
+    assert!(words.contains("over the 7 that n0 had written at 0.015 s: +2 was lost"), "{words}");
+    let unstored = "n0 acknowledged an add of 1 at 0.031 s, and had changed nothing at seq-kv since it was \
+                    asked at 0.030 s";
+    assert!(words.contains(unstored), "{words}");
+}
+
+/// The last write adds 0 to the 4 that n0 read just before, not 2 to the 2 that it read for a client.
+#[test]
+fn a_write_that_adds_zero_overwrites_nothing() {
+    let mut run = Run::new();
+    add(&mut run, 10, 1, 2);
+    add(&mut run, 20, 0, 2);
+    add(&mut run, 30, 0, 0);
+    final_read(&mut run, 1, 3);
+    let journal = exchanges(&[
+        ("n1", finds(0)),
+        ("n1", sets(2)),
+        ("n0", finds(2)),
+        ("n0", finds(2)),
+        ("n0", sets(4)),
+        ("n0", finds(4)),
+        ("n0", sets(4)),
+    ]);
+    let words = told(&run, &journal);
+    assert!(!words.contains("was lost"), "{words}");
+}
+
+/// A node that writes its own total needs no read, and wipes out nothing.
+#[test]
+fn a_node_that_counts_for_itself_loses_nothing() {
+    let mut run = Run::new();
+    add(&mut run, 10, 0, 2);
+    add(&mut run, 20, 0, 3);
+    final_read(&mut run, 1, 0);
+    let stale = json!({"type": "read_ok", "value": 0});
+    let journal = [
+        asked(1, "n0", 9, json!({"type": "read", "key": "n0"}), stale.clone()),
+        asked(3, "n0", 11, write("n0", 2), done()),
+        asked(5, "n0", 21, write("n0", 5), done()),
+        asked(7, "n1", 29_000, json!({"type": "read", "key": "n0"}), stale.clone()),
+    ];
+    let words = told(&run, &journal.concat());
+    assert!(!words.contains("was lost"), "{words}");
+    assert!(words.contains("the last that n1 read of \"n0\" from seq-kv"), "{words}");
+    let fresh = json!({"type": "read_ok", "value": 5});
+    let fresh = asked(9, "n1", 29_500, json!({"type": "read", "key": "n0"}), fresh);
+    let words = told(&run, &(journal.concat() + &fresh));
+    assert!(!words.contains("the last that n1 read"), "it has read anew since: {words}");
+}
+
+#[test]
+fn a_node_that_sends_sums_has_not_forgotten_its_adds() {
+    let mut run = Run::new();
+    add(&mut run, 10, 0, 1);
+    add(&mut run, 20, 0, 2);
+    final_read(&mut run, 1, 0);
+    let journal = line(1, "n0", "n1", 30, json!({"type": "count", "delta": 3}));
+    let words = told(&run, &journal);
+    assert!(words.contains("other nodes told it of 3: it returned 0"), "{words}");
+    let dropped = journal.replace("delivered", "lost");
+    let words = told(&run, &dropped);
+    assert!(
+        words.contains("n0 told n1 of an add of 3 at 0.030 s, and the network lost that"),
+        "{words}"
+    );
+}
+
+#[test]
+fn if_two_nodes_fit_neither_is_blamed() {
+    let mut run = Run::new();
+    add(&mut run, 10, 0, 2);
+    add(&mut run, 20, 2, 2);
+    final_read(&mut run, 1, 2);
+    let words = told(&run, "");
+    assert!(words.contains("the messages do not tell why"), "{words}");
+}
+
+#[test]
+fn what_the_reads_alone_tell() {
+    let mut run = Run::new();
+    add(&mut run, 5, 1, 0);
+    add(&mut run, 10, 0, 2);
+    add(&mut run, 20, 0, 1);
+    add(&mut run, 30, 2, 4);
+    final_read(&mut run, 1, 6);
+    insta::assert_snapshot!(told(&run, ""));
+
+    let mut run = Run::new();
+    add(&mut run, 10, 0, 2);
+    let read = run.ask(15, 1, "read", Json::Null);
+    run.ok(16, read, json!(2));
+    final_read(&mut run, 1, 0);
+    insta::assert_snapshot!(told(&run, ""));
+
+    let mut run = Run::new();
+    add(&mut run, 10, 0, 2);
+    final_read(&mut run, 1, 3);
+    insta::assert_snapshot!(told(&run, ""));
+}
+
+/// n0 tells n1 of its add of 2 so often, and of its add of 1 only in what the network loses.
+fn counted_often(times: u64, value: i64) -> (Run, String) {
+    let mut run = Run::new();
+    add(&mut run, 10, 0, 2);
+    add(&mut run, 1_000, 0, 1);
+    final_read(&mut run, 1, value);
+    let count = |delta: i64| json!({"type": "count", "delta": delta});
+    let journal = (0..times).map(|time| line(time, "n0", "n1", 100 * (time + 1), count(2)));
+    let lost = line(times, "n0", "n1", 1_000, count(1)).replace("delivered", "lost");
+    (run, journal.collect::<String>() + &lost)
+}
+
+#[test]
+fn the_reasons_account_for_exactly_what_a_sum_is_off_by() {
+    let (once, journal) = counted_often(1, 2);
+    let words = told(&once, &journal);
+    assert!(
+        words.contains("n0 told n1 of an add of 1 at 1.000 s, and the network lost that"),
+        "{words}"
+    );
+
+    let (both, journal) = counted_often(2, 4);
+    let words = told(&both, &journal);
+    assert!(words.contains("clients had n0 add 3 in all, and it added 4 at n1"), "{words}");
+
+    let (neither, journal) = counted_often(2, 9);
+    let words = told(&neither, &journal);
+    assert!(words.contains("other nodes told it of 4: it returned 9"), "{words}");
+}
+
+#[test]
+fn more_than_three_clues_are_only_counted() {
+    let more = |times: u64| {
+        let mut run = Run::new();
+        add(&mut run, 10, 0, 2);
+        final_read(&mut run, 1, 2 * times as i64);
+        let count = json!({"type": "count", "delta": 2});
+        let journal =
+            (0..times).map(|time| line(time, "n0", "n1", 100 * (time + 1), count.clone()));
+        let words = told(&run, &journal.collect::<String>());
+        let more = words
+            .lines()
+            .find(|line| line.contains("more like"))
+            .map(|line| line.trim().to_owned());
+        (words.matches("and again at").count(), more)
+    };
+    assert_eq!(more(4), (3, None));
+    assert_eq!(more(5), (3, Some("and 1 more like these".into())));
+    assert_eq!(more(7), (3, Some("and 3 more like these".into())));
+}
+
+/// The store held 5 when n0 read it in the end, and n0 returned 4. Its one cas was refused, and it said so.
+#[test]
+fn a_node_that_returns_less_than_it_read_is_not_said_to_have_lost_an_add() {
+    let mut run = Run::new();
+    add(&mut run, 10, 0, 2);
+    add_in_doubt(&mut run, 12, 0, 2);
+    add(&mut run, 20, 1, 3);
+    final_read(&mut run, 0, 4);
+    let cas = |from: i64, to: i64| json!({"type": "cas", "key": "sum", "from": from, "to": to, "create_if_not_exists": true});
+    let refused = json!({"type": "error", "code": 22});
+    let cas_ok = || json!({"type": "cas_ok"});
+    let journal = exchanges(&[
+        ("n0", (cas(0, 2), cas_ok())),
+        ("n0", (cas(0, 2), refused)),
+        ("n1", (cas(2, 5), cas_ok())),
+    ]);
+    let (read, found) = finds(5);
+    let words = told(&run, &(journal + &asked(90, "n0", 30_000, read, found)));
+    assert!(words.contains("n0 had read 5 from seq-kv by 30.000 s, and returned 4"), "{words}");
+    assert_eq!(words.lines().count(), 4, "{words}");
+}
+
+/// n2 had returned more, and n1 exactly as much.
+#[test]
+fn only_a_node_that_had_returned_more_has_gone_back() {
+    let mut run = Run::new();
+    add(&mut run, 10, 0, 2);
+    add(&mut run, 20, 2, 1);
+    for (process, value) in [(2, 2), (1, 1)] {
+        let read = run.ask(25, process, "read", Json::Null);
+        run.ok(26, read, json!(value));
+    }
+    final_read(&mut run, 1, 1);
+    let words = told(&run, "");
+    assert!(!words.contains("had returned"), "{words}");
+    assert!(words.contains("nothing that n0 sent ever reached n1"), "{words}");
+}
+
+#[test]
+fn nodes_share_an_explanation_if_their_sums_and_their_clues_are_the_same() {
+    let readers = |reads: &[(u64, i64)], journal: &str| -> Vec<String> {
+        let mut run = Run::new();
+        add(&mut run, 10, 0, 2);
+        for (node, value) in reads {
+            final_read(&mut run, *node, *value);
+        }
+        let explanation = run.check(GCounter).explain(&nodes(), &run.history, journal.as_bytes());
+        let explanation = explanation.unwrap();
+        let reads = explanation.of::<WrongRead>().into_iter();
+        reads
+            .map(|read| read.nodes.iter().map(|(node, _)| &**node).collect::<Vec<_>>().join(" "))
+            .collect()
+    };
+    assert_eq!(readers(&[(2, 0), (1, 0)], ""), ["n1 n2"], "both lack the add");
+    assert_eq!(readers(&[(1, 3), (2, 3)], ""), ["n1", "n2"], "they may have no cause in common");
+    let count = json!({"type": "count", "delta": 2});
+    let to =
+        |node| line(1, "n0", node, 100, count.clone()) + &line(2, "n0", node, 200, count.clone());
+    let twice = to("n1") + &to("n2");
+    assert_eq!(readers(&[(1, 4), (2, 4)], &twice), ["n1", "n2"], "each counted for itself");
+    let mut stale = String::new();
+    for (id, node, value) in [(1, "n1", 0), (3, "n2", 0)] {
+        let nothing = json!({"type": "read_ok", "value": value});
+        stale += &asked(id, node, 200, read_sum(), nothing);
+    }
+    let written = asked(5, "n0", 11, write("sum", 2), done());
+    assert_eq!(readers(&[(1, 0), (2, 0)], &(written + &stale)), ["n1 n2"], "both read what was");
+}
+
+#[test]
+fn the_moment_to_look_at_is_that_of_the_first_clue_or_else_of_the_read() {
+    let moment = |value: i64| {
+        let mut run = Run::new();
+        add(&mut run, 10, 0, 2);
+        final_read(&mut run, 1, value);
+        let explanation = run.check(GCounter).explain(&nodes(), &run.history, &b""[..]).unwrap();
+        let json: Json = serde_json::from_str(&explanation.to_json().to_string()).unwrap();
+        assert_eq!(json["reasons"][0]["value"], json!(value));
+        explanation.paragraphs(&[]).next().unwrap().at
+    };
+    assert_eq!(moment(0), Time::from_millis(11), "n0 acknowledged what n1 lacks");
+    assert_eq!(moment(3), Time::from_millis(30_001), "nothing points at a cause");
+}
+
+/// What each fact is in words: what is true of them is held to the journals of simulated runs.
+#[test]
+fn every_clue_has_its_sentence() {
+    let (ms, node) = (|ms: i64| ms * 1_000_000, "n1");
+    let clues = [
+        json!({"clue": "altered", "service": "seq-kv", "read": 5, "at": ms(30), "returned": 4}),
+        json!({"clue": "disregarded", "asked": "3 to 4", "told": 5, "returned": 4, "off": -4}),
+        json!({"clue": "overwritten", "node": node, "service": "lin-kv", "read": 1, "read-at": ms(1),
+            "wrote": 2, "at": ms(3), "value": 4, "by": "n2", "by-at": ms(2)}),
+        json!({"clue": "unstored", "node": node, "service": "seq-kv", "delta": 2, "asked": ms(1), "at": ms(3)}),
+        json!({"clue": "unstored", "node": node, "service": "seq-kv", "delta": 2, "asked": ms(1), "at": ms(3),
+            "refused": ms(2)}),
+        json!({"clue": "miscounted", "node": node, "to": "seq-kv", "asked": "7", "added": 5, "off": -2}),
+        json!({"clue": "dropped", "node": node, "delta": 2, "sent": ms(1), "fate": "dropped", "at": ms(2),
+            "partition": 0}),
+        json!({"clue": "dropped", "node": node, "delta": 2, "sent": ms(1), "fate": "lost", "at": ms(2)}),
+        json!({"clue": "dropped", "node": node, "delta": 2, "sent": ms(1), "fate": "under-way"}),
+        json!({"clue": "untold", "node": node, "to": "n0", "delta": 2, "at": ms(3)}),
+        json!({"clue": "told-twice", "node": node, "to": "n0", "delta": 2, "at": ms(3), "first": ms(1)}),
+        json!({"clue": "stale", "service": "seq-kv", "key": "\"sum\"", "value": 1, "at": ms(1), "newest": 2,
+            "since": ms(2)}),
+        json!({"clue": "stale", "service": "seq-kv", "key": "\"sum\"", "value": 1, "at": ms(1), "wrote": true,
+            "newest": 2, "since": ms(2)}),
+        json!({"clue": "left-out", "service": "seq-kv", "key": "\"n2\"", "value": 3, "since": ms(2)}),
+        json!({"clue": "went-back", "value": 9, "at": ms(2)}),
+        json!({"clue": "cut-off", "node": node, "last": ms(1), "sum": 3, "at": ms(2)}),
+        json!({"clue": "cut-off", "node": node, "sum": 3, "at": ms(2)}),
+    ];
+    let read = json!({"nodes": [["n0", ms(31)]], "value": 4, "acceptable": "8", "off-by": -4, "clues": clues,
+        "more-clues": 0});
+    let read: WrongRead = serde_json::from_value(read).unwrap();
+    insta::assert_snapshot!(read.in_words(&[]).lines.join("\n"));
+}
