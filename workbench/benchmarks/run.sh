@@ -2,7 +2,7 @@
 #
 #     sh workbench/benchmarks/run.sh 26cbc7f
 #
-# It builds for a quarter of an hour, and then measures for two to four.
+# It builds for a quarter of an hour, and then measures for two to four minutes.
 set -eu
 cd "$(dirname "$0")/../.."
 export CARGO_TARGET_DIR=target
