@@ -58,7 +58,7 @@ struct SimulateArguments {
 /// except `--bin`, and simulates servers of type `H`. Its exit status is that of the run or, for a
 /// sweep, of the worst run.
 pub fn simulate<H: Handler>() -> ExitCode {
-    simulate_program(Program::of::<H>())
+    Program::of::<H>().main(simulate_program)
 }
 
 /// The same, without the type of the server: a stage that has been edited does not compile it again.
@@ -88,7 +88,10 @@ fn test(program: Program, mut options: Options) -> Result<u8, Error> {
     options.check()?;
     let seed = options.seed_or_random();
     options.seed = Some(seed);
-    check_server(&program, &options, seed)?;
+    // What servers print while they are examined is not of this run.
+    let hosting = OwnStdout::take().and_then(|_stdout| check_server(&program, &options, seed))?;
+    hosting.note.iter().for_each(|note| print_stderr(note));
+    let program = hosting.program;
     let mut ctrl_c = CtrlC::of_process()?;
     let nodes = options.nodes.clone();
     let is_drawn = options.scenario.is_none();

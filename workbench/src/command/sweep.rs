@@ -56,14 +56,17 @@ impl SweepArguments {
         let seeds = options.seeds(*seeds);
         let mut ctrl_c = CtrlC::of_process()?;
         let stdout = OwnStdout::take()?;
-        check_server(program, options, seeds.start)?;
+        // Where seeds draw their faults, one of the first twenty has kills.
+        let notes =
+            seeds.clone().take(20).map(|seed| Ok(check_server(program, options, seed)?.note));
+        let note = notes.filter_map(Result::<_, Error>::transpose).next().transpose()?;
         print_stderr(&format!(
             "{}, seeds {} to {}",
             options.introduction(),
             seeds.start,
             seeds.end - 1
         ));
-        options.without_effect().iter().for_each(|note| print_stderr(note));
+        options.without_effect().iter().chain(&note).for_each(|note| print_stderr(note));
 
         let start = Instant::now();
         let sweep = Sweep::start(program, options, seeds.clone())?.in_order(seeds.start);

@@ -24,6 +24,7 @@ mod report;
 mod services;
 mod signals;
 mod simulated;
+mod statics;
 mod stored;
 mod surroundings;
 mod transactions;
@@ -72,6 +73,7 @@ fn main() -> ExitCode {
         good_runs::tests(),
         signals::tests(),
         simulated::tests(),
+        statics::tests(),
         watch::tests(),
         outages::tests(),
         lab::tests(),

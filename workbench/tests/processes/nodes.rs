@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::transactions::KeepsWhatItAborts;
-use crate::{bad_nodes, wrong};
+use crate::{bad_nodes, statics, wrong};
 
 /// Becomes the node of that name. Every node first prints its process id.
 pub fn run(name: &str) -> ExitCode {
@@ -36,10 +36,10 @@ pub fn simulate(name: &str) -> ExitCode {
         "panics" => workbench::simulate::<Server<Panics>>(),
         "prints" => workbench::simulate::<Server<Prints>>(),
         "broadcast-3c" => workbench::simulate::<broadcast_3c::Server>(),
-        "counts-in-a-static" => workbench::simulate::<CountsInAStatic>(),
         "storms" => workbench::simulate::<Storms>(),
         "sleeps" => workbench::simulate::<Sleeps>(),
         "counts-in-lin-kv" => workbench::simulate::<Counts>(),
+        _ if name.starts_with("static:") => statics::simulate(),
         _ => {
             eprintln!("there is no simulation of `{name}`");
             ExitCode::FAILURE
@@ -286,22 +286,5 @@ impl Handler for KeepsLogs {
                 json!({"type": "list_committed_offsets_ok", "offsets": {}})
             }
         })
-    }
-}
-
-/// Makes ids of a count that a simulated kill can't clear.
-struct CountsInAStatic;
-
-impl Handler for CountsInAStatic {
-    type Request = Value;
-    type Response = Value;
-
-    fn init(_node: Node) -> Self {
-        CountsInAStatic
-    }
-
-    async fn handle(&self, _request: Value) -> Result<Value> {
-        static IDS: Mutex<std::ops::RangeFrom<u64>> = Mutex::new(0..);
-        Ok(json!({"type": "generate_ok", "id": IDS.lock().next()}))
     }
 }

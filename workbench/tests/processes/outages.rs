@@ -10,6 +10,8 @@ use crate::wrong::CASES;
 crate::tests![
     a_restarted_process_has_its_disk_and_nothing_else,
     a_node_that_may_be_killed_runs_in_a_folder_of_its_own,
+    #[cfg(target_os = "linux")]
+    a_kill_reaches_a_daemon_of_that_node_alone,
     no_process_is_left_whenever_a_run_with_outages_is_ended;
     ignored: each_scenario_fails_the_wrong_processes_and_passes_the_right_one
 ];
@@ -50,6 +52,27 @@ fn a_node_that_may_be_killed_runs_in_a_folder_of_its_own() {
     running.signal(Signal::INT);
     let lives = running.finish().text("node-disks/n0/lives");
     assert!(lives.starts_with("life 0\nlife ") && lives.matches("life 0").count() == 1, "{lives}");
+}
+
+/// The daemon has left the node's group, has lost its parent, and has cleared its environment.
+#[cfg(target_os = "linux")]
+fn a_kill_reaches_a_daemon_of_that_node_alone() {
+    use crate::bench::{is_gone, wait_until};
+
+    let daemon = r#"(setsid env -i sh -c 'echo daemon $$ >&2; exec sleep 10000' &)"#;
+    let scenario =
+        "workload = 'echo'\nnode-count = 2\ntime-limit = 100000\nsteps = [{ at = 1, kill = 'n0' }]";
+    let bench =
+        Bench::of_scenario("good", scenario).without_program().flags("--log-stderr --bin sh");
+    let mut running = bench.arguments(["-c", &format!("{daemon}\n{PARENT}")]).start();
+    let mut lines = [(); 2].map(|()| running.wait_for(": daemon "));
+    lines.sort();
+    let [killed, spared] = lines.map(|line| line.rsplit(' ').next().unwrap().parse().unwrap());
+    wait_until("the end of the daemon of n0", || is_gone(killed).then_some(()));
+    assert!(!is_gone(spared));
+    running.signal(Signal::INT);
+    running.finish();
+    wait_until("the end of the daemon of n1", || is_gone(spared).then_some(()));
 }
 
 fn no_process_is_left_whenever_a_run_with_outages_is_ended() {

@@ -170,10 +170,10 @@ fn pid(line: &str) -> i32 {
     line.rsplit(' ').next().and_then(|pid| pid.parse().ok()).expect("a number")
 }
 
-/// A child that leaves the node's process group, so that it gets none of its signals.
+/// A child that leaves the node's process group, so that it gets none of its signals, and clears its environment.
 #[cfg(target_os = "linux")]
 fn no_descendant_of_a_node_survives() {
-    let daemon = "setsid sleep 10000 & echo pid $! >&2";
+    let daemon = "setsid env -i sleep 10000 & echo pid $! >&2";
     // It outlives the node.
     let exits = Bench::of_script(&format!("{daemon}\nexit 3")).flags("-w echo --node-count 1");
     let finished = exits.run().fails(255, &["n0 exited with status 3"]);

@@ -25,14 +25,13 @@ crate::tests![
     what_servers_print_is_shown_for_single_runs_alone,
     a_simulation_has_the_command_prune,
     a_busy_run_is_the_same_whether_or_not_it_listens_for_ctrl_c,
-    a_static_under_kills_is_refused_before_anything_is_stored,
 ];
 
 /// Says which stage's simulation this program is to be.
 pub const RUN_AS_SIMULATION: &str = "RUN_AS_SIMULATION";
 
 /// A simulation with those arguments.
-fn simulation(arguments: &str) -> Bench {
+pub fn simulation(arguments: &str) -> Bench {
     Bench::of("good").without_program().with(|command, folder| {
         *command = without_colours(this_program());
         command.env(RUN_AS_SIMULATION, "silent").args(arguments.split(' '));
@@ -172,7 +171,7 @@ messages = [{ from = 'n0', to = 'n1', nth = 9, lost = true }]
 ";
 
 /// A bench that runs that scenario with that node.
-fn scenario_of(node: &'static str, scenario: &str, virtual_time: bool) -> Bench {
+pub fn scenario_of(node: &'static str, scenario: &str, virtual_time: bool) -> Bench {
     let bench = Bench::of_scenario(node, scenario);
     if !virtual_time {
         return bench;
@@ -238,14 +237,4 @@ fn a_busy_run_is_the_same_whether_or_not_it_listens_for_ctrl_c() {
     let finished = busy.with(|command, _| command.env(RUN_AS_SIMULATION, "broadcast-3c")).run();
     let printed = finished.ends(0, &["Everything looks good"]).stdout;
     assert!(!printed.contains("may mislead"), "{printed}");
-}
-
-fn a_static_under_kills_is_refused_before_anything_is_stored() {
-    for command in ["test", "sweep"] {
-        let killing = simulation(&format!("{command} -w unique-ids --nemesis kill"));
-        let finished =
-            killing.with(|command, _| command.env(RUN_AS_SIMULATION, "counts-in-a-static")).run();
-        let finished = finished.fails(254, &["survives a simulated kill", "were 0, 1 and 2"]);
-        assert!(!finished.store.join("latest").exists());
-    }
 }

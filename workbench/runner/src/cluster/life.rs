@@ -21,11 +21,31 @@ use super::watchdog::Watchdog;
 use super::{Backlogged, NodeEvent};
 
 /// How many messages may wait to be read by one node.
-const MAX_INBOX_MESSAGES: usize = 100_000;
+pub const MAX_INBOX_MESSAGES: usize = 100_000;
 
 /// The line in the log of a node that sends during a pause.
 const STRAY_TASK: &str =
     "--- a simulated pause can't stop a task of tokio::spawn: use node.spawn ---";
+
+/// The messages for a node.
+pub type Inbox = mpsc::Receiver<Message>;
+
+/// Where a node sends its output.
+pub type Outbox = Box<dyn Fn(Output) + Send + Sync>;
+
+/// A node at work. It ends when the node does.
+pub type NodeFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
+
+/// Makes a node from an inbox, an outbox and a seed.
+pub type StartNode = dyn Fn(Inbox, Outbox, u64) -> NodeFuture + Send + Sync;
+
+/// What one life of a node is given.
+pub struct Surroundings {
+    pub inbox: Inbox,
+    pub outbox: Outbox,
+    pub disk: Arc<dyn Storage>,
+    pub restarts: u32,
+}
 
 /// What all lives of a node are connected to.
 #[derive(Clone)]
@@ -70,21 +90,23 @@ struct Held {
 }
 
 impl Life {
-    /// Starts a node that has been restarted so many times. `node` makes it from an inbox and an outbox.
-    pub fn begin<F: Future<Output = ()> + Send + Unpin + 'static>(
+    /// Starts a node that has been restarted so many times.
+    pub fn begin(
         wiring: &Wiring,
         restarts: u32,
-        node: impl FnOnce(mpsc::Receiver<Message>, Box<dyn Fn(Output) + Send + Sync>) -> F,
+        node: impl FnOnce(Surroundings) -> NodeFuture,
     ) -> Life {
         let ((is_killed, may_hold, held), runtime) = (Default::default(), Handle::current());
         let ports = Arc::new(Ports { wiring: wiring.clone(), runtime, is_killed, may_hold, held });
-        let host = Host::new(Arc::new(DiskPort(ports.clone())), restarts);
+        let disk = Arc::new(DiskPort(ports.clone()));
+        let host = Host::new(disk.clone(), restarts);
         let (inbox, messages) = mpsc::channel(MAX_INBOX_MESSAGES);
         let (outbox, ending) = (ports.clone(), Ending(ports.clone()));
-        let mut future = node(messages, Box::new(move |output| outbox.put(output)));
+        let outbox = Box::new(move |output| outbox.put(output));
+        let mut future = node(Surroundings { inbox: messages, outbox, disk, restarts });
         let task = tokio::spawn(host.clone().run(poll_fn(move |context| {
             let Wiring { node, watchdog, .. } = &ending.0.wiring;
-            watchdog.working(*node, || Pin::new(&mut future).poll(context))
+            watchdog.working(*node, || future.as_mut().poll(context))
         })));
         Life { inbox, host, ports, task }
     }

@@ -92,8 +92,7 @@ impl NodeProcess {
             if was_killed.load(Ordering::Relaxed) && signal == Some(Signal::KILL.as_raw()) {
                 return;
             }
-            let how = status.map_or_else(|failure| format!("was lost: {failure}"), describe);
-            events.send_now(NodeEvent::Ended { node: index, how: how + &note });
+            events.send_now(NodeEvent::Ended { node: index, how: describe(status) + &note });
         });
         Ok(NodeProcess { group, stdin, backlogged, stdout, stderr, supervisor, reader, is_killed })
     }
@@ -106,7 +105,11 @@ impl NodeProcess {
 }
 
 /// `exited with status 1`, `was killed by signal 9`
-fn describe(status: ExitStatus) -> String {
+pub fn describe(status: io::Result<ExitStatus>) -> String {
+    let status = match status {
+        Ok(status) => status,
+        Err(failure) => return format!("was lost: {failure}"),
+    };
     match (status.code(), status.signal()) {
         (Some(code), _) => format!("exited with status {code}"),
         (None, Some(signal)) => format!("was killed by signal {signal}"),

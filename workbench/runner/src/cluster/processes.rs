@@ -21,6 +21,7 @@ use world::names::NodeNames;
 use world::network::Envelope;
 
 use super::channel::{Receiver, Sender, channel};
+use super::marks::{Marks, limits_of_run, with_limit};
 use super::process::{LAST_OUTPUT_LIMIT, NodeProcess, StderrLog};
 use super::program::NodeCommand;
 use super::reaper::{self, Reaper};
@@ -44,6 +45,7 @@ pub struct Processes {
     sender: Sender,
     events: Receiver,
     reaper: Option<Reaper>,
+    first_limit: u64,
 }
 
 /// Where the files of nodes are.
@@ -84,6 +86,7 @@ impl Processes {
             restarts: vec![0; names.count()],
             sender,
             events,
+            first_limit: *limits_of_run(reaper.mark()).start(),
             reaper: Some(reaper),
         };
         for node in 0..names.count() {
@@ -114,7 +117,7 @@ impl Processes {
                 .kill_on_drop(true)
                 .spawn()
         };
-        let child = program.start(start).map_err(failed)?;
+        let child = with_limit(self.limit(node), || program.start(start)).map_err(failed)?;
         let process = NodeProcess::watch(node, child, program.note(), log, self.sender.clone());
         let process = process.map_err(failed)?;
         if let Some(reaper) = &mut self.reaper {
@@ -137,6 +140,11 @@ impl Processes {
 
     fn disk(&self, node: usize) -> PathBuf {
         self.folders.disks.join(&self.names[node])
+    }
+
+    /// The limit that marks the processes of a node.
+    fn limit(&self, node: usize) -> u64 {
+        self.first_limit + node as u64
     }
 
     /// The same as [`Cluster::kill`](super::Cluster::kill).
@@ -168,7 +176,9 @@ impl Processes {
     fn signal(&self, node: usize, signal: Signal) {
         // It may just have ended by itself, which is an event of its own.
         let _ = kill_process_group(self.nodes[node].group, signal);
-        reaper::signal_marked(Host::DISK_VARIABLE, self.disk(node).as_os_str(), signal);
+        let (disk, limit) = (self.disk(node), self.limit(node));
+        Marks { variable: Host::DISK_VARIABLE, value: disk.as_os_str(), limits: limit..=limit }
+            .signal(signal);
     }
 
     /// Waits for the next thing that a node does.

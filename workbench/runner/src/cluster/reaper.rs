@@ -2,15 +2,16 @@
 //! workbench itself was killed.
 
 use std::collections::BTreeSet;
-use std::ffi::OsStr;
 use std::io::{self, BufRead, Write};
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{Child, ChildStdin, Command, Stdio};
+use std::thread;
 use std::time::Duration;
-use std::{fs, thread};
 
-use rustix::process::{Pid, Signal, kill_process, kill_process_group};
+use rustix::process::{Pid, Signal, kill_process_group};
+
+use super::marks::{Marks, limits_of_run};
 
 /// The argument that makes this program a reaper. The mark of its nodes follows.
 pub const ARGUMENT: &str = "reap";
@@ -67,7 +68,7 @@ impl Reaper {
 
 /// The file of this program. Where the system has a link to what is running, that is it, because a build
 /// replaces the file, and a series of runs must survive that.
-fn this_program() -> io::Result<PathBuf> {
+pub(super) fn this_program() -> io::Result<PathBuf> {
     let running = PathBuf::from("/proc/self/exe");
     if running.exists() { Ok(running) } else { std::env::current_exe() }
 }
@@ -94,32 +95,11 @@ pub fn main(mark: &str) {
 /// meanwhile, up to a limit.
 fn kill_marked(mark: &str) {
     const MAX_ROUNDS: usize = 100;
+    let marks = Marks { variable: VARIABLE, value: mark.as_ref(), limits: limits_of_run(mark) };
     for _ in 0..MAX_ROUNDS {
-        if !signal_marked(VARIABLE, mark.as_ref(), Signal::KILL) {
+        if !marks.signal(Signal::KILL) {
             return;
         }
         thread::sleep(Duration::from_millis(2));
     }
-}
-
-/// Sends a signal to every process whose environment has that variable with that value. Gives whether there was one.
-/// Without `/proc`, as on macOS, it finds none.
-pub(super) fn signal_marked(variable: &str, value: &OsStr, signal: Signal) -> bool {
-    let entry = [variable.as_bytes(), b"=", value.as_encoded_bytes()].concat();
-    let found: Vec<Pid> = processes().filter(|&process| has_entry(process, &entry)).collect();
-    for process in &found {
-        let _ = kill_process(*process, signal);
-    }
-    !found.is_empty()
-}
-
-fn processes() -> impl Iterator<Item = Pid> {
-    let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
-    entries.filter_map(|entry| Pid::from_raw(entry.file_name().to_str()?.parse().ok()?))
-}
-
-/// Whether a process has that entry in its environment. A dead one has none.
-fn has_entry(process: Pid, entry: &[u8]) -> bool {
-    let environment = fs::read(format!("/proc/{process}/environ")).unwrap_or_default();
-    environment.split(|&byte| byte == 0).any(|found| found == entry)
 }

@@ -1,25 +1,41 @@
 //! What all simulations of one type of server share in this process, as they share its statics.
 
-use std::any::TypeId;
+use std::any::{TypeId, type_name};
 use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
+use std::sync::{Arc, OnceLock, PoisonError, RwLock, RwLockReadGuard};
 
 use common::Mutex;
+
+use super::symbols::changeable_static;
 
 /// A type of server.
 #[derive(Default)]
 pub struct ServerType {
+    /// The crate that declares it.
+    of_crate: &'static str,
+    own_static: OnceLock<Option<String>>,
     /// Runs share it, and an examination has it alone.
     in_use: RwLock<()>,
-    /// What examinations have found, by workload.
-    findings: Mutex<BTreeMap<&'static str, Option<String>>>,
+    /// What examinations have found, by workload and by whether nodes had processes.
+    findings: Mutex<BTreeMap<(&'static str, bool), Option<String>>>,
 }
 
 impl ServerType {
     /// The one of that type.
-    pub fn of(id: TypeId) -> Arc<ServerType> {
+    pub fn of<H: 'static>() -> Arc<ServerType> {
+        ServerType::named(TypeId::of::<H>(), type_name::<H>())
+    }
+
+    fn named(id: TypeId, path: &'static str) -> Arc<ServerType> {
         static ALL: Mutex<BTreeMap<TypeId, Arc<ServerType>>> = Mutex::new(BTreeMap::new());
-        ALL.lock().entry(id).or_default().clone()
+        let of_crate = path.split("::").next().unwrap_or(path);
+        let new = || Arc::new(ServerType { of_crate, ..ServerType::default() });
+        ALL.lock().entry(id).or_insert_with(new).clone()
+    }
+
+    /// The name of a static of its crate that can change, if there is one.
+    pub fn own_static(&self) -> Option<&str> {
+        self.own_static.get_or_init(|| changeable_static(self.of_crate)).as_deref()
     }
 
     /// Keeps examinations waiting until the guard is dropped.
@@ -27,16 +43,16 @@ impl ServerType {
         self.in_use.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// What `examine` finds. It is called once for a workload, while no run of this server goes on.
+    /// What `examine` finds. It is called once for each kind of run, while no run of this server goes on.
     pub fn examined(
         &self,
-        workload: &'static str,
+        kind: (&'static str, bool),
         examine: impl FnOnce() -> Option<String>,
     ) -> Option<String> {
         let alone = || {
             let _alone = self.in_use.write();
             examine()
         };
-        self.findings.lock().entry(workload).or_insert_with(alone).clone()
+        self.findings.lock().entry(kind).or_insert_with(alone).clone()
     }
 }

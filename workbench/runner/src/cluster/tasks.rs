@@ -1,25 +1,23 @@
 //! Nodes as tasks in this process: the same servers, without pipes, in virtual time.
 
-use std::any::TypeId;
 use std::fmt;
 use std::future::poll_fn;
 use std::path::Path;
-use std::pin::Pin;
 use std::sync::Arc;
 
-use common::{Handler, Message, Output, serve};
+use common::Message;
 use rand::RngExt;
 use rand::rngs::StdRng;
-use tokio::sync::mpsc;
 use tokio::time::Instant;
 use world::error::Error;
 use world::names::NodeNames;
 use world::network::Envelope;
 use world::random;
 
+pub use super::life::{Inbox, Outbox};
 use super::life::{Life, Wiring};
 use super::node_log::NodeLog;
-use super::server_type::ServerType;
+pub use super::simulated_program::Program;
 use super::unread::Reader;
 use super::{Backlogged, NodeEvent, RESTARTED, max_messages_at_once};
 use crate::cluster::watchdog::Watchdog;
@@ -43,59 +41,6 @@ struct NodeTask {
     /// Gives each life a seed, and decides what a crash leaves on the disk.
     rng: StdRng,
     wiring: Wiring,
-}
-
-/// What runs as each node: a future made from an inbox, an outbox and a seed, which ends when the node
-/// ends.
-#[derive(Clone)]
-pub struct Program {
-    node: Arc<dyn Fn(Inbox, Outbox, u64) -> NodeFuture + Send + Sync>,
-    /// None for a closure, which may share what it likes among its nodes.
-    pub(crate) server: Option<Arc<ServerType>>,
-}
-
-/// The messages for a node.
-pub type Inbox = mpsc::Receiver<Message>;
-
-/// Where a node sends its output.
-pub type Outbox = Box<dyn Fn(Output) + Send + Sync>;
-
-type NodeFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
-
-impl Program {
-    /// Servers of type `H`.
-    pub fn of<H: Handler>() -> Program {
-        Program { server: Some(ServerType::of(TypeId::of::<H>())), ..Program::new(serve::<H>) }
-    }
-
-    /// Any other node, such as one that no [`Handler`] could be.
-    pub fn new<F>(node: impl Fn(Inbox, Outbox, u64) -> F + Send + Sync + 'static) -> Program
-    where
-        F: Future<Output = ()> + Send + 'static,
-    {
-        Program {
-            node: Arc::new(move |inbox, outbox, seed| Box::pin(node(inbox, outbox, seed))),
-            server: None,
-        }
-    }
-
-    /// The same program. Its nodes hold `mark` for as long as anything can send messages in their name.
-    pub fn marked(&self, mark: Arc<()>) -> Program {
-        let Program { node, server } = self.clone();
-        let node = Arc::new(move |inbox, outbox: Outbox, seed| {
-            let mark = mark.clone();
-            let outbox = move |output| {
-                let _held = &mark;
-                outbox(output);
-            };
-            node(inbox, Box::new(outbox), seed)
-        });
-        Program { node, server }
-    }
-
-    fn begin_life(&self, wiring: &Wiring, restarts: u32, seed: u64) -> Life {
-        Life::begin(wiring, restarts, |inbox, outbox| (self.node)(inbox, outbox, seed))
-    }
 }
 
 impl Tasks {
@@ -209,6 +154,7 @@ mod tests {
     use std::future::pending;
     use std::time::Duration;
 
+    use common::Output;
     use serde_json::value::to_raw_value;
     use tokio::time::timeout;
 

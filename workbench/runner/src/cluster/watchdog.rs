@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, AtomicUsize, Ordering};
 
 use common::{Mutex, excerpt};
 use world::endpoint::Endpoint;
@@ -16,6 +16,8 @@ pub struct Watchdog {
     over: Arc<AtomicBool>,
     /// The index of the node that is working, plus 1; 0 if none is.
     current_node: Arc<AtomicUsize>,
+    /// The id of the process that has its turn; 0 if none has.
+    current_process: Arc<AtomicU32>,
     delivered: Arc<Mutex<VecDeque<Delivery>>>,
 }
 
@@ -80,6 +82,19 @@ impl Watchdog {
     /// The node that is working; none if it is the workbench, or a task that a node has spawned.
     pub fn current_node(&self) -> Option<usize> {
         self.current_node.load(Ordering::Relaxed).checked_sub(1)
+    }
+
+    /// Waits while the process of a node has its turn.
+    pub(crate) fn waiting_for<T>(&self, process: u32, wait: impl FnOnce() -> T) -> T {
+        self.current_process.store(process, Ordering::Relaxed);
+        let done = wait();
+        self.current_process.store(0, Ordering::Relaxed);
+        done
+    }
+
+    /// The process that works in the place of the simulation's thread, if one does.
+    pub(crate) fn current_process(&self) -> Option<u32> {
+        Some(self.current_process.load(Ordering::Relaxed)).filter(|&id| id != 0)
     }
 
     /// How many rounds the event loop has begun.

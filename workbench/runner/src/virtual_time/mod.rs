@@ -1,5 +1,6 @@
 //! Virtual time: a whole cluster in one thread, whose clock jumps from one deadline to the next.
 
+mod examination;
 mod own_thread;
 mod stall;
 mod statics;
@@ -15,7 +16,7 @@ use world::record::journal::Journal;
 use world::record::recording::Recording;
 
 pub use self::own_thread::in_virtual_time;
-pub use self::statics::refuse_statics;
+pub use self::statics::{Hosting, hosting};
 use self::thread_time::SleepMeter;
 pub use self::thread_time::tells_sleep_from_waiting;
 use crate::cluster::Cluster;
@@ -37,7 +38,7 @@ pub struct SimulatedRun {
 /// Simulates one run of `program`, and prints nothing. Its nodes write their logs into the folder `logs`, if any.
 /// `then` gets the run on the thread that made it, where it is cheapest to read and to free.
 ///
-/// Fails if the simulation cannot start, or stalls, and as [`refuse_statics`] does.
+/// Fails if the simulation cannot start, or stalls, and as [`hosting`] does.
 pub fn simulate<T: Send + 'static>(
     program: Program,
     settings: RunSettings,
@@ -47,7 +48,7 @@ pub fn simulate<T: Send + 'static>(
     logs: Option<PathBuf>,
     then: impl FnOnce(SimulatedRun) -> T + Send + 'static,
 ) -> Result<T, Error> {
-    refuse_statics(&program, &settings, &plan)?;
+    let program = hosting(&program, &settings, &plan)?.program;
     let server = program.server.clone();
     let _running = server.as_ref().map(|server| server.begin_run());
     in_virtual_time(&settings.nodes.clone(), move |watchdog| async move {
@@ -58,6 +59,8 @@ pub fn simulate<T: Send + 'static>(
         let ctrl_c = &mut CtrlC::never();
         let inputs = RunInputs { seed, plan, cluster, journal, console, ctrl_c, watchdog };
         let (recording, outcome) = run(&settings, inputs).await;
-        Ok(then(SimulatedRun { recording, outcome, slept: meter.slept() }))
+        // To wait for the process of a node is no fault of that node.
+        let slept = if program.has_processes { Duration::ZERO } else { meter.slept() };
+        Ok(then(SimulatedRun { recording, outcome, slept }))
     })
 }

@@ -67,7 +67,8 @@ fn on_its_own_thread(
         match end.recv_timeout(StallDetector::INTERVAL) {
             Ok(()) => return Ok(()),
             Err(RecvTimeoutError::Timeout) => {
-                let Some(files) = files.get() else { continue };
+                let process = watchdog.current_process().map(ThreadFiles::of_process);
+                let Some(files) = process.as_ref().or(files.get()) else { continue };
                 let look = Look {
                     rounds: watchdog.ticks(),
                     worked: files.worked(),

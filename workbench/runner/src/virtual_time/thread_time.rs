@@ -73,6 +73,11 @@ impl ThreadFiles {
         ThreadFiles { folder: fs::read_link("/proc/thread-self").ok() }
     }
 
+    /// Those of the first thread of that process.
+    pub fn of_process(id: u32) -> ThreadFiles {
+        ThreadFiles { folder: Some(id.to_string().into()) }
+    }
+
     /// Whether it sleeps now, and neither works nor waits for a processor or a disk.
     pub fn is_asleep(&self) -> Option<bool> {
         let stat = self.text("stat")?;

@@ -1,0 +1,103 @@
+//! The process of a simulated node, from the inside: its clock stands still until the simulation moves it.
+
+use std::io::{self, BufReader, BufWriter, Write};
+use std::os::fd::AsFd;
+use std::os::unix::net::UnixStream;
+use std::os::unix::process::parent_id;
+use std::sync::Arc;
+use std::time::Duration;
+use std::{process, thread};
+
+use common::{Host, Mutex, Output, Storage};
+use tokio::runtime::{Builder, Handle};
+use tokio::sync::{Notify, mpsc};
+use tokio::time::{Instant, advance};
+
+use super::turns::{self, Birth, Deed, Turn, packed, unpacked};
+use crate::cluster::life::{MAX_INBOX_MESSAGES, StartNode};
+
+/// Runs a node for the simulation at the other end of stdin, until one of them ends.
+pub fn live(start: &StartNode) -> io::Result<()> {
+    end_with_the_simulation()?;
+    let socket = UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?);
+    let mut simulation = BufReader::new(socket.try_clone()?);
+    let Birth { restarts, seed, disk } = turns::read(&mut simulation)?;
+    let port = Arc::new(Port { deeds: Mutex::new(BufWriter::new(socket)), disk: Mutex::new(disk) });
+
+    // When all tasks wait, tokio would move the clock to the next timer. Waking the loop below keeps it from that.
+    let all_wait = Arc::new(Notify::new());
+    let on_park = all_wait.clone();
+    let runtime = Builder::new_current_thread()
+        .enable_time()
+        .start_paused(true)
+        .on_thread_park(move || on_park.notify_waiters())
+        .build()?;
+    runtime.block_on(async {
+        let (born, outbox) = (Instant::now(), port.clone());
+        let (inbox, messages) = mpsc::channel(MAX_INBOX_MESSAGES);
+        let node = start(messages, Box::new(move |output| outbox.put(output)), seed);
+        let node = tokio::spawn(Host::new(port.clone(), restarts).run(node));
+        while !node.is_finished() {
+            let Turn { age, arrived } = turns::read(&mut simulation)?;
+            advance(age.saturating_sub(born.elapsed())).await;
+            for message in arrived {
+                // It is empty, and as large as the inbox from which these come.
+                let _ = inbox.try_send(unpacked(message)?);
+            }
+            all_wait.notified().await;
+            let has_tasks = Handle::current().metrics().num_alive_tasks() > 1;
+            port.tell(&Deed::Waits { has_tasks })?;
+            port.deeds.lock().flush()?;
+        }
+        Ok(())
+    })
+}
+
+/// A node that waits for its turn sees that the simulation has ended. One that is in an endless loop does not.
+fn end_with_the_simulation() -> io::Result<()> {
+    let simulation = parent_id();
+    let watch = move || {
+        while parent_id() == simulation {
+            thread::sleep(Duration::from_millis(200));
+        }
+        process::exit(1);
+    };
+    thread::Builder::new().spawn(watch).map(drop)
+}
+
+/// The node's way to the network, its log and its disk.
+struct Port {
+    deeds: Mutex<BufWriter<UnixStream>>,
+    /// What was written last.
+    disk: Mutex<Option<Vec<u8>>>,
+}
+
+impl Port {
+    fn tell(&self, deed: &Deed) -> io::Result<()> {
+        turns::write(&mut *self.deeds.lock(), deed)
+    }
+
+    fn put(&self, output: Output) {
+        // If nobody listens, the end of the turn fails, too.
+        let _ = self.tell(&match output {
+            Output::Message(message) => Deed::Sent(packed(message)),
+            Output::Log(line) => Deed::Logged(line),
+        });
+    }
+}
+
+impl Storage for Port {
+    fn read(&self) -> io::Result<Option<Vec<u8>>> {
+        Ok(self.disk.lock().clone())
+    }
+
+    fn save(&self, bytes: Vec<u8>) -> io::Result<()> {
+        *self.disk.lock() = Some(bytes.clone());
+        self.tell(&Deed::Saved(bytes))
+    }
+
+    fn write(&self, bytes: Vec<u8>) -> io::Result<()> {
+        *self.disk.lock() = Some(bytes.clone());
+        self.tell(&Deed::Wrote(bytes))
+    }
+}

@@ -1,0 +1,125 @@
+//! A simulated node in a process of its own, still in virtual time: its statics are its own, and a kill clears them.
+//!
+//! The process is this program, started again. In the simulation a task stands in for it, and gives it its turns.
+
+mod inside;
+mod turns;
+
+use std::env;
+use std::io::{self, BufReader, BufWriter, Write};
+use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
+use std::os::unix::process::CommandExt;
+use std::process::{Child, Command};
+use std::time::Duration;
+
+use common::Output;
+use rustix::process::{Pid, Signal, kill_process_group};
+use tokio::time::{Instant, sleep};
+
+pub(super) use self::inside::live;
+use self::turns::{Birth, Deed, Turn, packed, unpacked};
+use super::life::{MAX_INBOX_MESSAGES, Surroundings};
+use super::process::describe;
+use super::reaper::this_program;
+use super::watchdog::Watchdog;
+
+/// The environment variable that makes a simulation one of its own nodes. It is not an argument, because a `main` may
+/// choose its server by those.
+const VARIABLE: &str = "WORKBENCH_SIMULATED_NODE";
+
+/// Tokio doesn't tell when a node's next timer is due, so the node gets a turn whenever one may be.
+const TICK: Duration = Duration::from_millis(1);
+
+/// Whether this process has been started as a node of a simulation.
+pub fn is_a_node() -> bool {
+    env::var_os(VARIABLE).is_some()
+}
+
+/// Starts the process of a node, and stands in for it until it ends. Dropping this kills it.
+pub(super) async fn stand_in(mut around: Surroundings, seed: u64, watchdog: Watchdog) {
+    let last_words = match NodeProcess::start() {
+        Ok(mut process) => {
+            let _ = process.take_turns(&mut around, seed, &watchdog).await;
+            format!("its process {}", process.end())
+        }
+        Err(error) => format!("its process could not be started: {error}"),
+    };
+    (around.outbox)(Output::Log(format!("--- {last_words} ---")));
+}
+
+struct NodeProcess {
+    child: Child,
+    turns: BufWriter<UnixStream>,
+    deeds: BufReader<UnixStream>,
+    has_ended: bool,
+}
+
+impl NodeProcess {
+    /// It gets a process group of its own, so that Ctrl-C reaches the simulation alone.
+    fn start() -> io::Result<NodeProcess> {
+        let (ours, theirs) = UnixStream::pair()?;
+        let (turns, deeds) = (BufWriter::new(ours.try_clone()?), BufReader::new(ours));
+        let child = Command::new(this_program()?)
+            .args(env::args_os().skip(1))
+            .env(VARIABLE, "1")
+            .stdin(OwnedFd::from(theirs))
+            .process_group(0)
+            .spawn()?;
+        Ok(NodeProcess { child, turns, deeds, has_ended: false })
+    }
+
+    /// Fails when the process has ended.
+    async fn take_turns(
+        &mut self,
+        around: &mut Surroundings,
+        seed: u64,
+        watchdog: &Watchdog,
+    ) -> io::Result<()> {
+        let (born, mut arrived) = (Instant::now(), vec![]);
+        let birth = Birth { restarts: around.restarts, seed, disk: around.disk.read()? };
+        turns::write(&mut self.turns, &birth)?;
+        loop {
+            let turn =
+                Turn { age: born.elapsed(), arrived: arrived.drain(..).map(packed).collect() };
+            let has_tasks = watchdog.waiting_for(self.child.id(), || self.turn(&turn, around))?;
+            tokio::select! {
+                biased;
+                count = around.inbox.recv_many(&mut arrived, MAX_INBOX_MESSAGES) => if count == 0 {
+                    return Ok(());
+                },
+                () = sleep(TICK), if has_tasks => {}
+            }
+        }
+    }
+
+    /// Blocks the simulation until the node waits again. Gives whether it has tasks.
+    fn turn(&mut self, turn: &Turn, around: &Surroundings) -> io::Result<bool> {
+        turns::write(&mut self.turns, turn)?;
+        self.turns.flush()?;
+        loop {
+            match turns::read(&mut self.deeds)? {
+                Deed::Sent(message) => (around.outbox)(Output::Message(unpacked(message)?)),
+                Deed::Logged(line) => (around.outbox)(Output::Log(line)),
+                Deed::Saved(bytes) => around.disk.save(bytes)?,
+                Deed::Wrote(bytes) => around.disk.write(bytes)?,
+                Deed::Waits { has_tasks } => return Ok(has_tasks),
+            }
+        }
+    }
+
+    /// Kills it and its children, unless it has ended by itself. Gives how it ended.
+    fn end(&mut self) -> String {
+        // Only once: the system may give the id to another program.
+        if !std::mem::replace(&mut self.has_ended, true) {
+            let _ = kill_process_group(Pid::from_child(&self.child), Signal::KILL);
+        }
+        describe(self.child.wait())
+    }
+}
+
+impl Drop for NodeProcess {
+    fn drop(&mut self) {
+        self.end();
+    }
+}

@@ -1,0 +1,62 @@
+//! What a simulation and the process of one of its nodes tell each other. They take turns, so only one of them works.
+
+use std::io::{self, BufRead, Write};
+use std::time::Duration;
+
+use common::Message;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+
+/// The first thing that the process is told.
+#[derive(Serialize, Deserialize)]
+pub struct Birth {
+    pub restarts: u32,
+    pub seed: u64,
+    /// What is on its disk.
+    pub disk: Option<Vec<u8>>,
+}
+
+/// The process may work until it has to wait.
+#[derive(Serialize, Deserialize)]
+pub struct Turn {
+    /// The virtual time since its birth.
+    pub age: Duration,
+    pub arrived: Vec<Message<String>>,
+}
+
+/// What the process does in its turn.
+#[derive(Serialize, Deserialize)]
+pub enum Deed {
+    Sent(Message<String>),
+    Logged(String),
+    Saved(Vec<u8>),
+    Wrote(Vec<u8>),
+    /// The turn is over. Without tasks it has no timers, and only a message can wake it.
+    Waits {
+        has_tasks: bool,
+    },
+}
+
+/// A message with its body as a string: JSON may have line breaks, and a string hides them.
+pub fn packed(Message { src, dest, body }: Message) -> Message<String> {
+    Message { src, dest, body: Box::<str>::from(body).into() }
+}
+
+/// The message that was [`packed`].
+pub fn unpacked(Message { src, dest, body }: Message<String>) -> io::Result<Message> {
+    Ok(Message { src, dest, body: RawValue::from_string(body)? })
+}
+
+/// Writes a value as one line.
+pub fn write(stream: &mut impl Write, value: &impl Serialize) -> io::Result<()> {
+    serde_json::to_writer(&mut *stream, value)?;
+    stream.write_all(b"\n")
+}
+
+/// Waits for the next value. Fails if the other side has ended.
+pub fn read<T: DeserializeOwned>(stream: &mut impl BufRead) -> io::Result<T> {
+    let mut line = String::new();
+    stream.read_line(&mut line)?;
+    Ok(serde_json::from_str(&line)?)
+}

@@ -1,0 +1,79 @@
+//! What runs as each node of a simulation, and where.
+
+use std::process::ExitCode;
+use std::sync::Arc;
+
+use common::{Handler, serve};
+
+use super::life::{Inbox, Life, Outbox, StartNode, Wiring};
+use super::own_process;
+use super::server_type::ServerType;
+
+/// What runs as each node: a future made from an inbox, an outbox and a seed, which ends when the node
+/// ends.
+#[derive(Clone)]
+pub struct Program {
+    start: Arc<StartNode>,
+    /// None for a closure, which may share what it likes among its nodes.
+    pub(crate) server: Option<Arc<ServerType>>,
+    /// Whether this process, started again, becomes one of its nodes. That of a test does not.
+    is_main: bool,
+    /// Whether each life of a node is a process.
+    pub(crate) has_processes: bool,
+}
+
+impl Program {
+    /// Servers of type `H`.
+    pub fn of<H: Handler>() -> Program {
+        Program { server: Some(ServerType::of::<H>()), ..Program::new(serve::<H>) }
+    }
+
+    /// Any other node, such as one that no [`Handler`] could be.
+    pub fn new<F>(node: impl Fn(Inbox, Outbox, u64) -> F + Send + Sync + 'static) -> Program
+    where
+        F: Future<Output = ()> + Send + 'static,
+    {
+        Program {
+            start: Arc::new(move |inbox, outbox, seed| Box::pin(node(inbox, outbox, seed))),
+            server: None,
+            is_main: false,
+            has_processes: false,
+        }
+    }
+
+    /// The whole of a `main`: calls `simulate`, whose nodes can then have processes of their own. In such a process,
+    /// it runs the node instead.
+    pub fn main(self, simulate: fn(Program) -> ExitCode) -> ExitCode {
+        if !own_process::is_a_node() {
+            return simulate(Program { is_main: true, ..self });
+        }
+        // It fails if the simulation has ended, and then nobody asks why.
+        own_process::live(&*self.start).map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS)
+    }
+
+    /// The same program with a process for each life of a node, if it can have that.
+    pub(crate) fn in_processes(&self) -> Option<Program> {
+        self.is_main.then(|| Program { has_processes: true, ..self.clone() })
+    }
+
+    /// The same program. Its nodes hold `mark` for as long as anything can send messages in their name.
+    pub fn marked(&self, mark: Arc<()>) -> Program {
+        let start = self.start.clone();
+        let start = Arc::new(move |inbox, outbox: Outbox, seed| {
+            let mark = mark.clone();
+            let outbox = move |output| {
+                let _held = &mark;
+                outbox(output);
+            };
+            start(inbox, Box::new(outbox), seed)
+        });
+        Program { start, ..self.clone() }
+    }
+
+    pub(super) fn begin_life(&self, wiring: &Wiring, restarts: u32, seed: u64) -> Life {
+        Life::begin(wiring, restarts, |around| match self.has_processes {
+            true => Box::pin(own_process::stand_in(around, seed, wiring.watchdog.clone())),
+            false => (self.start)(around.inbox, around.outbox, seed),
+        })
+    }
+}

@@ -1,0 +1,55 @@
+//! Finds the statics of a crate in the table of symbols of the running program.
+
+use std::fs::File;
+
+use object::{Object, ObjectSection, ObjectSymbol, ReadCache, SectionKind};
+use rustc_demangle::demangle;
+
+use super::reaper::this_program;
+
+/// The name of a `static` or `thread_local!` of that crate whose value can change. None if it has none, or if the
+/// program has been stripped.
+pub fn changeable_static(of_crate: &str) -> Option<String> {
+    let file = ReadCache::new(File::open(this_program().ok()?).ok()?);
+    let program = object::File::parse(&file).ok()?;
+    let writable: Vec<_> =
+        program.sections().filter(is_writable).map(|section| section.index()).collect();
+    let variables = program
+        .symbols()
+        .filter(|symbol| symbol.section_index().is_some_and(|index| writable.contains(&index)));
+    let paths = variables.filter_map(|symbol| Some(format!("{:#}", demangle(symbol.name().ok()?))));
+    // One in a method of a trait has a path such as `<stage::Server as common::Handler>::init::COUNT`.
+    let prefix = format!("{of_crate}::");
+    let own = paths.filter(|path| path.trim_start_matches('<').starts_with(&prefix));
+    own.map(|path| name(&path).to_owned()).min()
+}
+
+/// The first part of a path that is in capitals: after that of a `thread_local!` come those that the macro has made.
+fn name(path: &str) -> &str {
+    let is_name = |part: &&str| part.chars().all(|c| matches!(c, 'A'..='Z' | '0'..='9' | '_'));
+    path.split([':', '.']).filter(|part| !part.is_empty()).find(is_name).unwrap_or(path)
+}
+
+/// Constants with pointers are in a section that only the loader writes to.
+fn is_writable<'a>(section: &impl ObjectSection<'a>) -> bool {
+    use SectionKind::{Common, Data, Tls, TlsVariables, UninitializedData, UninitializedTls};
+    matches!(
+        section.kind(),
+        Data | UninitializedData | Common | Tls | UninitializedTls | TlsVariables
+    ) && section.name() != Ok(".data.rel.ro")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_static_counts_if_it_is_of_that_crate_and_can_change() {
+        static A_CONSTANT: [&str; 2] = ["first", "in the alphabet"];
+        static A_COUNT: common::Mutex<u64> = common::Mutex::new(0);
+        std::hint::black_box((&A_CONSTANT, &A_COUNT));
+        assert!(changeable_static("tokio").is_some());
+        assert_eq!(changeable_static("toki"), None);
+        assert_eq!(changeable_static(env!("CARGO_CRATE_NAME")).as_deref(), Some("A_COUNT"));
+    }
+}

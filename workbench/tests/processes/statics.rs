@@ -1,0 +1,167 @@
+//! Simulations of servers with statics: their nodes get processes of their own.
+
+use std::fs;
+use std::process::ExitCode;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use common::{Handler, Node, Result};
+use rand::rngs::StdRng;
+use rand::{RngExt, SeedableRng};
+use rustix::process::Signal;
+use serde_json::{Value, json};
+use tokio::time::{Instant, sleep};
+
+use crate::bench::{Bench, ENDLESS, Finished};
+use crate::simulated::{RUN_AS_SIMULATION, scenario_of, simulation};
+
+crate::tests![
+    a_node_that_loops_in_its_process_is_named,
+    a_kill_clears_a_static_even_if_no_reply_shows_it,
+    nodes_do_not_share_a_static,
+    a_server_with_a_static_can_be_right_and_its_seed_gives_the_same_run,
+    in_a_process_tasks_of_tokio_are_paused_and_killed_on_time,
+    state_in_a_file_is_refused_before_anything_is_stored,
+    a_node_whose_process_exits_is_named,
+    no_process_of_a_simulation_is_left_however_it_ends,
+];
+
+static COUNT: AtomicU64 = AtomicU64::new(0);
+
+/// Becomes the simulation of [`Counts`].
+pub fn simulate() -> ExitCode {
+    workbench::simulate::<Counts>()
+}
+
+/// Counts its ids in a static. What it makes of the count is the rest of the simulation's name.
+struct Counts {
+    node: Node,
+    way: String,
+}
+
+impl Handler for Counts {
+    type Request = Value;
+    type Response = Value;
+
+    fn init(node: Node) -> Counts {
+        let way = std::env::var(RUN_AS_SIMULATION).expect("a name").replace("static:", "");
+        node.log(format!("pid {}", std::process::id()));
+        match way.as_str() {
+            "saved" => COUNT.store(node.disk().load().unwrap().unwrap_or(0), Ordering::Relaxed),
+            "ticking" => drop(tokio::spawn(tick(node.clone()))),
+            _ => {}
+        }
+        Counts { node, way }
+    }
+
+    async fn handle(&self, _request: Value) -> Result<Value> {
+        let (name, count) = (self.node.id(), COUNT.fetch_add(1, Ordering::Relaxed));
+        let id = match self.way.as_str() {
+            "hashed" => json!([name, StdRng::seed_from_u64(count).random::<u64>()]),
+            "saved" => self.node.disk().save(&(count + 1)).map(|()| json!([name, count]))?,
+            "with its pid" => json!([std::process::id(), count]),
+            "in a file" => {
+                let count = fs::read("count").unwrap_or_default().len() + 1;
+                json!(fs::write("count", vec![0; count]).map(|()| count).expect("a file"))
+            }
+            "exits" => std::process::exit(3),
+            "loops" => {
+                self.node.log("loops");
+                loop {
+                    std::hint::spin_loop();
+                }
+            }
+            _ => json!(count),
+        };
+        Ok(json!({"type": "generate_ok", "id": id}))
+    }
+}
+
+/// Logs its age every 300 ms.
+async fn tick(node: Node) {
+    let born = Instant::now();
+    loop {
+        sleep(Duration::from_millis(300)).await;
+        node.log(format!("age {}", born.elapsed().as_millis()));
+    }
+}
+
+fn counting(way: &str, arguments: &str) -> Bench {
+    let name = format!("static:{way}");
+    simulation(arguments)
+        .with(|command, folder| command.env(RUN_AS_SIMULATION, name).current_dir(folder))
+}
+
+const KILLS: &str = "-w unique-ids --node-count 2 --concurrency 20n --time-limit 5 --rate 20 --faults kill --seed 1";
+
+fn has_processes(finished: &Finished) -> bool {
+    finished.stderr.replace('\n', " ").contains("each node is simulated in a process of its own")
+}
+
+fn a_kill_clears_a_static_even_if_no_reply_shows_it() {
+    let finished = counting("hashed", &format!("test {KILLS}")).run().ends(1, &["was killed at"]);
+    assert!(
+        finished.stderr.contains("A kill has to clear the static COUNT."),
+        "{}",
+        finished.stderr
+    );
+    let sweep = counting("hashed", &format!("sweep {KILLS} --seeds 3")).run();
+    assert!(has_processes(&sweep) && sweep.code == Some(1), "{}{}", sweep.stderr, sweep.stdout);
+}
+
+fn nodes_do_not_share_a_static() {
+    let run = |way| counting(way, "test -w unique-ids --node-count 2 --time-limit 2").run();
+    assert!(has_processes(&run("bare").ends(1, &["duplicate"])));
+    assert!(!has_processes(&run("hashed").ends(0, &[])), "without kills, it has to show");
+}
+
+fn a_server_with_a_static_can_be_right_and_its_seed_gives_the_same_run() {
+    let run = |way| counting(way, &format!("test {KILLS}")).run().ends(0, &["down: "]);
+    let (once, again) = (run("saved"), run("saved"));
+    assert!(has_processes(&once) && once.pids().len() > 2, "{}", once.stderr);
+    assert!(once.text("journal.jsonl") == again.text("journal.jsonl"));
+    assert!(!once.stdout.contains("may mislead"), "{}", once.stdout);
+    run("with its pid");
+}
+
+fn in_a_process_tasks_of_tokio_are_paused_and_killed_on_time() {
+    let scenario = "workload = 'unique-ids'\nnode-count = 1\ntime-limit = 4\nsteps = [
+        { at = 0.7, pause = 'n0' }, { at = 2, resume = 'n0' }, { at = 2.5, kill = 'n0' },
+        { at = 3.5, start = 'n0' }, { at = 3.6, node = 'n0', op = 'generate' }]";
+    let finished = scenario_of("static:ticking", scenario, true).run().ends(0, &[]);
+    let log = finished.text("node-logs/n0.log");
+    let ages: Vec<&str> = log.lines().filter_map(|line| line.strip_prefix("age ")).collect();
+    assert_eq!(ages[..5], ["300", "600", "2000", "2300", "300"], "{log}");
+}
+
+fn state_in_a_file_is_refused_before_anything_is_stored() {
+    for command in ["test", "sweep"] {
+        let finished = counting("in a file", &format!("{command} {KILLS}")).run();
+        let finished = finished.fails(254, &["survives a simulated kill", "were 1, 2 and 3"]);
+        assert!(!finished.store.join("latest").exists());
+    }
+}
+
+fn a_node_whose_process_exits_is_named() {
+    let words = ["ended by itself", "its process exited with status 3"];
+    counting("exits", &format!("test {KILLS}")).run().fails(255, &words);
+}
+
+/// Echoes are not examined, which would stall as well.
+const KILLED_ECHO: &str = "test -w echo --node-count 1 --faults kill --log-stderr";
+
+fn a_node_that_loops_in_its_process_is_named() {
+    counting("loops", KILLED_ECHO).run().fails(255, &["a handler of n0 is blocking"]);
+}
+
+fn no_process_of_a_simulation_is_left_however_it_ends() {
+    for (way, signal) in
+        [("ticking", Signal::INT), ("ticking", Signal::KILL), ("loops", Signal::KILL)]
+    {
+        let mut running = counting(way, &format!("{KILLED_ECHO} {ENDLESS}")).start();
+        running.wait_for(if way == "loops" { "n0: pid" } else { "n0: age" });
+        running.signal(signal);
+        // This waits for all that hold its stderr, as the nodes do.
+        running.finish();
+    }
+}
