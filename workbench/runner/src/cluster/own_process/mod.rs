@@ -38,7 +38,7 @@ pub fn is_a_node() -> bool {
 
 /// Starts the process of a node, and stands in for it until it ends. Dropping this kills it.
 pub(super) async fn stand_in(mut around: Surroundings, seed: u64, watchdog: Watchdog) {
-    let last_words = match NodeProcess::start() {
+    let last_words = match OwnProcess::start() {
         Ok(mut process) => {
             let _ = process.take_turns(&mut around, seed, &watchdog).await;
             format!("its process {}", process.end())
@@ -48,16 +48,16 @@ pub(super) async fn stand_in(mut around: Surroundings, seed: u64, watchdog: Watc
     (around.outbox)(Output::Log(format!("--- {last_words} ---")));
 }
 
-struct NodeProcess {
+struct OwnProcess {
     child: Child,
     turns: BufWriter<UnixStream>,
     deeds: BufReader<UnixStream>,
     has_ended: bool,
 }
 
-impl NodeProcess {
+impl OwnProcess {
     /// It gets a process group of its own, so that Ctrl-C reaches the simulation alone.
-    fn start() -> io::Result<NodeProcess> {
+    fn start() -> io::Result<OwnProcess> {
         let (ours, theirs) = UnixStream::pair()?;
         let (turns, deeds) = (BufWriter::new(ours.try_clone()?), BufReader::new(ours));
         let child = Command::new(this_program()?)
@@ -66,7 +66,7 @@ impl NodeProcess {
             .stdin(OwnedFd::from(theirs))
             .process_group(0)
             .spawn()?;
-        Ok(NodeProcess { child, turns, deeds, has_ended: false })
+        Ok(OwnProcess { child, turns, deeds, has_ended: false })
     }
 
     /// Fails when the process has ended.
@@ -118,7 +118,7 @@ impl NodeProcess {
     }
 }
 
-impl Drop for NodeProcess {
+impl Drop for OwnProcess {
     fn drop(&mut self) {
         self.end();
     }
