@@ -27,9 +27,9 @@ pub use common::Transcript;
 #[cfg(feature = "allocator")]
 pub use mimalloc::MiMalloc as Allocator;
 pub use released::{
-    carried, checker, elements, explain, history, journal, judge, net, partition, record, run,
-    simulate, spread, stage, sweep, topology, workload,
+    bench, carried, checker, cluster, console, elements, event_loop, explain, heartbeat, history,
+    interrupt, journal, judge, net, partition, plan, record, run, simulate, spread, stage, sweep,
+    topology, workload,
 };
-pub use runner::{cluster, console};
 pub use simulation::stage::{Simulated, Stage};
-pub use world::{edn, endpoint, error, json_key, names, network, plan, random, service, time};
+pub use world::{edn, endpoint, error, json_key, names, network, random, service, time};

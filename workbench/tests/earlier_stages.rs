@@ -68,6 +68,33 @@ fn a_sweep_and_a_journal_are_where_they_were_at_first() {
 }
 
 #[test]
+fn a_run_can_be_explained_written_and_printed_with_the_first_functions() {
+    use workbench::explain::explain;
+    use workbench::report::diagram::telling;
+    use workbench::report::history::{write_json, write_text};
+    use workbench::report::printed::printed;
+    use workbench::report::{operations, summary};
+
+    let stage = stage();
+    let run = stage.simulate::<ForwardingServer>(&stage.flags, 1);
+    let (history, cuts) = (&run.recording.history, &run.recording.cuts);
+    let explanation = explain(history, &run.results, run.journal.as_bytes()).unwrap();
+    let (store, page) = ("store/latest".as_ref(), "store/latest/report.html".as_ref());
+    let text = printed(&run.info, cuts, &run.results, &explanation, store, Some(page));
+    assert_eq!(text, run.printed());
+    assert!(text.contains(&summary::summary(&run.results, cuts)), "{text}");
+    let window = telling(&run.scene_of_all());
+    assert!(window.from < window.to);
+
+    let (mut lines, mut json) = (vec![], vec![]);
+    write_text(history, &mut lines).unwrap();
+    assert_eq!(lines.iter().filter(|byte| **byte == b'\n').count(), history.events().len());
+    write_json(history, &mut json).unwrap();
+    let read = operations::read(&json[..]).unwrap();
+    assert_eq!(read.iter().filter(|read| read.node.is_some()).count(), history.operations().len());
+}
+
+#[test]
 fn a_transcript_has_the_earlier_names_as_well() {
     let transcript = Transcript::new::<Server>(1)
         .tell(INIT)

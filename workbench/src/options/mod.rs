@@ -15,6 +15,7 @@ use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
 
+pub use crate::released::{HELP_WIDTH, refuse};
 use clap::{Args, CommandFactory, Parser};
 pub use draw::Drawing;
 pub use faults::{Fault, FaultChoice};

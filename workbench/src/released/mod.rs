@@ -1,5 +1,6 @@
 //! The names and places that earlier versions had for what is here, for the stages that use them.
 
+mod adapters;
 pub mod judge;
 pub mod render;
 
@@ -8,8 +9,12 @@ use std::path::Path;
 
 pub use world::history_files;
 
+pub use self::adapters::{read_operations, telling};
+pub use crate::command::exit::{HELP_WIDTH, usage_error as refuse};
 pub use crate::output::tally;
+pub use crate::report::diagram::MAX_MESSAGES as MOST;
 use crate::report::message_window::{MessageWindow, Window};
+pub use crate::report::operations::ShownOperation as Operation;
 use crate::simulation::JudgedRun;
 use crate::simulation::stage::Stage;
 
@@ -20,7 +25,8 @@ pub mod checker {
         Element, OddReads, Outcome, SetFullResults, StaleElement, ValuesResults, check as values,
     };
     pub use world::workload::{
-        EchoResults, Input, Results, UniqueIdsResults, WorkloadKind, WorkloadResults, check,
+        EchoError, EchoResults, Input, Results, UniqueIdsResults, WorkloadKind, WorkloadResults,
+        check,
     };
 }
 
@@ -30,6 +36,14 @@ pub mod record {
     pub use world::record::*;
 
     pub use crate::store;
+
+    /// Every message of a run.
+    pub mod journal {
+        pub use world::record::journal::*;
+
+        /// The name of [`Fate`] then.
+        pub type MessageOutcome = Fate<tokio::time::Instant>;
+    }
 
     /// Every operation of a run.
     pub mod history {
@@ -56,12 +70,114 @@ pub mod workload {
     pub mod session {
         pub use world::workload::client::{Misfit, is_ready};
         pub use world::workload::session::*;
+
+        pub use crate::released::adapters::{outcome, timed_out};
     }
 
     /// What the workloads share whose clients hand values to the cluster and read them back.
     pub mod values {
         pub use world::record::journal::Fate as CopyFate;
         pub use world::workload::values::*;
+    }
+}
+
+/// The nodes of a run.
+pub mod cluster {
+    pub use runner::cluster::{Backlogged as Unread, NodeEvent as Event, *};
+
+    /// Nodes as child processes.
+    pub mod processes {
+        pub use runner::cluster::processes::*;
+        pub use runner::cluster::program::NodeCommand as Program;
+    }
+
+    /// What a process writes to stdout.
+    pub mod stdout {
+        pub use runner::cluster::stdout::{read_stdout as hear, *};
+    }
+
+    /// The place of [`recent_lines`] then.
+    pub mod tail {
+        pub use runner::cluster::recent_lines::RecentLines as Tail;
+    }
+}
+
+/// What a person sees during a run.
+pub mod console {
+    pub use runner::console::{print_stderr as tell, *};
+}
+
+/// What will happen in a run.
+pub mod plan {
+    pub use world::plan::*;
+
+    /// Plans from a file.
+    pub mod scenario {
+        pub use world::plan::scenario::*;
+
+        /// The flags that could be keys of a scenario then. They still can.
+        #[rustfmt::skip]
+        pub const FLAGS: [&str; 15] = [
+            "workload", "node-count", "nodes", "concurrency", "topology", "latency", "latency-dist", "loss", "duplicate",
+            "availability", "strict", "max-msgs-per-op", "max-median-latency", "max-latency", "seed",
+        ];
+    }
+}
+
+/// The place of [`conduct`](crate::conduct) then.
+pub mod bench {
+    pub use super::adapters::bench;
+}
+
+/// The place of [`RunInputs`](run::RunInputs) then.
+pub mod event_loop {
+    pub use runner::run::RunInputs as Setting;
+}
+
+/// The place of [`cluster::watchdog`] then.
+pub mod heartbeat {
+    pub use runner::cluster::watchdog::Watchdog as Heartbeat;
+}
+
+/// The place of [`run::ctrl_c`] then.
+pub mod interrupt {
+    pub use runner::run::ctrl_c::CtrlC as Interrupt;
+}
+
+/// The modules that were in [`report`](crate::report) then.
+#[allow(missing_docs, reason = "each item is documented under its present name")]
+pub mod report {
+    pub mod command {
+        pub use crate::command::diagram::DiagramArguments as Diagram;
+    }
+
+    pub mod facts {
+        pub use world::record::partitions::PartitionRecord as Partition;
+
+        pub use crate::output::run_info::{RunInfo as Facts, RunOutcome as Outcome};
+    }
+
+    pub mod history {
+        pub use crate::released::adapters::{write_json, write_text};
+    }
+
+    pub mod illustrate {
+        pub use crate::report::draw::render_report as illustrate;
+    }
+
+    pub mod printed {
+        pub use crate::released::adapters::printed;
+    }
+
+    pub mod summary {
+        pub use crate::released::adapters::summary;
+    }
+
+    pub mod visible {
+        pub use common::is_invisible;
+        pub use world::text::{
+            escape_control as visible, prefix as beginning, truncate as shortened,
+        };
     }
 }
 
@@ -77,7 +193,9 @@ pub mod stage {
 
 /// The place of [`record::history`](crate::record::history) then.
 pub mod history {
-    pub use crate::record::history::{MessageCounts as Traffic, *};
+    pub use crate::record::history::{
+        InvalidLine as Fault, InvalidOutput as Faults, MessageCounts as Traffic, *,
+    };
 }
 
 /// What reads returned, as a set.
@@ -99,6 +217,8 @@ pub mod partition {
 pub mod net {
     pub use world::endpoint::Endpoint;
     pub use world::network::{Disposition as Luck, Distribution, Envelope as Flight, Network};
+
+    pub use super::adapters::node_name;
 }
 
 /// The values that a message carries.
@@ -108,7 +228,13 @@ pub mod carried {
 
 /// Why promises were broken.
 pub mod explain {
-    pub use world::workload::{DuplicatedId, Explanation, Paragraph, WrongEcho};
+    pub use world::record::journal::Fate;
+    pub use world::workload::values::{
+        MissingOn as Lacking, MissingValue, NodeAt as Deed, Proof, SentCopy,
+    };
+    pub use world::workload::{DuplicatedId, Explanation, Issued as Issue, Paragraph, WrongEcho};
+
+    pub use super::adapters::explain;
 }
 
 /// What nodes are told of their neighbours.
@@ -125,7 +251,7 @@ pub mod sweep {
 /// The place of [`message_window`](crate::report::message_window) then.
 pub mod scene {
     pub use crate::report::message_window::{
-        Message, MessageWindow as Scene, StateBefore as Past, Window,
+        Fate, Message, MessageWindow as Scene, StateBefore as Past, Window,
     };
 }
 

@@ -5,7 +5,7 @@ use std::io::{self, BufRead};
 
 use world::endpoint::Endpoint;
 use world::error::Error;
-use world::record::journal::Fate;
+pub use world::record::journal::Fate;
 pub use world::record::message::Message;
 use world::record::message::{MessageRef, read_messages};
 use world::record::values_in::values_in;

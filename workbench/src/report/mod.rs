@@ -15,6 +15,7 @@ pub mod traffic;
 mod verdict_sign;
 
 pub use crate::released::record::edn;
+pub use crate::released::report::{facts, history, illustrate, printed, summary, visible};
 pub use crate::released::{render, scene};
 
 /// The name of the page that shows a run.

@@ -9,6 +9,8 @@ use world::record::value_set::ValueSet;
 use world::text::prefix;
 use world::time::Time;
 
+pub use crate::released::{Operation, read_operations as read};
+
 /// An operation of a client, or an act of the nemesis.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ShownOperation {

@@ -1,4 +1,4 @@
-//! Every public name of commit d4d4841 can still be imported: this file compiles.
+//! Every public name of the released commits can still be imported: this file compiles.
 
 #![expect(unused_imports)]
 
@@ -181,3 +181,71 @@ use workbench::{
     Verdict as _, elements as _, history as _, journal as _, partition as _, simulate as _,
     spread as _, stage as _,
 };
+
+/// Those that only b6e8ecf or 21b685c had.
+mod earlier {
+    use workbench::bench::bench as _;
+    use workbench::carried::carried as _;
+    use workbench::checker::values::{ValuesResults as _, check as _};
+    use workbench::checker::{
+        EchoError as _, EchoResults as _, Input as _, Results as _, UniqueIdsResults as _,
+        WorkloadKind as _, WorkloadResults as _, check as _,
+    };
+    use workbench::cluster::processes::{Processes as _, Program as _};
+    use workbench::cluster::stdout::hear as _;
+    use workbench::cluster::tail::Tail as _;
+    use workbench::cluster::{Event as _, Unread as _};
+    use workbench::command::judge::{
+        conclude as _, judge_again as _, print_what_is_left as _, write_pretty as _,
+        write_record as _,
+    };
+    use workbench::console::tell as _;
+    use workbench::elements::Elements as _;
+    use workbench::event_loop::Setting as _;
+    use workbench::explain::{
+        Deed as _, DuplicatedId as _, Explanation as _, Fate as _, Issue as _, Lacking as _,
+        MissingValue as _, Paragraph as _, Proof as _, SentCopy as _, WrongEcho as _, explain as _,
+    };
+    use workbench::heartbeat::Heartbeat as _;
+    use workbench::history::{
+        Event as _, Failure as _, Fault as _, Faults as _, History as _, Kind as _, Operation as _,
+        OperationId as _, Process as _, Traffic as _, TrafficByKind as _, Value as _,
+    };
+    use workbench::interrupt::Interrupt as _;
+    use workbench::journal::{Fate as _, Journal as _, Line as _};
+    use workbench::net::{
+        Distribution as _, Endpoint as _, Flight as _, Luck as _, Network as _, node_name as _,
+    };
+    use workbench::options::{HELP_WIDTH as _, refuse as _};
+    use workbench::partition::{Partition as _, Shape as _};
+    use workbench::plan::scenario::FLAGS as _;
+    use workbench::record::edn::Edn as _;
+    use workbench::record::journal::MessageOutcome as _;
+    use workbench::record::store::{LINKS as _, Store as _, folders as _, sub_folders as _};
+    use workbench::report::diagram::command::Diagram as _;
+    use workbench::report::diagram::{MOST as _, telling as _};
+    use workbench::report::edn::Edn as _;
+    use workbench::report::facts::{Facts as _, Outcome as _, Partition as _};
+    use workbench::report::history::{write_json as _, write_text as _};
+    use workbench::report::illustrate::illustrate as _;
+    use workbench::report::message_window::Fate as _;
+    use workbench::report::operations::{Operation as _, read as _};
+    use workbench::report::printed::printed as _;
+    use workbench::report::scene::{Fate as _, Message as _, Past as _, Scene as _, Window as _};
+    use workbench::report::summary::summary as _;
+    use workbench::report::sweep::Tally as _;
+    use workbench::report::visible::{
+        beginning as _, is_invisible as _, shortened as _, visible as _,
+    };
+    use workbench::run::{Cut as _, Recording as _, run as _};
+    use workbench::simulate::simulate as _;
+    use workbench::simulation::Judged as _;
+    use workbench::simulation::tally::Tally as _;
+    use workbench::spread::Spread as _;
+    use workbench::stage::{Simulated as _, Stage as _};
+    use workbench::sweep::{
+        CutOutcome as _, Next as _, SeedOutcome as _, Sweep as _, judge_seed as _,
+    };
+    use workbench::topology::Topology as _;
+    use workbench::workload::session::{Misfit as _, is_ready as _, outcome as _, timed_out as _};
+}

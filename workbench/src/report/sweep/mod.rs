@@ -21,6 +21,7 @@ use super::{REPORT, page};
 use crate::finished::FinishedRun;
 use crate::output::groups::{FailedRuns, PassedRuns};
 use crate::output::sweep_info::{Spread, SweepInfo};
+pub use crate::released::tally::Tally;
 use crate::store::Store;
 
 /// The folder inside a sweep's that holds the failing run which the page replays, as any run is stored.

@@ -26,7 +26,7 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 pub use client::{Client, ClientStep, Exchange, Misfit};
-pub use echo::{EchoResults, WrongEcho};
+pub use echo::{EchoError, EchoResults, WrongEcho};
 pub use explanation::{Explanation, Paragraph};
 pub use options::{SessionOptions, WorkloadOptions};
 pub use results::{Input, Results, WorkloadResults, check};
@@ -34,7 +34,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 pub use session::{FinalOperations, Request, Session};
 pub use shown_offset::{OffsetContent, ReadOffsets, ShownOffset};
-pub use unique_ids::{DuplicatedId, UniqueIdsResults};
+pub use unique_ids::{DuplicatedId, Issued, UniqueIdsResults};
 pub use values::ValueOperation;
 
 use crate::edn::Edn;

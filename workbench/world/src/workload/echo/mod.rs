@@ -8,7 +8,7 @@ mod words;
 
 use std::sync::Arc;
 
-pub use self::check::EchoResults;
+pub use self::check::{EchoError, EchoResults};
 pub use self::why::WrongEcho;
 use super::{Input, Session, SessionOptions, Workload, WorkloadResults};
 use crate::fields::Fields;

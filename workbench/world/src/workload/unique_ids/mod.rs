@@ -9,7 +9,7 @@ mod words;
 use std::sync::Arc;
 
 pub use self::check::UniqueIdsResults;
-pub use self::why::DuplicatedId;
+pub use self::why::{DuplicatedId, Issued};
 use super::{Input, Session, SessionOptions, Workload, WorkloadResults};
 use crate::fields::Fields;
 use crate::json_key::JsonValue;
