@@ -91,18 +91,16 @@ fn test(program: Program, mut options: Options) -> Result<u8, Error> {
     // What servers print while they are examined is not of this run.
     let hosting = OwnStdout::take().and_then(|_stdout| check_server(&program, &options, seed))?;
     hosting.note.iter().for_each(|note| print_stderr(note));
-    let program = hosting.program;
     let mut ctrl_c = CtrlC::of_process()?;
     let nodes = options.nodes.clone();
     let is_drawn = options.scenario.is_none();
     let shrink = options.shrink_command(seed);
-    let (same_program, same_options) = (program.clone(), options.clone());
+    let same_options = options.clone();
     let caveats = Box::new(move |store: &Store, seed| {
         // What servers print in the second run, they have printed in the first.
         let _stdout = OwnStdout::take();
-        let compared = store.read("journal.jsonl", |journal| {
-            Ok(compare(&same_program, &same_options, seed, journal))
-        });
+        let compared = store
+            .read("journal.jsonl", |journal| Ok(compare(&program, &same_options, seed, journal)));
         let caveats = compared.and_then(|found| found).unwrap_or_default();
         caveats.iter().map(Caveat::to_string).collect()
     });
@@ -111,8 +109,8 @@ fn test(program: Program, mut options: Options) -> Result<u8, Error> {
         let logs = options.log_stderr.then(|| console.clone());
         let shared = watchdog.clone();
         let start = |seed, store: &Store| {
-            let folder = store.node_logs();
-            let tasks = Tasks::start(&program, &options.nodes, seed, &shared, Some(&folder), logs);
+            let (program, folder) = (&hosting.program, store.node_logs());
+            let tasks = Tasks::start(program, &options.nodes, seed, &shared, Some(&folder), logs);
             tasks.map(Cluster::Tasks)
         };
         let status = run_and_judge(&options, console, &mut ctrl_c, watchdog, start, caveats).await;

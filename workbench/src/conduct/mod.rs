@@ -1,6 +1,7 @@
 //! Conducts a run: runs its cluster, and has the finished run written, drawn and printed.
 
 pub(crate) mod run_and_judge;
+mod untried_restarts;
 
 use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};

@@ -15,6 +15,7 @@ use world::error::Error;
 use world::record::journal::Journal;
 use world::record::recording::Recording;
 
+use super::untried_restarts::untried_restarts;
 use super::{conclude, print_what_is_left};
 use crate::finished::{FinishedRun, KeptJournal};
 use crate::options::Options;
@@ -122,6 +123,9 @@ fn write_and_judge(
         store.write("scenario.toml", |file| file.write_all(scenario.as_bytes()))?;
     }
     run.info.caveats = caveats(store, seed);
+    if options.scenario.is_none() {
+        run.info.caveats.extend(untried_restarts(&run));
+    }
     run.info.panics = panics(store, &options.nodes);
     print(&conclude(&run, store, console)?)?;
     Ok(run.results.map_or(Verdict::Unknown, |results| results.verdict))

@@ -25,6 +25,7 @@ crate::tests![
     what_servers_print_is_shown_for_single_runs_alone,
     a_simulation_has_the_command_prune,
     a_busy_run_is_the_same_whether_or_not_it_listens_for_ctrl_c,
+    a_run_in_which_no_restarted_node_answers_says_so,
 ];
 
 /// Says which stage's simulation this program is to be.
@@ -237,4 +238,15 @@ fn a_busy_run_is_the_same_whether_or_not_it_listens_for_ctrl_c() {
     let finished = busy.with(|command, _| command.env(RUN_AS_SIMULATION, "broadcast-3c")).run();
     let printed = finished.ends(0, &["Everything looks good"]).stdout;
     assert!(!printed.contains("may mislead"), "{printed}");
+}
+
+/// The server counts in memory. With one client for each node, both wait for a dead node until the run is over.
+fn a_run_in_which_no_restarted_node_answers_says_so() {
+    let run = |flags: &str| {
+        let kills = "-w unique-ids --node-count 2 --time-limit 5 --rate 20 --faults kill --seed 1";
+        simulation(&format!("test {kills} {flags}")).run()
+    };
+    run("--concurrency 1n")
+        .ends(0, &["may mislead", "No node has answered a client after a restart"]);
+    assert!(!run("--concurrency 20n").ends(1, &["was killed at"]).stdout.contains("may mislead"));
 }
