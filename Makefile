@@ -119,7 +119,7 @@ build:
 	$(CARGO) build
 
 # Readers' own stages are tested one at a time: one that does not compile yet must not stop the others.
-tested_packages := --workspace --exclude browser-tests $$($(make_program) --exclusions)
+tested_packages := --workspace --exclude browser-tests --exclude benchmark-servers $$($(make_program) --exclusions)
 tested_stage := $(patsubst %/,%,$(if $(filter STAGE,$(typed_names)),$(STAGE),$(MODULE)))
 optimised := workbench-world workbench-runner
 not_optimised := $(foreach name,$(optimised),--config profile.dev.package.$(name).opt-level=0)

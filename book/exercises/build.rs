@@ -40,7 +40,13 @@ fn generate_mutations() -> Result<(), String> {
     let mut list = String::new();
     for (name, mutation) in &mutations {
         let module = name.replace('-', "_");
-        let source = mutation.source(name)?;
+        let original = match &mutation.solution {
+            Some(solution) => format!("crate::solutions::{solution}"),
+            None => mutation.stage.clone(),
+        };
+        let before = read(&Path::new("../..").join(mutation.path()))?;
+        let source =
+            with_messages_of(&original.replace('-', "_"), &before, &mutation.source(name)?);
         let Mutation { stage, says, run, .. } = mutation;
         // Writing to a String cannot fail.
         let _ = writeln!(
@@ -70,7 +76,8 @@ fn generate_pauses() -> Result<(), String> {
     let mut modules = String::new();
     let mut list = String::new();
     for pause in PAUSES {
-        let source = source.replace(PAUSE, &PAUSE.replace("200", &pause.to_string()));
+        let changed = source.replace(PAUSE, &PAUSE.replace("200", &pause.to_string()));
+        let source = with_messages_of("crate::solutions::my_broadcast_3e", &source, &changed);
         // Writing to a String cannot fail.
         let _ = writeln!(modules, "#[allow(unused, clippy::all)]\nmod of_{pause} {{\n{source}}}");
         let program = format!("Program::of::<of_{pause}::Server>");
@@ -79,6 +86,29 @@ fn generate_pauses() -> Result<(), String> {
     let list =
         format!("\n/// Every pause, shortest first.\npub static ALL: &[Paused] = &[\n{list}];\n");
     write("pauses.rs", &(modules + &list))
+}
+
+/// The `source` of a changed server, which takes `Request` and `Response` from the `original` module if they are as
+/// `before`: to read and write them is most of the code that a server compiles to. Every line keeps its number.
+fn with_messages_of(original: &str, before: &str, source: &str) -> String {
+    let has_other_types = before.matches("#[derive(").count() > 2;
+    let mut source = source.to_owned();
+    for name in ["Request", "Response"] {
+        let Some(declaration) = enum_declaration(before, name) else { continue };
+        if !has_other_types && !before.contains(&format!("impl {name}")) {
+            let lines = "\n".repeat(declaration.matches('\n').count());
+            source = source.replace(declaration, &format!("use {original}::{name};{lines}"));
+        }
+    }
+    source
+}
+
+/// A public enum with all above it, up to an empty line.
+fn enum_declaration<'a>(source: &'a str, name: &str) -> Option<&'a str> {
+    let head = source.find(&format!("\npub enum {name} {{\n"))?;
+    let start = source[..head].rfind("\n\n")? + "\n\n".len();
+    let end = head + source[head..].find("\n}\n")? + "\n}".len();
+    Some(&source[start..end])
 }
 
 /// Writes a file where `include!` finds it.
