@@ -28,7 +28,7 @@ use crate::report::message_window::{MessageWindow, Window};
 use crate::report::operations::{ShownOperation, operations};
 use crate::store::Store;
 
-/// The same as [`run_and_judge`], without a look for caveats.
+/// Runs the cluster that `start` starts, judges it, and prints the summary. Gives the exit status.
 pub async fn bench(
     options: &Options,
     console: Arc<Console>,

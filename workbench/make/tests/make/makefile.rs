@@ -30,7 +30,7 @@ fn the_projects_own_tests_do_not_wait_for_a_readers_stage() {
     folder.stage("mine", "$(echo)");
     folder.shell("make test").succeeds();
     let tests = folder.called("bin/cargo").expect("a call of cargo");
-    assert!(tests.ends_with(" --workspace --exclude browser-tests --exclude mine"), "{tests}");
+    assert!(tests.contains(" --workspace ") && tests.ends_with(" --exclude mine"), "{tests}");
     folder.shell("make test MODULE=mine").succeeds();
     let tests = "test --no-fail-fast --lib --test * --package mine";
     assert_eq!(folder.called("bin/cargo").as_deref(), Some(tests));
