@@ -60,7 +60,7 @@ impl Host {
 
     /// Runs a node on this host: a future that awaits [`serve`](crate::serve).
     pub fn run<F: Future + Unpin>(self, node: F) -> impl Future<Output = F::Output> {
-        CURRENT.scope(self.clone(), self.pausable(node))
+        CURRENT.scope(self.clone(), async move { self.pausable(node).await })
     }
 
     /// Stops the node with its handlers and the tasks of [`Node::spawn`](crate::Node::spawn). Its clock goes on.
@@ -76,7 +76,7 @@ impl Host {
 
     /// The same task, which makes no progress while the node is paused.
     pub(crate) fn pausable<F: Future + Unpin>(
-        self,
+        &self,
         mut task: F,
     ) -> impl Future<Output = F::Output> {
         poll_fn(move |context: &mut Context| {

@@ -28,7 +28,7 @@ const BATCH: usize = 64 * 1024;
 /// Return its result from `main` at once: a thread may still be reading stdin, and ends only with
 /// the process.
 pub fn run<H: Handler>() -> ExitCode {
-    run_server(server::init::<H>)
+    run_server(server::init_for_lines::<H>)
 }
 
 fn run_server(init: Init) -> ExitCode {
@@ -78,7 +78,8 @@ pub async fn serve_streams<H: Handler>(
     seed: u64,
 ) -> io::Result<()> {
     let buffer = Arc::new(OutputBuffer::default());
-    let state = NodeState::new(server::init::<H>, Outbox::lines(buffer.clone(), log), seed);
+    let state =
+        NodeState::new(server::init_for_lines::<H>, Outbox::lines(buffer.clone(), log), seed);
     serve_lines(state, buffer, input, output).await
 }
 
