@@ -6,6 +6,7 @@ use std::io::{self, Cursor};
 use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
+use world::arrange::Arrange;
 use world::checker::Verdict;
 use world::error::Error;
 use world::record::history::{Event, Kind};
@@ -185,7 +186,7 @@ fn places(run: &FinishedRun, window: &MessageWindow) -> Result<Vec<usize>, Error
         let link = [message.src, message.dest];
         links.entry(link).or_default().extend((!message.duplicate).then_some(message.id));
     })?;
-    links.values_mut().for_each(|ids| ids.sort_unstable());
+    links.values_mut().for_each(|ids| ids.arrange());
     let places = in_order(window).into_iter().map(|message| {
         let ids = links.get(&[message.src, message.dest]);
         let ids = ids.filter(|_| message.is_between_servers());

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use clap::ValueEnum;
+use world::arrange::Arrange;
 use world::text::{counted, joined, plural};
 use world::workload::WorkloadKind;
 
@@ -71,7 +72,7 @@ impl RunGroups {
     fn pass(&mut self, outcome: &SeedOutcome) {
         let mut shapes: Vec<&str> =
             outcome.partitions.iter().map(|partition| partition.shape.name()).collect();
-        shapes.sort_unstable();
+        shapes.arrange();
         shapes.dedup();
         let has_outages = outcome.kills + outcome.pauses > 0;
         let faults =
@@ -99,14 +100,14 @@ impl RunGroups {
     /// The runs that failed, the largest group first.
     pub fn failed(&self) -> Vec<&FailedRuns> {
         let mut groups: Vec<_> = self.failed.values().collect();
-        groups.sort_by_key(|group| Reverse(group.runs));
+        groups.arrange_by_key(|group| Reverse(group.runs));
         groups
     }
 
     /// The runs that passed, the largest group first.
     pub fn passed(&self) -> Vec<&PassedRuns> {
         let mut groups: Vec<_> = self.passed.values().collect();
-        groups.sort_by_key(|group| Reverse(group.runs));
+        groups.arrange_by_key(|group| Reverse(group.runs));
         groups
     }
 }

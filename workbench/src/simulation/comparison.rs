@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::fmt::{Display, Write};
 
+use world::arrange::{Arrange, Gather};
 use world::checker::{Verdict, at_points};
 use world::error::Error;
 use world::text::{counted, truncate, wrap};
@@ -44,7 +45,7 @@ impl Comparison {
         let names = stages.each_ref().map(|stage| stage.name.clone());
         let [from, to] = stages.map(|stage| {
             let outcomes = stage.outcomes.into_iter();
-            outcomes.map(|outcome| (outcome.seed, outcome)).collect::<BTreeMap<_, _>>()
+            outcomes.map(|outcome| (outcome.seed, outcome)).gather::<BTreeMap<_, _>>()
         });
         for (lacking, other, name) in [(&from, &to, &names[0]), (&to, &from, &names[1])] {
             if let Some(seed) = other.keys().find(|seed| !lacking.contains_key(seed)) {
@@ -207,7 +208,7 @@ impl Runs<'_> {
     ) -> String {
         let judged = self.0.iter().filter(|run| run.verdict.is_some());
         let mut numbers: Vec<f64> = judged.filter_map(|run| number(run)).collect();
-        numbers.sort_unstable_by(f64::total_cmp);
+        numbers.arrange_by(f64::total_cmp);
         let Some(points) = at_points(&numbers, [0.0, 0.5, 1.0]) else { return "-".into() };
         let [least, median, most] = points.map(words);
         let range = if least == most { "".into() } else { format!(" ({least} to {most})") };

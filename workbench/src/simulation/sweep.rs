@@ -10,6 +10,7 @@ use std::time::Duration;
 use common::Mutex;
 use runner::cluster::tasks::Program;
 use runner::virtual_time::{SimulatedRun, simulate};
+use world::arrange::Gather;
 use world::checker::{Target, Verdict};
 use world::error::Error;
 use world::record::journal::Journal;
@@ -115,7 +116,7 @@ fn converged(
 /// How many acknowledged values some node lacked in its final read.
 fn incomplete(values: &ValuesResults) -> usize {
     let lacked = values.incomplete.iter().flat_map(|(_, lacked)| lacked);
-    lacked.collect::<BTreeSet<_>>().len()
+    lacked.gather::<BTreeSet<usize>>().len()
 }
 
 /// Simulates one seed and judges it.

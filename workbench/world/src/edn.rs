@@ -8,6 +8,7 @@ use serde::{Serialize, Serializer};
 use serde_json::value::RawValue;
 use serde_json::{Number, Value as Json};
 
+use crate::arrange::Gather;
 use crate::json_key::{JsonKey, JsonValue};
 
 /// How far a line may go before it is broken up.
@@ -275,7 +276,7 @@ impl From<&Json> for Edn {
             Json::String(text) => Edn::String(text.clone()),
             Json::Array(items) => Edn::Vector(items.iter().map(Edn::from).collect()),
             Json::Object(entries) => {
-                let entries: BTreeMap<&String, &Json> = entries.iter().collect();
+                let entries: BTreeMap<&String, &Json> = entries.iter().gather();
                 let entries = entries.into_iter();
                 Edn::Map(
                     entries.map(|(key, value)| (Edn::from(&**key), Edn::from(value))).collect(),
@@ -301,7 +302,7 @@ impl Serialize for Edn {
             Edn::List(items) | Edn::Vector(items) | Edn::Set(items) => items.serialize(serializer),
             Edn::Map(entries) => {
                 let entries = entries.iter().map(|(key, value)| (json_key(key), value));
-                entries.collect::<BTreeMap<_, _>>().serialize(serializer)
+                entries.gather::<BTreeMap<_, _>>().serialize(serializer)
             }
             Edn::Tagged(_, value) => value.serialize(serializer),
         }

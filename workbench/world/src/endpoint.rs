@@ -3,7 +3,7 @@
 use crate::service::Service;
 
 /// Either end of a message. [`NodeNames`](crate::names::NodeNames) knows what it is called.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Endpoint {
     /// A node, by index.
     Node(usize),

@@ -3,6 +3,7 @@
 
 #![warn(missing_docs)]
 
+pub mod arrange;
 pub mod checker;
 pub mod edn;
 pub mod encoding;

@@ -9,6 +9,7 @@ use clap::error::ErrorKind;
 use clap::{ArgMatches, Args, Command, Error, FromArgMatches};
 use serde::{Deserialize, Serialize, Serializer};
 
+use crate::arrange::{Arrange, Gather};
 use crate::endpoint::Endpoint;
 use crate::service::Service;
 
@@ -27,6 +28,8 @@ pub struct NodeNames(Arc<Names>);
 struct Names {
     in_order: Vec<String>,
     places: BTreeMap<String, usize>,
+    /// Whether they are `n0`, `n1`, …, as in most runs.
+    are_numbered: bool,
 }
 
 impl NodeNames {
@@ -36,8 +39,10 @@ impl NodeNames {
     }
 
     fn of(in_order: Vec<String>) -> NodeNames {
-        let places = in_order.iter().cloned().zip(0..).collect();
-        NodeNames(Arc::new(Names { in_order, places }))
+        let places = in_order.iter().cloned().zip(0..).gather();
+        let are_numbered =
+            (0..).zip(&in_order).all(|(place, name)| number_after('n', name) == Some(place));
+        NodeNames(Arc::new(Names { in_order, places, are_numbered }))
     }
 
     /// How many nodes there are: at least one.
@@ -52,17 +57,16 @@ impl NodeNames {
 
     /// The index of the node of that name, if there is one.
     pub fn place(&self, name: &str) -> Option<usize> {
-        let Names { in_order, places } = &*self.0;
-        // Most nodes are numbered, so the one called n7 is probably at index 7.
-        let guess: Option<usize> = name.strip_prefix('n').and_then(|number| number.parse().ok());
-        let guess = guess.filter(|&place| in_order.get(place).is_some_and(|other| other == name));
-        guess.or_else(|| places.get(name).copied())
+        if !self.0.are_numbered {
+            return self.0.places.get(name).copied();
+        }
+        usize::try_from(number_after('n', name)?).ok().filter(|&place| place < self.count())
     }
 
     /// Serializes the flags that name these nodes.
     pub fn serialize_as_flags<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let count = self.count();
-        let flags = if *self == NodeNames::numbered(count) {
+        let flags = if self.0.are_numbered {
             NodeFlags { node_count: Some(count), nodes: vec![] }
         } else {
             NodeFlags { node_count: None, nodes: self.clone().into() }
@@ -91,9 +95,9 @@ impl NodeNames {
 
     /// The node, service or client of that name. `c01` is not a client.
     pub fn endpoint(&self, name: &str) -> Option<Endpoint> {
-        let node = || self.place(name).map(Endpoint::Node);
+        let client = || number_after('c', name).map(Endpoint::Client);
         let service = || Service::of_name(name).map(Endpoint::Service);
-        client_number(name).map(Endpoint::Client).or_else(service).or_else(node)
+        self.place(name).map(Endpoint::Node).or_else(client).or_else(service)
     }
 }
 
@@ -120,7 +124,7 @@ impl TryFrom<Vec<String>> for NodeNames {
         let nodes = NodeNames::of(names);
         // Two names that differ in case alone would share a log on some file systems.
         let mut lower: Vec<String> = nodes.iter().map(str::to_ascii_lowercase).collect();
-        lower.sort_unstable();
+        lower.arrange();
         lower.dedup();
         if lower.len() < count {
             return Err(
@@ -148,7 +152,7 @@ fn check(name: &str) -> Result<(), String> {
             "a node cannot be called `{name}`: a name begins with a letter or a digit, goes on with \
              these, `-`, `_` and `.`, and has {MAX_NAME_BYTES} characters at most (ASCII only)"
         ))
-    } else if client_number(name).is_some() {
+    } else if number_after('c', name).is_some() {
         Err(format!("a node cannot be called `{name}`: c0, c1, … are clients"))
     } else if Service::of_name(name).is_some() {
         Err(format!(
@@ -159,9 +163,9 @@ fn check(name: &str) -> Result<(), String> {
     }
 }
 
-/// The number of the client that is called `c<number>`.
-fn client_number(name: &str) -> Option<u64> {
-    let digits = name.strip_prefix('c')?;
+/// The number in a name such as `c7` or `n12`. `c01` and `c+1` have none.
+fn number_after(letter: char, name: &str) -> Option<u64> {
+    let digits = name.strip_prefix(letter)?;
     let is_plain = digits.bytes().all(|byte| byte.is_ascii_digit());
     let is_padded = digits.len() > 1 && digits.starts_with('0');
     if is_plain && !is_padded { digits.parse().ok() } else { None }

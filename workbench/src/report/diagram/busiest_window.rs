@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use world::arrange::{Arrange, Gather};
 use world::endpoint::Endpoint;
 use world::names::NodeNames;
 use world::record::journal::Fate;
@@ -31,7 +32,7 @@ pub fn busiest_window(
     let messages = DiagramMessage::all(message_window);
     let mut messages: Vec<DiagramMessage> =
         messages.filter(|message| !message.is_set_up()).collect();
-    messages.sort_by_key(|message| (message.sent, message.id));
+    messages.arrange_by_key(|message| (message.sent, message.id));
     let subject = subject(&messages, &message_window.info.nodes, explanation);
     if let Some(subject) = &subject {
         messages.retain(|message| subject.messages.contains(&message.id));
@@ -101,8 +102,8 @@ fn choose(
     is_meant: impl Fn(&DiagramMessage) -> bool,
 ) -> BTreeSet<u64> {
     let meant: Vec<&DiagramMessage> = messages.iter().filter(|message| is_meant(message)).collect();
-    let asked: BTreeSet<_> = meant.iter().filter_map(|message| message.question()).collect();
-    let answered: BTreeSet<_> = meant.iter().filter_map(|message| message.answered()).collect();
+    let asked: BTreeSet<_> = meant.iter().filter_map(|message| message.question()).gather();
+    let answered: BTreeSet<_> = meant.iter().filter_map(|message| message.answered()).gather();
     let belongs = |message: &&DiagramMessage| {
         message.answered().is_some_and(|question| asked.contains(&question))
             || message.question().is_some_and(|question| answered.contains(&question))

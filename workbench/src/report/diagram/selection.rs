@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::ops::Deref;
 
+use world::arrange::{Arrange, Gather};
 use world::endpoint::Endpoint;
 use world::fields::{Fields, string};
 use world::json_key::JsonValue;
@@ -77,7 +78,7 @@ impl<'a> Selection<'a> {
     pub fn new(message_window: &'a MessageWindow, nodes: &[usize]) -> Selection<'a> {
         let all = 0..message_window.info.nodes.count();
         let asked: BTreeSet<usize> =
-            nodes.iter().copied().filter(|node| all.contains(node)).collect();
+            nodes.iter().copied().filter(|node| all.contains(node)).gather();
         let nodes = if asked.is_empty() { all.collect() } else { asked };
         let is_shown = |end| match end {
             Endpoint::Node(node) => nodes.contains(&node),
@@ -88,7 +89,7 @@ impl<'a> Selection<'a> {
         let messages = DiagramMessage::all(message_window);
         let mut messages: Vec<DiagramMessage> =
             messages.filter(|message| shown(message) && !message.is_set_up()).collect();
-        messages.sort_by_key(|message| (message.sent, message.id, message.duplicate));
+        messages.arrange_by_key(|message| (message.sent, message.id, message.duplicate));
         let mut window = message_window.window;
         let found = messages.len();
         if found > MAX_MESSAGES {

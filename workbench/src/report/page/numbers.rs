@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use world::arrange::Arrange;
 use world::checker::{Exception, NetResults, quantile};
 use world::json_key::JsonValue;
 use world::record::invalid_output::InvalidOutputOf;
@@ -99,7 +100,7 @@ fn by_name(operations: &[ShownOperation]) -> Table {
         group.latencies.extend(operation.latency().map(|latency| latency.as_secs_f64() * 1000.0));
     }
     let rows = groups.into_iter().map(|(f, mut group)| {
-        group.latencies.sort_by(f64::total_cmp);
+        group.latencies.arrange_by(f64::total_cmp);
         let outcome = |name: &str| group.outcomes.get(name).copied().unwrap_or(0).to_string();
         let latency = |point| {
             quantile(&group.latencies, point)

@@ -1,6 +1,7 @@
 //! A run that may be made smaller: its flags, its seed and its scenario, and the ways to change them.
 
 use serde_json::Value as Json;
+use world::arrange::Arrange;
 use world::endpoint::Endpoint;
 use world::names::NodeNames;
 use world::network::faults::{MessageFault, MessageFaults, MessagePlace};
@@ -76,7 +77,7 @@ impl Case {
         let mut steps: Vec<Step> = spans.iter().flatten().cloned().collect();
         steps.extend(operations.iter().cloned());
         // At the same moment, the partition comes before the operation.
-        steps.sort_by_key(|step| step.at);
+        steps.arrange_by_key(|step| step.at);
         self.with_steps(steps)
     }
 

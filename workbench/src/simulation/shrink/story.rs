@@ -4,6 +4,7 @@ use std::fmt::Write;
 
 use common::excerpt;
 use serde_json::value::RawValue;
+use world::arrange::Arrange;
 use world::endpoint::Endpoint;
 use world::fields::Fields;
 use world::json_key::JsonValue;
@@ -61,10 +62,10 @@ pub fn story(message_window: &MessageWindow, history: &History) -> String {
             || has_few_slow && is_slow(message)
             || !matches!(message.fate, Fate::Delivered { .. })
     });
-    told.sort_by_key(|message| message.id);
+    told.arrange_by_key(|message| message.id);
     lines.extend(told.into_iter().map(|message| (message.sent, in_words(message, nodes))));
     // What happens at one moment stays in the order in which it is above.
-    lines.sort_by_key(|(time, _)| *time);
+    lines.arrange_by_key(|(time, _)| *time);
     let more = lines.len().saturating_sub(MAX_LINES);
     let mut text = String::new();
     for (time, line) in lines.into_iter().take(MAX_LINES) {

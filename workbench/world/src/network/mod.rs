@@ -12,11 +12,14 @@ use std::time::Duration;
 
 pub use conditions::{Conditions, Distribution};
 pub use envelope::{Disposition, Envelope};
+use foldhash::fast::FixedState;
+use indexmap::IndexMap;
 use rand::RngExt;
 use rand::rngs::StdRng;
 use serde_json::value::RawValue;
 use tokio::time::Instant;
 
+use crate::arrange::Gather;
 use crate::endpoint::Endpoint;
 use crate::network::delays::{Delay, Departure};
 use crate::network::faults::{MessageFaults, MessagePlace};
@@ -28,7 +31,7 @@ use crate::random;
 pub struct Network {
     conditions: Conditions,
     seed: u64,
-    links: BTreeMap<(Endpoint, Endpoint), Link>,
+    links: IndexMap<(Endpoint, Endpoint), Link, FixedState>,
     faults: MessageFaults,
     /// What has been lost and doubled so far, by chance or not.
     happened: MessageFaults,
@@ -91,7 +94,7 @@ impl Network {
         Network {
             conditions,
             seed,
-            links: BTreeMap::new(),
+            links: IndexMap::default(),
             faults,
             happened: MessageFaults::default(),
             planned_delays: None,
@@ -106,7 +109,7 @@ impl Network {
     /// Delays the messages that are sent when these were, and keeps track of every latency of a single message.
     pub fn track_delays(&mut self, planned: &[Delay]) {
         let planned = planned.iter().map(|delay| (delay.departure, delay.latency));
-        self.planned_delays = Some(planned.collect());
+        self.planned_delays = Some(planned.gather());
     }
 
     /// From then on, only messages that a scenario names take time.

@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use super::explanation::{Focus, FocusMessages, Paragraph, Reason};
 use super::{ValueOperation, WorkloadResults};
+use crate::arrange::Arrange;
 use crate::checker::{NetResults, Target, rounded};
 use crate::endpoint::Endpoint;
 use crate::fields::Fields;
@@ -148,7 +149,7 @@ impl Reason for TooManyMessages {
         };
         let all: u64 = by_type.values().sum();
         let mut types: Vec<(&String, &u64)> = by_type.iter().collect();
-        types.sort_by_key(|(_, count)| Reverse(**count));
+        types.arrange_by_key(|(_, count)| Reverse(**count));
         let types = types.into_iter().take(MAX_TYPES);
         let types = types.map(|(kind, count)| format!("{} {}", each(*count), cut(kind, ID)));
         let types = joined(types, "and");

@@ -6,6 +6,7 @@ use std::fmt;
 use std::ops::Range;
 
 use super::grid::Grid;
+use crate::arrange::{Arrange, Gather};
 use crate::json_key::JsonValue;
 use crate::record::history::Failure;
 use crate::record::outages::{Outage, OutageKind};
@@ -172,11 +173,12 @@ impl Explanation {
     /// The facts, as `results.json` has them: `reasons`, and `unexplained` if there are more.
     pub fn to_json(&self) -> JsonValue {
         let reasons = self.reasons.iter().map(|reason| reason.to_json());
-        let mut json = BTreeMap::from([("reasons", JsonValue::of(&reasons.collect::<Vec<_>>()))]);
+        let mut json = BTreeMap::new();
+        json.insert("reasons", JsonValue::of(&reasons.collect::<Vec<_>>()));
         if !self.unexplained.is_empty() {
             let unexplained = self.unexplained.iter();
             let entries = unexplained.map(|(noun, count)| (noun.replace(' ', "-"), count));
-            json.insert("unexplained", JsonValue::of(&entries.collect::<BTreeMap<_, _>>()));
+            json.insert("unexplained", JsonValue::of(&entries.gather::<BTreeMap<_, _>>()));
         }
         JsonValue::of(&json)
     }
@@ -208,7 +210,7 @@ impl Explanation {
     fn outages_of(&self, suspects: &[(String, Time)], at: Time) -> Vec<&Outage> {
         let begin = suspects.iter().map(|(_, time)| *time).fold(at, Time::min);
         let mut suspects: Vec<_> = suspects.iter().collect();
-        suspects.sort_unstable_by(|one, other| other.cmp(one));
+        suspects.arrange_by(|one, other| other.cmp(one));
         suspects.dedup_by(|(one, _), (other, _)| one == other);
         let is_kill = |outage: &&Outage| outage.kind == OutageKind::Killed;
         let mut outages = vec![];
@@ -218,7 +220,7 @@ impl Explanation {
             outages.extend(before.clone().filter(is_kill).filter(|kill| kill.from >= begin));
             outages.extend(before.max_by_key(is_kill));
         }
-        outages.sort_by_key(|outage| (outage.from, &outage.node));
+        outages.arrange_by_key(|outage| (outage.from, &outage.node));
         outages.dedup();
         outages
     }

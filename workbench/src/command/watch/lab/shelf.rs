@@ -5,6 +5,7 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use workbench_make::own_stage::crate_name;
+use world::arrange::Arrange;
 use world::error::Error;
 
 /// How long a name may be.
@@ -42,7 +43,7 @@ impl Shelf {
             .filter_map(|file| Some(file.file_name().to_str()?.strip_suffix(".toml")?.to_owned()));
         // Editors keep their own files next to those that are open.
         let mut names: Vec<String> = names.filter(|name| !name.starts_with('.')).collect();
-        names.sort();
+        names.arrange();
         names
     }
 

@@ -6,6 +6,7 @@ use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 
 use super::{Partition, PartitionShape, hearing, names, set};
+use crate::arrange::Arrange;
 use crate::names::NodeNames;
 
 impl Partition {
@@ -78,7 +79,7 @@ fn linked_majorities(order: &[usize], rng: &mut StdRng) -> (Vec<FixedBitSet>, St
         // A fresh order each time breaks ties at random.
         let mut order: Vec<usize> = (0..nodes).collect();
         order.shuffle(rng);
-        order.sort_by_key(|&node| senders[node].count_ones(..));
+        order.arrange_by_key(|&node| senders[node].count_ones(..));
         let least = order[0];
         if senders[least].count_ones(..) >= majority {
             break;

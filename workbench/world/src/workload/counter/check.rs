@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use crate::arrange::Arrange;
 use crate::checker::Verdict;
 use crate::names::NodeNames;
 use crate::record::history::{Event, History, Kind, Value};
@@ -88,7 +89,7 @@ pub fn check(history: &History, nodes: &NodeNames) -> CounterResults {
             Some((completion, whole(completion), operation.node, invocation))
         })
         .collect();
-    reads.sort_by_key(|(completion, ..)| completion.index);
+    reads.arrange_by_key(|(completion, ..)| completion.index);
     let is_wrong = |value| !acceptable.iter().any(|range| range.contains(value));
     let wrong = reads.iter().filter(|(_, value, ..)| is_wrong(*value));
     let errors: Vec<WrongSum> = wrong
@@ -134,7 +135,7 @@ pub fn acceptable(sum: i64, in_doubt: &[i64]) -> (Vec<Range>, bool) {
         };
         let moved = ranges.iter().map(moved);
         let mut both: Vec<Range> = ranges.iter().copied().chain(moved).collect();
-        both.sort_unstable();
+        both.arrange();
         ranges.clear();
         for range in both {
             match ranges.last_mut() {

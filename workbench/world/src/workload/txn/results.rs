@@ -9,6 +9,7 @@ use super::check::levels::Levels;
 use super::model::Model;
 use super::objects::Objects;
 use super::words::Teller;
+use crate::arrange::Arrange;
 use crate::checker::{Finding, StatsResults, Verdict};
 use crate::edn::Edn;
 use crate::names::NodeNames;
@@ -83,7 +84,7 @@ fn names<'a>(models: impl IntoIterator<Item = &'a Model>) -> Edn {
         other => other.name(),
     };
     let mut names: Vec<String> = models.into_iter().map(name).collect();
-    names.sort_unstable();
+    names.arrange();
     Edn::Set(names.iter().map(|name| Edn::keyword(name)).collect())
 }
 
@@ -121,7 +122,7 @@ impl WorkloadResults for TransactionResults {
         }
         let mut types: Vec<&str> =
             self.judgement.reported.iter().map(|anomaly| anomaly.name()).collect();
-        types.sort_unstable();
+        types.arrange();
         verdict.with([
             ("anomaly-types", Edn::list(types.into_iter().map(Edn::keyword))),
             ("anomalies", self.entries.clone()),

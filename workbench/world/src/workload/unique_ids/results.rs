@@ -5,6 +5,7 @@ use std::io::{self, BufRead};
 
 use super::check::UniqueIdsResults;
 use super::why::{DuplicatedId, explain};
+use crate::arrange::Arrange;
 use crate::checker::{Finding, StatsResults, Verdict};
 use crate::edn::Edn;
 use crate::names::NodeNames;
@@ -26,9 +27,9 @@ impl WorkloadResults for UniqueIdsResults {
 
     fn to_edn(&self) -> Edn {
         let mut listed: Vec<_> = self.duplicated.iter().enumerate().collect();
-        listed.sort_by_key(|(place, (_, count))| Reverse((*count, *place)));
+        listed.arrange_by_key(|(place, (_, count))| Reverse((*count, *place)));
         listed.truncate(MAX_DUPLICATES);
-        listed.sort_by_key(|(place, _)| *place);
+        listed.arrange_by_key(|(place, _)| *place);
         let listed = listed.into_iter().map(|(_, (id, count))| (Edn::from(id), Edn::from(*count)));
         let range = match &self.range {
             Some((least, greatest)) => vec![Edn::from(least), Edn::from(greatest)],

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::arrange::Arrange;
 use crate::json_key::{JsonKey, JsonValue};
 use crate::names::NodeNames;
 use crate::record::history::{Event, History, Kind, Process};
@@ -62,7 +63,7 @@ pub fn explain(
             keep_ends(&mut issues[place], (event.time, operation.node, process));
         }
     }
-    by_node.iter_mut().for_each(|given| given.sort_by_key(|event| event.index));
+    by_node.iter_mut().for_each(|given| given.arrange_by_key(|event| event.index));
     let outages = outages(history);
     let issue = |before: &mut Option<Time>, (at, node, process): (Time, usize, u64)| {
         let outage = before.replace(at).and_then(|before| {

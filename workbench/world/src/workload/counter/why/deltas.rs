@@ -8,6 +8,7 @@ use super::adds::{Add, Adds};
 use super::clue::Clue;
 use super::ledger::Account;
 use super::{adds, ledger};
+use crate::arrange::{Arrange, Gather};
 use crate::fields::Fields;
 use crate::names::NodeNames;
 use crate::record::journal::Fate;
@@ -70,14 +71,14 @@ impl Deltas {
     ) -> Vec<Clue> {
         let links = self.sent.iter().filter(|((to, _), _)| to == reader);
         let sent: BTreeMap<&str, &[SentDelta]> =
-            links.map(|((_, from), sent)| (&**from, &**sent)).collect();
+            links.map(|((_, from), sent)| (&**from, &**sent)).gather();
         if sent.is_empty() || self.told_otherwise.contains(reader) {
             return vec![];
         }
         let arrived = |sent: &SentDelta| sent.arrived(answered);
         let all = sent.values().copied().flatten().filter(|sent| arrived(sent).is_some());
         let last = all.map(|sent| sent.sent).max();
-        let nodes: BTreeSet<&str> = adds.keys().chain(sent.keys()).copied().collect();
+        let nodes: BTreeSet<&str> = adds.keys().chain(sent.keys()).copied().gather();
         let others = nodes.into_iter().filter(|node| *node != reader);
         let accounts = others.map(|node| {
             let adds = adds.get(node).map_or(&[][..], Vec::as_slice);
@@ -167,7 +168,7 @@ fn told_by(sent: &[SentDelta], by: Time, is_by_name: bool) -> i64 {
 /// the same before.
 fn twice(node: &str, reader: &str, adds: &[Add], told: &[(&SentDelta, Time)]) -> Vec<Clue> {
     let mut told = told.to_vec();
-    told.sort_by_key(|(sent, at)| (sent.sent, *at));
+    told.arrange_by_key(|(sent, at)| (sent.sent, *at));
     let mut asked = adds.iter().peekable();
     let (mut due, mut sum, mut excess) = (0, 0, 0);
     let mut before: BTreeMap<i64, Time> = BTreeMap::new();

@@ -6,6 +6,7 @@ use std::iter;
 use super::adds::{Add, Adds};
 use super::clue::Clue;
 use super::ledger::{self, Account};
+use crate::arrange::Gather;
 use crate::json_key::JsonValue;
 use crate::time::Time;
 use crate::workload::service_requests::{Done, ServiceKey, ServiceRequest};
@@ -154,11 +155,11 @@ impl Keys {
     /// Why the keys of a `view` do not hold what clients had the nodes add. Gives nothing if the messages do not
     /// tell.
     pub fn miscounted(&self, view: &ReaderView, adds: &Adds) -> Vec<Clue> {
-        let keys: BTreeSet<&ServiceKey> = view.keys.iter().map(|(key, ..)| *key).collect();
-        let services: BTreeSet<&str> = keys.iter().map(|key| &*key.0).collect();
+        let keys: BTreeSet<&ServiceKey> = view.keys.iter().map(|(key, ..)| *key).gather();
+        let services: BTreeSet<&str> = keys.iter().map(|key| &*key.0).gather();
         let Some(service) = services.first().filter(|_| services.len() == 1) else { return vec![] };
         let names: BTreeSet<&str> =
-            adds.keys().copied().chain(self.changes.keys().map(String::as_str)).collect();
+            adds.keys().copied().chain(self.changes.keys().map(String::as_str)).gather();
         let accounts = names.into_iter().map(|node| {
             let changes = self.changes.get(node).map_or(&[][..], Vec::as_slice);
             let adds = adds.get(node).map_or(&[][..], Vec::as_slice);
@@ -299,7 +300,7 @@ impl ReaderView<'_> {
             return None;
         }
         let at = self.keys.iter().map(|(_, known, _)| known.told).max()?;
-        let services: BTreeSet<&str> = self.keys.iter().map(|(key, ..)| &*key.0).collect();
+        let services: BTreeSet<&str> = self.keys.iter().map(|(key, ..)| &*key.0).gather();
         let [service] = Vec::from_iter(services)[..] else { return None };
         Some(Clue::Altered { service: service.to_owned(), read, at, returned })
     }

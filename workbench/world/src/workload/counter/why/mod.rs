@@ -15,6 +15,7 @@ use self::clue::Clue;
 use self::deltas::Deltas;
 use self::keys::Keys;
 use super::check::{CounterResults, WrongSum, whole};
+use crate::arrange::Arrange;
 use crate::names::NodeNames;
 use crate::record::history::{History, Kind};
 use crate::time::Time;
@@ -87,7 +88,7 @@ pub fn explain(
         }
     }
     for read in &mut explained {
-        read.nodes.sort_by_key(|(node, _)| nodes.place(node));
+        read.nodes.arrange_by_key(|(node, _)| nodes.place(node));
     }
     Ok(explained)
 }

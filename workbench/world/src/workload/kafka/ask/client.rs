@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value as Json, json};
 
+use crate::arrange::Gather;
 use crate::fields::Fields;
 use crate::json_key::JsonValue;
 use crate::record::history::{Failure, Kind, Value};
@@ -49,7 +50,7 @@ impl LogClient {
             let old = self.positions.get(key).copied();
             old.or_else(|| committed.get(key).map(after)).unwrap_or(0)
         };
-        self.positions = keys.map(|key| (key.to_owned(), position(key))).collect();
+        self.positions = keys.map(|key| (key.to_owned(), position(key))).gather();
     }
 
     /// Takes the reply to a poll. If it has brought messages, their offsets are committed next.

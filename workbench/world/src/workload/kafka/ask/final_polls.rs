@@ -11,6 +11,7 @@ use rand::rngs::StdRng;
 use serde_json::json;
 
 use super::client::poll;
+use crate::arrange::Gather;
 use crate::record::history::{Event, History, Kind};
 use crate::time::Time;
 use crate::workload::kafka::log_history::{LogAction, LogHistory};
@@ -59,7 +60,7 @@ impl FinalOperations for FinalPolls {
             }
         }
         let highest = history.keys.into_iter().zip(highest);
-        self.highest = highest.filter_map(|(key, highest)| Some((key, highest?))).collect();
+        self.highest = highest.filter_map(|(key, highest)| Some((key, highest?))).gather();
     }
 
     fn next(

@@ -85,10 +85,10 @@ impl LogSession {
     /// Assigns `key` to a client. Now and then, it also gets those that nobody may be polling. Maelstrom
     /// knows which these are; from the plan alone, they are the keys with messages since the last time.
     fn assign(&mut self, key: u32, rng: &mut StdRng) -> Request {
-        let mut keys = BTreeSet::from([key]);
-        if rng.random_ratio(1, 3) {
-            keys.append(&mut self.unassigned);
-        }
+        let takes_all = rng.random_ratio(1, 3);
+        let mut keys =
+            if takes_all { std::mem::take(&mut self.unassigned) } else { BTreeSet::new() };
+        keys.insert(key);
         let keys: Vec<String> = keys.iter().map(u32::to_string).collect();
         Request { f: "assign", value: Some(json!(keys)) }
     }

@@ -17,6 +17,7 @@ use self::lag::PollLag;
 use self::shown::ShownLogs;
 use super::log_history::{LogAction, LogHistory};
 use super::message::LogMessage;
+use crate::arrange::{Arrange, Gather};
 use crate::checker::Verdict;
 use crate::edn::Edn;
 use crate::names::NodeNames;
@@ -76,8 +77,8 @@ pub fn check(history: &History, nodes: &NodeNames, strict: bool) -> KafkaResults
         verdict: Verdict::from_bool(by_name.is_empty()),
         incomplete,
         strict,
-        counts: by_name.iter().map(|(name, anomalies)| (*name, anomalies.len())).collect(),
-        keys: acknowledged.iter().collect::<BTreeSet<_>>().len(),
+        counts: by_name.iter().map(|(name, anomalies)| (*name, anomalies.len())).gather(),
+        keys: acknowledged.iter().gather::<BTreeSet<usize>>().len(),
         acknowledged: acknowledged.len(),
         lag: lag::worst(&history),
         causes: causes(&history),
@@ -99,7 +100,7 @@ fn worst(
         return unseen(&anomalies, history);
     }
     let count = anomalies.len();
-    anomalies.sort_by_key(|anomaly| Reverse(anomaly.size(&logs[anomaly.key])));
+    anomalies.arrange_by_key(|anomaly| Reverse(anomaly.size(&logs[anomaly.key])));
     let has_operations =
         anomalies.iter().any(|anomaly| matches!(anomaly.fault, LogFault::Jump { .. }));
     anomalies.truncate(if has_operations { SHOWN } else { MORE_SHOWN });

@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 
+use crate::arrange::Arrange;
 use crate::names::NodeNames;
 use crate::time::Time;
 use crate::workload::kafka::check::anomaly::{Commit, WrongCommit};
@@ -49,7 +50,7 @@ impl BrokenCommit {
             true => known.filter(|offset| (first..=last).contains(offset)).chain(ends).collect(),
             false => ends.collect(),
         };
-        offsets.sort_unstable();
+        offsets.arrange();
         offsets.dedup();
         BrokenCommit {
             anomaly,

@@ -17,6 +17,7 @@ use super::check::rules;
 use super::check::shown::ShownLogs;
 use super::log_history::{LogAction, LogHistory, LogOperation};
 use super::message::LogMessage;
+use crate::arrange::Gather;
 use crate::names::NodeNames;
 use crate::record::history::History;
 use crate::time::Time;
@@ -89,7 +90,7 @@ pub fn explain(nodes: &NodeNames, history: &History, overwrites: &[Overwrite]) -
             LogFault::LostWrite { message, .. } => Some((anomaly.key, message)),
             _ => None,
         })
-        .collect();
+        .gather();
     anomalies.retain(|anomaly| {
         let LogFault::Unseen { message, .. } = anomaly.fault else { return true };
         !lost.contains(&(anomaly.key, message))
@@ -124,10 +125,10 @@ pub fn explain(nodes: &NodeNames, history: &History, overwrites: &[Overwrite]) -
         };
         let wrong = match &anomaly.fault {
             LogFault::Jump { from, to, delta: 2.., .. } => {
-                log.between(from.1, to.1).iter().map(|(offset, _)| *offset).collect()
+                log.between(from.1, to.1).iter().map(|(offset, _)| *offset).gather()
             }
-            LogFault::Jump { to, .. } => to.0.into_iter().collect(),
-            _ => answers.first().and_then(|answer| answer.offset).into_iter().collect(),
+            LogFault::Jump { to, .. } => to.0.into_iter().gather(),
+            _ => answers.first().and_then(|answer| answer.offset).into_iter().gather(),
         };
         let polls = excerpt::polls(anomaly);
         Box::new(BrokenLog {

@@ -8,6 +8,7 @@ use super::check::anomaly::noun;
 use super::message::{LogMessage, read_committed, read_offset, read_polled, read_sent};
 use super::why::overwrite::Overwrite;
 use super::why::{Answered, BrokenLog, LogAnswer};
+use crate::arrange::Arrange;
 use crate::json_key::JsonValue;
 use crate::record::history::Value;
 use crate::record::partitions::PartitionRecord;
@@ -173,7 +174,7 @@ fn is_quoted(returned: &LogMessage, sent: &LogMessage) -> bool {
 fn shared_offset(answers: &[LogAnswer]) -> Vec<String> {
     let is_given = answers.iter().all(|answer| answer.answer == Answered::Acknowledged);
     let mut nodes: Vec<&str> = answers.iter().map(|answer| answer.node.as_str()).collect();
-    nodes.sort_unstable();
+    nodes.arrange();
     nodes.dedup();
     let mut lines: Vec<String> = answers.iter().map(LogAnswer::in_words).collect();
     if is_given && nodes.len() > 1 {

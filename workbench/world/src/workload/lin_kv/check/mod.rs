@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use self::key_history::{KeyOperation, by_key};
 use self::search::{SearchOutcome, search};
+use crate::arrange::Gather;
 use crate::checker::Verdict;
 use crate::edn::Edn;
 use crate::record::history::History;
@@ -35,7 +36,7 @@ pub struct KeyResults {
 /// Judges every key of `history`.
 pub fn check(history: &History, max_steps: u64) -> LinKvResults {
     let keys = by_key(history).into_iter();
-    LinKvResults { keys: keys.map(|(key, all)| (key, judge(&all, max_steps))).collect(), max_steps }
+    LinKvResults { keys: keys.map(|(key, all)| (key, judge(&all, max_steps))).gather(), max_steps }
 }
 
 fn judge(operations: &[KeyOperation], max_steps: u64) -> KeyResults {

@@ -8,6 +8,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::key_history::{KeyAction, KeyOperation};
+use crate::arrange::{Arrange, Gather};
 use crate::json_key::JsonValue;
 use crate::record::history::Kind;
 
@@ -126,7 +127,7 @@ pub fn search<'a>(operations: &'a [KeyOperation<'a>], max_steps: u64) -> SearchO
         open.push((place + 1, configuration));
     }
     let (place, mut ends) = seen.pop_last().unwrap_or_default();
-    ends.sort_by_key(|configuration| Reverse(configuration.count));
+    ends.arrange_by_key(|configuration| Reverse(configuration.count));
     let orders = ends.into_iter().take(MAX_ORDERS).map(|end| search.order(end));
     SearchOutcome::Stuck(Stuck { operation: moments[place].operation, orders: orders.collect() })
 }
@@ -145,7 +146,7 @@ fn moments(operations: &[KeyOperation]) -> Vec<KeyMoment> {
             }));
         }
     }
-    moments.sort_by_key(|moment| moment.event);
+    moments.arrange_by_key(|moment| moment.event);
     moments
 }
 
@@ -169,7 +170,7 @@ impl<'a> OrderSearch<'a> {
             self.in_doubt[..begun].iter().filter(|place| !configuration.spent.contains(place));
         // Of equal ones, the first will do.
         let unspent: BTreeMap<&KeyAction, usize> =
-            unspent.rev().map(|place| (&operations[*place].action, *place)).collect();
+            unspent.rev().map(|place| (&operations[*place].action, *place)).gather();
         let writes = unspent.into_values().chain(configuration.writes.iter().rev().copied());
         writes.filter_map(|write| self.take_effect(write, configuration)).collect()
     }

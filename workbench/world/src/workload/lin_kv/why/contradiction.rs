@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::arrange::Gather;
 use crate::json_key::JsonValue;
 use crate::record::history::Kind;
 use crate::workload::lin_kv::check::key_history::{KeyAction, KeyOperation};
@@ -52,9 +53,9 @@ pub fn find(operations: &[KeyOperation], max_steps: u64) -> Option<UnexplainedAn
 /// Whether no order explains those `answers`, if all else that was asked for before `end` may have happened at any
 /// time since, or not at all.
 fn is_contradiction(operations: &[KeyOperation], answers: &[usize], end: usize) -> bool {
-    let known: BTreeSet<usize> = answers.iter().copied().collect();
+    let known: BTreeSet<usize> = answers.iter().copied().gather();
     let mut useful: BTreeSet<&JsonValue> =
-        answers.iter().filter_map(|place| operations[*place].action.needs()).collect();
+        answers.iter().filter_map(|place| operations[*place].action.needs()).gather();
     let open = operations.iter().enumerate().filter(|(place, operation)| {
         !known.contains(place)
             && operation.invocation.index < end

@@ -6,6 +6,7 @@ use serde::Serialize;
 
 use self::contradiction::{UnexplainedAnswers, find};
 use super::check::key_history::{KeyAction, KeyOperation, by_key};
+use crate::arrange::Arrange;
 use crate::json_key::JsonValue;
 use crate::names::NodeNames;
 use crate::record::history::{History, Kind};
@@ -97,7 +98,7 @@ impl ImpossibleAnswers {
         sources.retain(|place| !answers.contains(place));
         if sources.len() <= MAX_SOURCES {
             answers.extend(sources);
-            answers.sort_unstable();
+            answers.arrange();
         }
         let is_source = |value: &&JsonValue| {
             let written = writers(&[*value], Kind::Ok);

@@ -7,6 +7,7 @@ use std::time::Duration;
 use rand::rngs::StdRng;
 use serde_json::{Value as Json, json};
 
+use crate::arrange::Gather;
 use crate::record::history::{Event, History, Kind, Process, Value};
 use crate::workload::{FinalOperations, Request};
 
@@ -70,7 +71,7 @@ impl FinalOperations for FinalReads {
             event.kind == Kind::Invoke && matches!(event.process, Process::Client(_))
         };
         let asked = main_phase.events().iter().filter(is_asked);
-        let keys: BTreeSet<i64> = asked.flat_map(steps).map(|(key, _)| key).collect();
+        let keys: BTreeSet<i64> = asked.flat_map(steps).map(|(key, _)| key).gather();
         self.ask_for(keys.into_iter());
     }
 

@@ -12,6 +12,7 @@ use super::evidence::{Dependency, Evidence};
 use super::graph::{Graph, Relation};
 use super::replication::is_altered;
 use super::transaction::{Access, KeyId, StepId, Transaction, Transactions, ValueId};
+use crate::arrange::Gather;
 use crate::record::history::{History, Kind};
 use crate::text::counted;
 use crate::workload::txn::objects::Objects;
@@ -88,7 +89,7 @@ fn final_reads(transactions: &Transactions) -> BTreeMap<KeyId, Vec<StepId>> {
             keys.entry(key).or_default().insert(node, read);
         }
     }
-    keys.into_iter().map(|(key, reads)| (key, reads.into_values().collect())).collect()
+    keys.into_iter().map(|(key, reads)| (key, reads.into_values().collect())).gather()
 }
 
 /// A write of a value.
@@ -290,8 +291,9 @@ fn write_cycles(transactions: &Transactions, orders: Vec<Dependency>) -> Vec<Evi
         graph.add_edge(nodes[before], nodes[after], Some(link.relation));
     }
     // The first link between each two.
-    let links =
-        LazyCell::new(|| BTreeMap::from_iter(orders.iter().rev().map(|link| (ends(link), *link))));
+    let links = LazyCell::new(|| {
+        orders.iter().rev().map(|link| (ends(link), *link)).gather::<BTreeMap<_, _>>()
+    });
     let cycles = cycles::find(&graph, transactions, None, &|_| (CycleKind::Writes, None));
     let evidence = cycles.found.into_iter().map(|cycle| {
         let next = cycle.iter().cycle().skip(1);

@@ -7,6 +7,7 @@ use std::time::Duration;
 use super::anomaly::Anomaly;
 use super::evidence::Evidence;
 use super::transaction::{Access, MicroOperation, StepId, Transaction, Transactions};
+use crate::arrange::Gather;
 use crate::record::history::{History, Kind, Process};
 use crate::record::outages::outages;
 use crate::time::Time;
@@ -55,7 +56,7 @@ pub fn check(
         reads(history, transactions, max_staleness.unwrap_or(MAX_STALENESS));
     let is_write = |step: &MicroOperation| matches!(step.access, Access::Write(_));
     let writers = transactions.ok().filter(|(_, ok)| ok.asked.iter().any(is_write));
-    let writers: BTreeSet<usize> = writers.map(|(_, ok)| ok.node).collect();
+    let writers: BTreeSet<usize> = writers.map(|(_, ok)| ok.node).gather();
     let readers = settled.into_iter().filter(|(_, reads)| *reads >= MIN_READS);
     let pairs = readers.flat_map(|(reader, _)| writers.iter().map(move |writer| (*writer, reader)));
     let never_shown = pairs.filter(|pair| pair.0 != pair.1 && !shown.contains(pair));

@@ -6,6 +6,7 @@
 
 use fixedbitset::FixedBitSet;
 
+use crate::arrange::Arrange;
 use crate::checker::{Quantiles, Verdict, quantiles};
 use crate::record::history::{Event, History, Kind, Value};
 use crate::record::value_set::ValueSet;
@@ -154,7 +155,7 @@ fn elements(history: &History, add: &str) -> Vec<Element> {
         });
     }
 
-    reads.sort_by_key(|read| read.completed);
+    reads.arrange_by_key(|read| read.completed);
     let mut unseen = all(adds.len());
     for read in &reads {
         take(&mut unseen, read, true, |value| {
@@ -243,7 +244,7 @@ fn judge(
 /// Of values equally stale, the younger comes first, as in Jepsen.
 fn worst_stale(history: &History, elements: &[Element]) -> Vec<StaleElement> {
     let mut stale: Vec<&Element> = elements.iter().filter(|e| e.is_stale()).collect();
-    stale.sort_by_key(|element| (element.latency, element.value));
+    stale.arrange_by_key(|element| (element.latency, element.value));
     let describe = |element: &&Element| {
         Some(StaleElement {
             value: element.value,

@@ -6,6 +6,7 @@ use serde::de::IgnoredAny;
 use serde_json::Value as Json;
 use serde_json::value::RawValue;
 
+use crate::arrange::Arrange;
 use crate::names::NodeNames;
 use crate::record::values_in::values_in;
 
@@ -96,7 +97,7 @@ impl MessageContent {
     }
 
     fn in_order(mut self) -> MessageContent {
-        self.numbers.sort_unstable();
+        self.numbers.arrange();
         self.numbers.dedup();
         let plain = &self.numbers;
         self.hidden

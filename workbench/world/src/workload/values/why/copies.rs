@@ -8,6 +8,7 @@ use fixedbitset::FixedBitSet;
 use serde::{Deserialize, Serialize};
 
 use super::content::{FieldId, FieldIds, MessageContent};
+use crate::arrange::Gather;
 use crate::endpoint::Endpoint;
 use crate::names::NodeNames;
 use crate::record::journal::Fate;
@@ -152,7 +153,7 @@ impl SentValues<'_> {
             }
             let lack = Lack { value, node };
             if let Some(read) = self.lacks.get(&lack) {
-                let copies = self.copies.entry((lack, fields.collect())).or_default();
+                let copies = self.copies.entry((lack, fields.gather())).or_default();
                 copies.note(SentCopy::new(message, self.nodes, false), *read);
             }
         }

@@ -12,6 +12,7 @@ use self::copies::{Copies, Holder, Lack, SentCopy, SentValues};
 use super::check::ValuesResults;
 use super::check::odd_reads::mistyped;
 use super::check::set_full::{Outcome, SetFullResults};
+use crate::arrange::Gather;
 use crate::json_key::JsonValue;
 use crate::names::NodeNames;
 use crate::record::history::{Event, History, Kind, Operation, Value};
@@ -139,7 +140,7 @@ pub fn explain(
     let ValuesResults { set_full, incomplete, .. } = values;
     let lost = set_full.with(Outcome::Lost);
     let incomplete: BTreeSet<usize> =
-        incomplete.iter().flat_map(|(_, lacked)| lacked).copied().collect();
+        incomplete.iter().flat_map(|(_, lacked)| lacked).copied().gather();
     let only_incomplete = incomplete.into_iter().filter(|value| lost.binary_search(value).is_err());
     let missing: Vec<usize> = lost.iter().copied().chain(only_incomplete).collect();
     let known = ValueReads::read(history, add);
@@ -251,7 +252,7 @@ impl<'a> ValueReads<'a> {
         let watched = missing.iter().filter_map(|MissingValue { value, asked, killed, .. }| {
             Some((*value, Holder { node: asked.node.clone(), time: asked.time..=(*killed)? }))
         });
-        let sent = SentValues::read(nodes, &asked, lacks.collect(), watched.collect(), journal)?;
+        let sent = SentValues::read(nodes, &asked, lacks.gather(), watched.gather(), journal)?;
         // Otherwise, nodes have a notation of their own.
         let is_named = self.reads.iter().all(|(&node, reads)| {
             let handed = self.adds.iter().enumerate().filter(|(_, (add, ..))| add.node == node);

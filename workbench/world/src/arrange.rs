@@ -1,0 +1,86 @@
+//! Sorting, and collecting into sorted maps, with little to compile.
+//!
+//! The standard library's sort is large, and is compiled again wherever it is called, also by `collect` for a
+//! `BTreeMap`. It is the faster one, so it stays where a check sorts a whole history.
+
+use std::cmp::Ordering;
+use std::mem::replace;
+
+/// Stable sorts, as `sort`, `sort_by` and `sort_by_key` are.
+pub trait Arrange<T> {
+    /// Sorts with that comparison.
+    fn arrange_by(&mut self, compare: impl Fn(&T, &T) -> Ordering);
+
+    /// Sorts by that key.
+    fn arrange_by_key<K: Ord>(&mut self, key: impl Fn(&T) -> K) {
+        self.arrange_by(|one, other| key(one).cmp(&key(other)));
+    }
+
+    /// Sorts.
+    fn arrange(&mut self)
+    where
+        T: Ord,
+    {
+        self.arrange_by(T::cmp);
+    }
+}
+
+impl<T> Arrange<T> for [T] {
+    fn arrange_by(&mut self, compare: impl Fn(&T, &T) -> Ordering) {
+        for (one, other) in swaps(self.len(), &|one, other| compare(&self[one], &self[other])) {
+            self.swap(one, other);
+        }
+    }
+}
+
+/// The swaps that sort so many items, which `compare` knows by their places.
+fn swaps(count: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<(usize, usize)> {
+    // For each place, where the item is that belongs there.
+    let mut sources: Vec<usize> = (0..count).collect();
+    sources.sort_by(|&one, &other| compare(one, other));
+    let mut swaps = vec![];
+    for start in 0..count {
+        // The item from `start` is passed along its cycle, until it is where it belongs.
+        let mut place = start;
+        while sources[place] != start && sources[place] != place {
+            let source = replace(&mut sources[place], place);
+            swaps.push((place, source));
+            place = source;
+        }
+        sources[place] = place;
+    }
+    swaps
+}
+
+/// `collect` for sorted maps and sets.
+pub trait Gather: Iterator + Sized {
+    /// Inserts the items one by one.
+    fn gather<C: Default + Extend<Self::Item>>(self) -> C {
+        let mut gathered = C::default();
+        gathered.extend(self);
+        gathered
+    }
+}
+
+impl<I: Iterator> Gather for I {}
+
+#[cfg(test)]
+mod tests {
+    use rand::RngExt;
+
+    use super::*;
+    use crate::random;
+
+    #[test]
+    fn the_order_is_that_of_the_standard_library_also_among_equals() {
+        let mut rng = random::generator(1, "order");
+        for count in 0..200 {
+            let mut ours: Vec<(u8, usize)> =
+                (0..count).map(|place| (rng.random_range(0..20), place)).collect();
+            let mut theirs = ours.clone();
+            ours.arrange_by_key(|(key, _)| *key);
+            theirs.sort_by_key(|(key, _)| *key);
+            assert_eq!(ours, theirs);
+        }
+    }
+}
