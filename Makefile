@@ -121,16 +121,16 @@ build:
 # Readers' own stages are tested one at a time: one that does not compile yet must not stop the others.
 tested_packages := --workspace --exclude browser-tests --exclude benchmark-servers $$($(make_program) --exclusions)
 tested_stage := $(patsubst %/,%,$(if $(filter STAGE,$(typed_names)),$(STAGE),$(MODULE)))
-optimised := workbench-world workbench-runner
+optimised := workbench-world workbench-runner common
 not_optimised := $(foreach name,$(optimised),--config profile.dev.package.$(name).opt-level=0)
 test:
 	@$(pass_on)
 ifneq ($(tested_stage),)
 	$(CARGO) test --no-fail-fast --lib --test '*' --package $(tested_stage)
 else
-# The unit tests of two crates take seconds without the optimiser, and optimising them a minute. If a test fails, the
+# The tests of three crates take seconds without the optimiser, and optimising them minutes. If a test fails, the
 # others are run all the same. The tests named PAGE.md come after those that accept what pages show.
-	$(CARGO) test --no-fail-fast $(optimised:%=--package %) $(not_optimised) --features common/transcript; failed=$$?; \
+	$(CARGO) test --no-fail-fast $(optimised:%=--package %) --tests $(not_optimised); failed=$$?; \
 	$(CARGO) test --no-fail-fast --tests $(tested_packages) $(optimised:%=--exclude %) -- --skip .md || failed=$$?; \
 	$(CARGO) test --no-fail-fast --test book $(tested_packages) && \
 	$(CARGO) test --no-fail-fast --doc $(tested_packages) && exit $$failed
@@ -170,6 +170,7 @@ soak:
 	@$(pass_on)
 	$(CARGO) test --package workbench --test processes -- --ignored
 	$(CARGO) test --package workbench --test all -- --ignored --nocapture --test-threads 1
+	$(CARGO) test --package exercises --test learners -- --ignored --nocapture --test-threads 1
 	@$(MAKE) --no-print-directory sweep MODULE=$$($(make_program) --last-stage) WORKLOAD= SCENARIO= SEED= DRAW=no \
 		SEEDS=$(or $(SEEDS),100000) FLAGS="--loss 0.2 --duplicate 0.2 --latency 50 --latency-dist exponential"
 

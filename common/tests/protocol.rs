@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use common::Transcript;
+
 use crate::server::Server;
-use workbench::Transcript;
 
 const INIT: &str = r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1","n2"]}}"#;
 

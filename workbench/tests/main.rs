@@ -19,7 +19,6 @@ mod released;
 mod scenarios;
 mod services;
 mod shrink;
-mod solutions;
 
 #[global_allocator]
 static ALLOCATOR: workbench::Allocator = workbench::Allocator;

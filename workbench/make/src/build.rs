@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 use crate::error::{MakeError, refuse};
 
 /// The crates in which a simulation spends its time.
-const SIMULATOR: [&str; 2] = ["workbench-world", "workbench-runner"];
+const SIMULATOR: [&str; 3] = ["workbench-world", "workbench-runner", "common"];
 
 /// What the name of a stage's simulation begins with.
 pub const SIMULATION_PREFIX: &str = "simulate-";
@@ -34,8 +34,8 @@ pub enum Profile {
 /// One call of cargo.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Build {
-    /// The programs of these packages: the workbench, or a stage's node. The simulator is not optimised: that takes
-    /// longer than all the rest.
+    /// The programs of these packages: the workbench, or a stage's node. The crates of the simulator are not optimised:
+    /// that takes longer than all the rest, and a run in real time mostly waits.
     Programs(Vec<String>),
     /// The program that simulates this stage.
     Simulation(String, Profile),

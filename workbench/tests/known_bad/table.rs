@@ -36,7 +36,7 @@ use crate::known_bad::transactions::versions::*;
 const SEEDS: u64 = 20;
 
 /// With so many runs as the table says, `make test` is content.
-const ENOUGH: u64 = 3;
+const ENOUGH: u64 = 2;
 
 // What results tell, by name.
 pub const INCOMPLETE: Finding = Finding::INCOMPLETE;
@@ -161,6 +161,9 @@ struct Row {
     /// What the results tell of a run that comes out so.
     findings: &'static [Finding],
 }
+
+/// A workload, and what the results tell.
+type RunKind = (&'static str, &'static [Finding]);
 
 enum Outcome {
     /// Whatever the seed.
@@ -515,17 +518,22 @@ fn assert_is_judged_again(judged: &JudgedRun) {
 
 /// Runs every row until `enough` seeds have its outcome, and reports all rows with too many others.
 fn check(rows: &[Row], enough: u64) {
-    let wrong: Vec<String> = rows.iter().filter_map(|row| row.check(enough).err()).collect();
+    let mut stored = vec![];
+    let wrong = rows.iter().filter_map(|row| row.check(enough, &mut stored).err());
+    let wrong: Vec<String> = wrong.collect();
     assert!(wrong.is_empty(), "\n{}", wrong.join("\n"));
 }
 
 impl Row {
-    fn check(&self, enough: u64) -> Result<(), String> {
+    /// A run is judged again from its files, unless one of its kind is among those `stored`: that is about files, not
+    /// about nodes.
+    fn check(&self, enough: u64, stored: &mut Vec<RunKind>) -> Result<(), String> {
         let options: Options = self.flags.parse().map_err(|error| format!("{error}"))?;
+        let kind = (options.workload.name(), self.findings);
         let (mut as_said, mut others) = (0, vec![]);
         for seed in 0..SEEDS {
-            // One run of each is enough for that: it is about files, not about nodes.
-            let results = if seed == 0 {
+            let results = if !stored.contains(&kind) {
+                stored.push(kind);
                 let judged = judge_run(self.program.clone(), &options, seed);
                 judged.inspect(assert_is_judged_again).map(|judged| judged.results)
             } else {

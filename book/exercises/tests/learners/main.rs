@@ -22,6 +22,9 @@ use workbench::simulation::judge_run;
 use workbench::simulation::shrink::{FailureKind, shrink};
 use workbench::simulation::sweep::judge_seed;
 
+#[global_allocator]
+static ALLOCATOR: workbench::Allocator = workbench::Allocator;
+
 /// The seeds of `make watch`.
 const WATCHED: RangeInclusive<u64> = 1..=100;
 
