@@ -103,7 +103,7 @@ impl CompareArguments {
             Some(command) => format!("{command} SEED={seed}"),
             None => {
                 let words = [program.display().to_string(), "test".into()];
-                with_seed(words.into_iter().chain(self.flags.iter().cloned()), seed)
+                with_seed(words.into_iter().chain(self.flags.iter().cloned()), "test", seed)
             }
         }
     }

@@ -11,11 +11,10 @@ use super::Options;
 impl Options {
     /// The command that finds the smallest run that fails as the simulated run with that seed does.
     pub fn shrink_command(&self, seed: u64) -> String {
-        let command = self.reproduce(seed);
+        let command = self.command_for("shrink", seed);
         match Invocation::read(&command) {
             Some(make) if make.goal() == Goal::Simulate => make.with_goal(Goal::Shrink).to_string(),
-            Some(_) => command,
-            None => command.replacen(" test ", " shrink ", 1),
+            _ => command,
         }
     }
 
@@ -29,12 +28,17 @@ impl Options {
 
     /// The command that reproduces the run with that seed.
     pub fn reproduce(&self, seed: impl fmt::Display) -> String {
+        self.command_for("test", seed)
+    }
+
+    /// The command that was given for that seed, or else this program's own, with that subcommand.
+    fn command_for(&self, subcommand: &str, seed: impl fmt::Display) -> String {
         match (&self.reproduced_by, &self.reproduce_with) {
             (Some(command), _) => command.clone(),
             (None, Some(command)) => format!("{command} SEED={seed}"),
             (None, None) => {
                 let words = std::env::args_os();
-                with_seed(words.map(|word| word.to_string_lossy().into_owned()), seed)
+                with_seed(words.map(|word| word.to_string_lossy().into_owned()), subcommand, seed)
             }
         }
     }
@@ -63,10 +67,11 @@ impl Options {
     }
 }
 
-/// The command with those arguments, as a single run with that seed. What follows `--` belongs to the
-/// node.
+/// The command with those arguments, with that subcommand and that one seed. What follows `--` belongs to
+/// the node.
 pub(crate) fn with_seed(
     mut arguments: impl Iterator<Item = String>,
+    subcommand: &str,
     seed: impl fmt::Display,
 ) -> String {
     let (mut words, mut of_node) = (vec![], vec![]);
@@ -75,7 +80,7 @@ pub(crate) fn with_seed(
             "--" => of_node.extend([word].into_iter().chain(arguments.by_ref())),
             "--seed" | "--seeds" | "--test-count" if word.contains('=') => {}
             "--seed" | "--seeds" | "--test-count" => drop(arguments.next()),
-            "sweep" | "shrink" if words.len() == 1 => words.push("test".into()),
+            "test" | "sweep" | "shrink" if words.len() == 1 => words.push(subcommand.into()),
             _ => words.push(word),
         }
     }
@@ -114,7 +119,14 @@ mod tests {
             ("bench test --bin a -- --seed 3 b", "bench test --bin a --seed 7 -- --seed 3 b"),
             ("stage sweep --seeds 9 -w echo", "stage test -w echo --seed 7"),
         ] {
-            assert_eq!(with_seed(typed.split(' ').map(str::to_owned), 7), expected);
+            assert_eq!(with_seed(typed.split(' ').map(str::to_owned), "test", 7), expected);
         }
+    }
+
+    #[test]
+    fn only_the_subcommand_is_replaced_and_not_a_folder_of_that_name() {
+        let typed = ["my test bench/stage", "test", "-w", "echo"].map(str::to_owned);
+        let command = with_seed(typed.into_iter(), "shrink", 7);
+        assert_eq!(command, "'my test bench/stage' shrink -w echo --seed 7");
     }
 }
