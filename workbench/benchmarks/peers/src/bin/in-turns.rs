@@ -38,6 +38,8 @@ struct Timed {
 }
 
 fn main() {
+    #[cfg(target_os = "linux")]
+    keep_to_one_core();
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let builds = arguments.iter().map(|argument| argument.split_once('=').expect("NAME=PATH"));
     let (names, programs): (Vec<&str>, Vec<&str>) = builds.unzip();
@@ -45,6 +47,16 @@ fn main() {
         messages(&names, &programs, latency);
     }
     verdicts(&names, &programs);
+}
+
+/// The peers have one thread, and a sweep has one for each core. Cores slow each other down, most of all the two halves
+/// of one, so a second is worth the same to all only if all have a single core.
+#[cfg(target_os = "linux")]
+fn keep_to_one_core() {
+    use nix::sched::{CpuSet, sched_getcpu, sched_setaffinity};
+    let mut cores = CpuSet::new();
+    cores.set(sched_getcpu().expect("this core")).expect("the number of a core");
+    sched_setaffinity(nix::unistd::Pid::from_raw(0), &cores).expect("a single core");
 }
 
 fn messages(names: &[&str], programs: &[&str], latency: u32) {
