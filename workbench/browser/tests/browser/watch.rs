@@ -145,6 +145,7 @@ async fn the_page_follows_each_save(browser: &Browser) -> Result<()> {
     // Whoever looks at the replay of a valid run goes on to that of the next.
     let scrolled = "document.querySelector('#run').contentWindow.scrollY";
     page.run("document.querySelector('#run').contentWindow.scrollTo(0, 500)").await?;
+    page.wait_for(&format!("{scrolled} === 500")).await?;
     page.run("document.querySelector('#run').contentWindow.isOld = true").await?;
     watch.save("broadcast-3c --rate 12")?;
     page.wait_for("!document.querySelector('#run').contentWindow.isOld").await?;

@@ -43,7 +43,8 @@ function show(state) {
 function showReport(state) {
   const run = element("run");
   const top = state.kind === shownKind ? run.contentWindow.scrollY : 0;
-  run.onload = () => run.contentWindow.scrollTo({ top, behavior: "instant" });
+  // Not to the top: a reader may begin to scroll before the report has loaded.
+  run.onload = top > 0 ? () => run.contentWindow.scrollTo({ top, behavior: "instant" }) : null;
   // Not `src`: the button Back would lead through all rounds.
   run.contentWindow.location.replace(`report?${state.report_version}`);
   shownKind = state.kind;
