@@ -1,7 +1,7 @@
 //! Sorting, and collecting into sorted maps, with little to compile.
 //!
 //! The standard library's sort is large, and is compiled again wherever it is called, also by `collect` for a
-//! `BTreeMap`. It is the faster one, so it stays where a check sorts a whole history.
+//! `BTreeMap`. It is the faster one, so the largest sorts, such as that of all ids, still use it.
 
 use std::cmp::Ordering;
 use std::mem::replace;
