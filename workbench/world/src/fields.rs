@@ -9,12 +9,14 @@ use serde_json::value::RawValue;
 
 use crate::excerpt::excerpt;
 use crate::json_key::{Text, plain_string};
+use crate::tokens::{token_length, value_length};
 
 /// The fields of a JSON object, in order. If a name is given twice, the last value counts, as under
 /// Maelstrom.
 #[derive(Debug, Clone, Default)]
 pub struct Fields<'a> {
-    fields: Vec<(Cow<'a, str>, &'a RawValue)>,
+    /// Names, and the JSON texts of their values.
+    fields: Vec<(Cow<'a, str>, &'a str)>,
     repeated: Option<String>,
 }
 
@@ -24,20 +26,65 @@ impl<'a> Fields<'a> {
         serde_json::from_str(text).map_err(|error| in_words(&error))
     }
 
+    /// The same as [`Fields::read`], and faster, since the text is known to be JSON.
+    pub fn of(object: &'a RawValue) -> Result<Fields<'a>, String> {
+        Fields::of_plain(object.get()).map_or_else(|| Fields::read(object.get()), Ok)
+    }
+
+    /// The fields of an object without spaces between them, and without escapes in their names. None for other JSON.
+    fn of_plain(object: &'a str) -> Option<Fields<'a>> {
+        let mut found = Fields::with_room();
+        let mut rest = object.strip_prefix('{').filter(|rest| rest.starts_with('"'))?;
+        loop {
+            let (name, after) = rest.split_at(token_length(rest.as_bytes()));
+            let after = after.strip_prefix(':').filter(|after| after.as_bytes()[0] > b' ')?;
+            let (value, after) = after.split_at(value_length(after.as_bytes()));
+            found.add(plain_string(name)?.into(), value);
+            match after.strip_prefix(',') {
+                Some(more) => rest = more,
+                None => return (after == "}").then_some(found),
+            }
+        }
+    }
+
+    fn with_room() -> Fields<'a> {
+        Fields { fields: Vec::with_capacity(6), repeated: None }
+    }
+
+    fn add(&mut self, name: Cow<'a, str>, value: &'a str) {
+        match self.fields.iter_mut().find(|(other, _)| *other == name) {
+            Some((_, earlier)) => {
+                *earlier = value;
+                self.repeated.get_or_insert(name.into_owned());
+            }
+            None => self.fields.push((name, value)),
+        }
+    }
+
     /// The value of a field, if there is one.
     pub fn get(&self, name: &str) -> Option<&'a RawValue> {
+        self.text(name).map(raw)
+    }
+
+    /// The same as JSON text, which saves reading it.
+    pub fn text(&self, name: &str) -> Option<&'a str> {
         self.fields.iter().find(|(other, _)| other == name).map(|(_, value)| *value)
     }
 
     /// Removes a field, and gives its value.
     pub fn take(&mut self, name: &str) -> Option<&'a RawValue> {
+        self.take_text(name).map(raw)
+    }
+
+    /// The same as JSON text.
+    pub fn take_text(&mut self, name: &str) -> Option<&'a str> {
         let place = self.fields.iter().position(|(other, _)| other == name)?;
         Some(self.fields.remove(place).1)
     }
 
     /// Every field, in order.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &'a RawValue)> {
-        self.fields.iter().map(|(name, value)| (&**name, *value))
+        self.fields.iter().map(|(name, value)| (&**name, raw(value)))
     }
 
     /// A name that is given more than once, if there is one.
@@ -47,19 +94,23 @@ impl<'a> Fields<'a> {
 
     /// Whether a field has that string as its value.
     pub fn is(&self, name: &str, text: &str) -> bool {
-        self.get(name).and_then(string).is_some_and(|value| value == text)
+        self.text(name).and_then(string).is_some_and(|value| value == text)
     }
 }
 
+/// The text of a field as a value.
+pub(crate) fn raw(text: &str) -> &RawValue {
+    serde_json::from_str(text).expect("the value of a field is JSON")
+}
+
 /// The value of a JSON string; none if the JSON is anything else.
-pub fn string(value: &RawValue) -> Option<Cow<'_, str>> {
-    let unescaped = || serde_json::from_str(value.get()).ok().map(|Text(text)| text);
-    plain_string(value).map(Cow::Borrowed).or_else(unescaped)
+pub fn string(text: &str) -> Option<Cow<'_, str>> {
+    let unescaped = || serde_json::from_str(text).ok().map(|Text(text)| text);
+    plain_string(text).map(Cow::Borrowed).or_else(unescaped)
 }
 
 /// Whether a JSON text is a whole number, of any size and sign. `1.0` is not.
-pub fn is_whole_number(value: &RawValue) -> bool {
-    let text = value.get();
+pub fn is_whole_number(text: &str) -> bool {
     let digits = text.strip_prefix('-').unwrap_or(text);
     digits.bytes().all(|byte| byte.is_ascii_digit())
 }
@@ -146,15 +197,9 @@ impl<'de> Visitor<'de> for FieldsVisitor {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Fields<'de>, A::Error> {
-        let mut found = Fields { fields: Vec::with_capacity(6), repeated: None };
-        while let Some((Text(name), value)) = map.next_entry()? {
-            match found.fields.iter_mut().find(|(other, _)| *other == name) {
-                Some((_, earlier)) => {
-                    *earlier = value;
-                    found.repeated.get_or_insert(name.into_owned());
-                }
-                None => found.fields.push((name, value)),
-            }
+        let mut found = Fields::with_room();
+        while let Some((Text(name), value)) = map.next_entry::<_, &RawValue>()? {
+            found.add(name, value.get());
         }
         Ok(found)
     }
@@ -175,6 +220,43 @@ mod tests {
         let fields = Fields::read(r#"{"a":1.10,"b":2,"\u0061":[3]}"#).unwrap();
         assert_eq!(fields.repeated(), Some("a"));
         assert_eq!(serde_json::to_string(&fields).unwrap(), r#"{"a":[3],"b":2}"#);
+    }
+
+    #[test]
+    fn what_is_known_to_be_json_has_the_fields_that_serde_reads() {
+        let values = [
+            "-1.5e+3",
+            "true",
+            "null",
+            r#""""#,
+            r#""é\"]}\\""#,
+            "[]",
+            "{}",
+            "[1, [2,[]] ,3]",
+            r#"[{"a":"]"},["\""]]"#,
+            r#"{"a":{"}":[{}]},"b":"{"}"#,
+        ];
+        let objects = [
+            r#"{"a":V}"#,
+            r#"{"a":V,"é":V,"a":0}"#,
+            r#"{ "a":V}"#,
+            r#"{"a" :V}"#,
+            "{\"a\":\nV}",
+            r#"{"a":V ,"b":1}"#,
+            r#"{"a":V, "b":1}"#,
+            "{\"a\":V\t}",
+            r#"{"\u0061":V}"#,
+            r#"{"a":1,"\ud83d":V}"#,
+            "[V]",
+            "V",
+        ];
+        let seen = |found: Result<Fields, String>| format!("{found:?}");
+        for (place, object) in objects.iter().enumerate() {
+            for text in values.map(|value| object.replace('V', value)) {
+                assert_eq!(seen(Fields::of(raw(&text))), seen(Fields::read(&text)), "{text}");
+                assert!(place > 1 || Fields::of_plain(&text).is_some(), "{text}");
+            }
+        }
     }
 
     #[test]

@@ -56,14 +56,27 @@ impl JsonValue {
 /// The [`Json`] that serde_json writes as exactly that text, if there is one.
 pub(crate) fn json_written_as(text: &str) -> Option<Json> {
     let json: Json = serde_json::from_str(text).ok()?;
+    if !text.bytes().any(|byte| matches!(byte, b'\\' | ..=b' ')) && has_one_spelling(&json) {
+        return Some(json);
+    }
     let mut written = Vec::with_capacity(text.len());
     serde_json::to_writer(&mut written, &json).ok()?;
     (written == text.as_bytes()).then_some(json)
 }
 
+/// Whether only spaces and escapes can make two texts of it. Floats have many, and fields may be in any order.
+fn has_one_spelling(json: &Json) -> bool {
+    match json {
+        Json::Null | Json::Bool(_) | Json::String(_) => true,
+        Json::Number(number) => !number.is_f64(),
+        Json::Array(values) => values.iter().all(has_one_spelling),
+        Json::Object(_) => false,
+    }
+}
+
 /// The value of a JSON string in which nothing is escaped.
-pub(crate) fn plain_string(value: &RawValue) -> Option<&str> {
-    let inside = value.get().strip_prefix('"')?.strip_suffix('"')?;
+pub(crate) fn plain_string(text: &str) -> Option<&str> {
+    let inside = text.strip_prefix('"')?.strip_suffix('"')?;
     inside.bytes().all(|byte| byte != b'\\').then_some(inside)
 }
 
@@ -150,7 +163,7 @@ impl<'a> JsonKey<'a> {
         Ok(match first {
             Some(b'n') | None => JsonKey::Null,
             Some(b't' | b'f') => JsonKey::Bool(text == "true"),
-            Some(b'"') => JsonKey::String(match plain_string(value) {
+            Some(b'"') => JsonKey::String(match plain_string(value.get()) {
                 Some(plain) => plain.into(),
                 None => serde_json::from_str::<Text>(text)?.0,
             }),

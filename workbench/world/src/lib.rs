@@ -23,6 +23,7 @@ mod released;
 pub mod service;
 pub mod text;
 pub mod time;
+mod tokens;
 pub mod workload;
 
 // Two files of `common`, and not the crate: this one takes longest to optimise, and cargo would do that again after

@@ -166,9 +166,11 @@ fn check(name: &str) -> Result<(), String> {
 /// The number in a name such as `c7` or `n12`. `c01` and `c+1` have none.
 fn number_after(letter: char, name: &str) -> Option<u64> {
     let digits = name.strip_prefix(letter)?;
-    let is_plain = digits.bytes().all(|byte| byte.is_ascii_digit());
-    let is_padded = digits.len() > 1 && digits.starts_with('0');
-    if is_plain && !is_padded { digits.parse().ok() } else { None }
+    match *digits.as_bytes() {
+        [digit @ b'0'..=b'9'] => Some(u64::from(digit - b'0')),
+        [b'1'..=b'9', ..] => digits.parse().ok(),
+        _ => None,
+    }
 }
 
 /// The flags that say which nodes there are.

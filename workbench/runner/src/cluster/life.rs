@@ -9,26 +9,19 @@ use std::sync::{Arc, MutexGuard};
 
 use common::{Host, Message, Mutex, Output, Storage};
 use tokio::runtime::Handle;
-use tokio::sync::mpsc;
-use tokio::sync::mpsc::error::TrySendError;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep_until};
 
+use super::inbox::Deliver;
 use super::node_log::NodeLog;
 use super::simulated_disk::SimulatedDisk;
 use super::unread::Unread;
 use super::watchdog::Watchdog;
 use super::{Backlogged, NodeEvent};
 
-/// How many messages may wait to be read by one node.
-pub const MAX_INBOX_MESSAGES: usize = 100_000;
-
 /// The line in the log of a node that sends during a pause.
 const STRAY_TASK: &str =
     "--- a simulated pause can't stop a task of tokio::spawn: use node.spawn ---";
-
-/// The messages for a node.
-pub type Inbox = mpsc::Receiver<Message>;
 
 /// Where a node sends its output.
 pub type Outbox = Box<dyn Fn(Output) + Send + Sync>;
@@ -36,12 +29,11 @@ pub type Outbox = Box<dyn Fn(Output) + Send + Sync>;
 /// A node at work. It ends when the node does.
 pub type NodeFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
 
-/// Makes a node from an inbox, an outbox and a seed.
-pub type StartNode = dyn Fn(Inbox, Outbox, u64) -> NodeFuture + Send + Sync;
+/// Makes a node from an outbox and a seed, and gives the way into its inbox.
+pub type StartNode = dyn Fn(Outbox, u64) -> (Deliver, NodeFuture) + Send + Sync;
 
 /// What one life of a node is given.
 pub struct Surroundings {
-    pub inbox: Inbox,
     pub outbox: Outbox,
     pub disk: Arc<dyn Storage>,
     pub restarts: u32,
@@ -52,7 +44,7 @@ pub struct Surroundings {
 pub struct Wiring {
     /// The node's index.
     pub node: usize,
-    pub unread: Arc<Mutex<Unread>>,
+    pub unread: Arc<Mutex<Unread<NodeEvent>>>,
     pub log: Arc<NodeLog>,
     pub disk: Arc<Mutex<SimulatedDisk>>,
     pub watchdog: Watchdog,
@@ -60,7 +52,7 @@ pub struct Wiring {
 
 /// A node that has been started.
 pub struct Life {
-    inbox: mpsc::Sender<Message>,
+    deliver: Deliver,
     host: Host,
     ports: Arc<Ports>,
     task: JoinHandle<()>,
@@ -94,32 +86,25 @@ impl Life {
     pub fn begin(
         wiring: &Wiring,
         restarts: u32,
-        node: impl FnOnce(Surroundings) -> NodeFuture,
+        node: impl FnOnce(Surroundings) -> (Deliver, NodeFuture),
     ) -> Life {
         let ((is_killed, may_hold, held), runtime) = (Default::default(), Handle::current());
         let ports = Arc::new(Ports { wiring: wiring.clone(), runtime, is_killed, may_hold, held });
         let disk = Arc::new(DiskPort(ports.clone()));
         let host = Host::new(disk.clone(), restarts);
-        let (inbox, messages) = mpsc::channel(MAX_INBOX_MESSAGES);
         let (outbox, ending) = (ports.clone(), Ending(ports.clone()));
         let outbox = Box::new(move |output| outbox.put(output));
-        let mut future = node(Surroundings { inbox: messages, outbox, disk, restarts });
+        let (deliver, mut future) = node(Surroundings { outbox, disk, restarts });
         let task = tokio::spawn(host.clone().run(poll_fn(move |context| {
             let Wiring { node, watchdog, .. } = &ending.0.wiring;
             watchdog.working(*node, || future.as_mut().poll(context))
         })));
-        Life { inbox, host, ports, task }
+        Life { deliver, host, ports, task }
     }
 
     /// Adds a message to the inbox. Fails if that is full.
     pub fn deliver(&self, message: Message) -> Result<(), Backlogged> {
-        match self.inbox.try_send(message) {
-            Err(TrySendError::Full(_)) => {
-                Err(Backlogged(format!("{MAX_INBOX_MESSAGES} messages wait for it in its inbox")))
-            }
-            // The end of a node is an event of its own.
-            Ok(()) | Err(TrySendError::Closed(_)) => Ok(()),
-        }
+        (self.deliver)(message)
     }
 
     /// Pauses or resumes the node.

@@ -1,6 +1,7 @@
 //! The nodes of a run. Only this module knows how a node is hosted.
 
 pub mod channel;
+mod inbox;
 mod inspected;
 mod life;
 mod marks;

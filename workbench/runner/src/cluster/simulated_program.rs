@@ -3,9 +3,10 @@
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use common::{Handler, serve};
+use common::{Handler, serve_polling};
 
-use super::life::{Inbox, Life, Outbox, StartNode, Wiring};
+use super::inbox::{self, Inbox};
+use super::life::{Life, NodeFuture, Outbox, StartNode, Wiring};
 use super::own_process;
 use super::server_type::ServerType;
 
@@ -25,7 +26,11 @@ pub struct Program {
 impl Program {
     /// Servers of type `H`.
     pub fn of<H: Handler>() -> Program {
-        Program { server: Some(ServerType::of::<H>()), ..Program::new(serve::<H>) }
+        let program = Program::starting(Arc::new(|outbox, seed| {
+            let (deliver, inbox) = inbox::queue();
+            (deliver, Box::pin(serve_polling::<H>(inbox, outbox, seed)))
+        }));
+        Program { server: Some(ServerType::of::<H>()), ..program }
     }
 
     /// Any other node, such as one that no [`Handler`] could be.
@@ -33,12 +38,14 @@ impl Program {
     where
         F: Future<Output = ()> + Send + 'static,
     {
-        Program {
-            start: Arc::new(move |inbox, outbox, seed| Box::pin(node(inbox, outbox, seed))),
-            server: None,
-            is_main: false,
-            has_processes: false,
-        }
+        Program::starting(Arc::new(move |outbox, seed| {
+            let (deliver, inbox) = inbox::channel();
+            (deliver, Box::pin(node(inbox, outbox, seed)))
+        }))
+    }
+
+    fn starting(start: Arc<StartNode>) -> Program {
+        Program { start, server: None, is_main: false, has_processes: false }
     }
 
     /// The whole of a `main`: calls `simulate`, whose nodes can then have processes of their own. In such a process,
@@ -59,21 +66,27 @@ impl Program {
     /// The same program. Its nodes hold `mark` for as long as anything can send messages in their name.
     pub fn marked(&self, mark: Arc<()>) -> Program {
         let start = self.start.clone();
-        let start = Arc::new(move |inbox, outbox: Outbox, seed| {
+        let start = Arc::new(move |outbox: Outbox, seed| {
             let mark = mark.clone();
             let outbox = move |output| {
                 let _held = &mark;
                 outbox(output);
             };
-            start(inbox, Box::new(outbox), seed)
+            start(Box::new(outbox), seed)
         });
         Program { start, ..self.clone() }
     }
 
     pub(super) fn begin_life(&self, wiring: &Wiring, restarts: u32, seed: u64) -> Life {
         Life::begin(wiring, restarts, |around| match self.has_processes {
-            true => Box::pin(own_process::stand_in(around, seed, wiring.watchdog.clone())),
-            false => (self.start)(around.inbox, around.outbox, seed),
+            true => {
+                let ((deliver, inbox), watchdog) = (inbox::channel(), wiring.watchdog.clone());
+                (
+                    deliver,
+                    Box::pin(own_process::stand_in(inbox, around, seed, watchdog)) as NodeFuture,
+                )
+            }
+            false => (self.start)(around.outbox, seed),
         })
     }
 }

@@ -86,22 +86,22 @@ fn message(value: &RawValue) -> Result<(Message, Option<String>), String> {
         return Err(format!("it is {kind}, and a message is a JSON object"));
     }
     let not_json = |why| format!("it is not JSON: {why}");
-    let mut fields = Fields::read(value.get()).map_err(not_json)?;
+    let mut fields = Fields::of(value).map_err(not_json)?;
     let repeated = fields.repeated().map(|name| given_twice(name, "the message"));
     let mut name = |name: &str| {
-        let value = fields.take(name).ok_or_else(|| format!("its \"{name}\" is missing"))?;
+        let value = fields.take_text(name).ok_or_else(|| format!("its \"{name}\" is missing"))?;
         string(value).ok_or_else(|| format!("its \"{name}\" is not a string"))
     };
     let (src, dest) = (name("src")?.into_owned(), name("dest")?.into_owned());
     let body = fields.take("body").ok_or("its \"body\" is missing")?;
-    fields.take("id");
+    fields.take_text("id");
     if let Some((name, _)) = fields.iter().next() {
         return Err(format!("a message has no field \"{}\"", excerpt(name)));
     }
     if !body.get().starts_with('{') {
         return Err("its body is not a JSON object".into());
     }
-    let body_fields = Fields::read(body.get()).map_err(not_json)?;
+    let body_fields = Fields::of(body).map_err(not_json)?;
     let (body, repeated) = match body_fields.repeated() {
         None => (body.to_owned(), repeated),
         Some(name) => {

@@ -14,7 +14,8 @@ use world::names::NodeNames;
 use world::network::Envelope;
 use world::random;
 
-pub use super::life::{Inbox, Outbox};
+pub use super::inbox::Inbox;
+pub use super::life::Outbox;
 use super::life::{Life, Wiring};
 use super::node_log::NodeLog;
 pub use super::simulated_program::Program;
@@ -29,7 +30,7 @@ pub struct Tasks {
     program: Program,
     names: NodeNames,
     nodes: Vec<NodeTask>,
-    events: Reader,
+    events: Reader<NodeEvent>,
     /// The `src` and `dest` of messages that nodes have sent. Their memory serves for those that nodes get.
     spare_names: Vec<[String; 2]>,
 }
@@ -56,8 +57,7 @@ impl Tasks {
         logs: Option<&Path>,
         console: Option<Arc<Console>>,
     ) -> Result<Tasks, Error> {
-        let events = Reader::default();
-        events.unread.lock().allow(2 * max_messages_at_once(names));
+        let events = Reader::new(2 * max_messages_at_once(names));
         let mut nodes = vec![];
         for (index, name) in names.iter().enumerate() {
             let wiring = Wiring {

@@ -1,4 +1,4 @@
-//! What simulated nodes have done, until the run reads it.
+//! A queue between the event loop and simulated nodes. Tokio's channels do the same for many threads, at a price.
 
 use std::collections::VecDeque;
 use std::mem::swap;
@@ -8,18 +8,15 @@ use std::task::{Context, Poll, Waker, ready};
 use common::Mutex;
 use tokio::task::coop;
 
-use super::NodeEvent;
-
 /// A queue of events with one reader.
-#[derive(Default)]
-pub struct Unread {
-    events: VecDeque<NodeEvent>,
+pub struct Unread<T> {
+    events: VecDeque<T>,
     reader: Option<Waker>,
     /// How many may wait. A handler that sends in a loop, and never waits, must not fill the memory.
     most: usize,
 }
 
-impl Unread {
+impl<T> Unread<T> {
     /// From now on, there is room for so many events.
     pub fn allow(&mut self, most: usize) {
         self.most = most;
@@ -31,7 +28,7 @@ impl Unread {
     }
 
     /// Adds an event, even if there is no room.
-    pub fn push(&mut self, event: NodeEvent) {
+    pub fn push(&mut self, event: T) {
         self.events.push_back(event);
         if let Some(reader) = self.reader.take() {
             reader.wake();
@@ -40,15 +37,20 @@ impl Unread {
 }
 
 /// The reader of the queue. It takes all events at once, because a lock for each costs more than most of them do.
-#[derive(Default)]
-pub struct Reader {
-    pub unread: Arc<Mutex<Unread>>,
-    taken: VecDeque<NodeEvent>,
+pub struct Reader<T> {
+    pub unread: Arc<Mutex<Unread<T>>>,
+    taken: VecDeque<T>,
 }
 
-impl Reader {
+impl<T> Reader<T> {
+    /// The reader of an empty queue with room for so many events.
+    pub fn new(most: usize) -> Reader<T> {
+        let unread = Unread { events: VecDeque::new(), reader: None, most };
+        Reader { unread: Arc::new(Mutex::new(unread)), taken: VecDeque::new() }
+    }
+
     /// Takes the oldest event, if there is one.
-    pub fn pop(&mut self) -> Option<NodeEvent> {
+    pub fn pop(&mut self) -> Option<T> {
         if self.taken.is_empty() {
             swap(&mut self.taken, &mut self.unread.lock().events);
         }
@@ -56,7 +58,7 @@ impl Reader {
     }
 
     /// The same for a reader that waits. As with tokio's channels, an event takes a unit of its budget.
-    pub fn poll_pop(&mut self, context: &mut Context) -> Poll<NodeEvent> {
+    pub fn poll_pop(&mut self, context: &mut Context) -> Poll<T> {
         let budget = ready!(coop::poll_proceed(context));
         if self.taken.is_empty() {
             let mut unread = self.unread.lock();

@@ -152,7 +152,7 @@ impl<'a> DiagramMessage<'a> {
             message,
             part,
             values,
-            kind: body.get("type").and_then(string).map(Cow::into_owned),
+            kind: body.text("type").and_then(string).map(Cow::into_owned),
             content: workload.content(&body).filter(|_| !message.is_between_servers()),
             hands_over: hands_over.map(|operation| operation.f),
             msg_id: number("msg_id"),

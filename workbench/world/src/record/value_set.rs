@@ -5,6 +5,7 @@ use serde_json::Value as Json;
 use serde_json::value::RawValue;
 
 use crate::json_key::JsonValue;
+use crate::tokens::number_and_comma;
 
 /// A set of values. Clients hand over 0, 1, 2, …, so the values that the workbench issued are bits.
 /// Whatever else a node returned is kept separately. A read of ten thousand values takes 1.2 KB.
@@ -48,19 +49,15 @@ impl ValueSet {
     }
 
     /// The same from a list as nearly all are: `[0,2,1]`, of issued values, each once. None for any other.
-    pub(crate) fn read_plain(list: &RawValue, issued: usize) -> Option<ValueSet> {
+    pub(crate) fn read_plain(list: &str, issued: usize) -> Option<ValueSet> {
         let mut values_read = ValueSet::none(issued);
-        let mut value = 0;
-        for byte in list.get().strip_prefix('[').filter(|rest| *rest != "]")?.bytes() {
-            match byte {
-                b'0'..=b'9' => value = 10 * value + usize::from(byte - b'0'),
-                b',' | b']' if !values_read.issued.put(value) => value = 0,
-                _ => return None,
-            }
-            if value >= issued {
-                return None;
-            }
+        let mut add = |value| (value < issued && !values_read.issued.put(value)).then_some(());
+        let mut rest = list.strip_prefix('[')?.strip_suffix(']')?.as_bytes();
+        while let Some((value, after)) = number_and_comma(rest) {
+            add(value)?;
+            rest = after;
         }
+        add(str::from_utf8(rest).ok()?.parse().ok()?)?;
         Some(values_read)
     }
 

@@ -2,6 +2,8 @@
 
 use serde_json::value::RawValue;
 
+use crate::tokens::{number_and_comma, token_length};
+
 /// The non-negative whole numbers in `body`, each as often as it occurs.
 ///
 /// The workbench does not know what messages between nodes mean. So a message carries the value V if its
@@ -27,7 +29,15 @@ pub(super) fn find_values(body: &RawValue, found: &mut Vec<usize>) {
     let mut field: &[u8] = b"";
     let mut rest = body.get().as_bytes();
     while let Some(&first) = rest.first() {
-        let (token, after) = rest.split_at(token_length(first, rest));
+        // Lists of numbers are most of what nodes send.
+        if depth > 1
+            && let Some((number, after)) = number_and_comma(rest)
+        {
+            found.push(number);
+            rest = after;
+            continue;
+        }
+        let (token, after) = rest.split_at(token_length(rest));
         rest = after;
         match first {
             b'{' | b'[' => depth += 1,
@@ -58,25 +68,6 @@ fn number(text: &[u8]) -> Option<usize> {
     let (first, rest) = text.split_first()?;
     rest.iter()
         .try_fold(digit(first)?, |number, byte| number.checked_mul(10)?.checked_add(digit(byte)?))
-}
-
-/// The length of the token that a JSON text begins with.
-fn token_length(first: u8, text: &[u8]) -> usize {
-    match first {
-        b'"' => {
-            let mut end = 1;
-            while text[end] != b'"' {
-                end += if text[end] == b'\\' { 2 } else { 1 };
-            }
-            end + 1
-        }
-        b'-' | b'0'..=b'9' => {
-            let is_part =
-                |byte: &u8| matches!(byte, b'0'..=b'9' | b'.' | b'e' | b'E' | b'+' | b'-');
-            text.iter().position(|byte| !is_part(byte)).unwrap_or(text.len())
-        }
-        _ => 1,
-    }
 }
 
 #[cfg(test)]

@@ -34,7 +34,7 @@ impl KeyRequest {
     /// Reads a request; none if its `type` is unknown. Keys and values may be any JSON, and a missing
     /// one is null. Fails with error 12 (malformed request) if one of them cannot be read.
     pub fn read(fields: &Fields) -> Option<Result<KeyRequest, Reply>> {
-        let kind = string(fields.get("type")?)
+        let kind = string(fields.text("type")?)
             .filter(|kind| matches!(&**kind, "read" | "write" | "cas"))?;
         let request = KeyRequest::read_known(&kind, fields);
         Some(request.map_err(|text| error(ErrorCode::MalformedRequest, text)))
@@ -52,7 +52,7 @@ impl KeyRequest {
             StoreOperation::Write { value: value("value")? }
         } else {
             // In Clojure, nil and false alone count as false.
-            let create = fields.get("create_if_not_exists").map(|flag| flag.get());
+            let create = fields.text("create_if_not_exists");
             StoreOperation::Cas {
                 from: value("from")?,
                 to: value("to")?,

@@ -126,7 +126,7 @@ impl Services {
         src: &str,
         request: &RawValue,
     ) -> Option<Box<RawValue>> {
-        let request = Fields::read(request.get()).ok()?;
+        let request = Fields::of(request).ok()?;
         let state = self.states.get_mut(&service)?;
         let others = self.keys - state.keys();
         let reply = state.answer(src, &request)?;

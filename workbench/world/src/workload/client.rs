@@ -3,12 +3,10 @@
 use std::fmt;
 
 use serde::Deserialize;
-use serde_json::Value as Json;
-use serde_json::value::RawValue;
 
-use super::Request;
+use super::{Request, RequestBody};
 use crate::excerpt::excerpt;
-use crate::fields::{Fields, is_whole_number, string, value_in_words};
+use crate::fields::{Fields, is_whole_number, raw, string, value_in_words};
 use crate::json_key::{JsonValue, plain_string};
 use crate::record::history::{Failure, Kind, Value};
 
@@ -30,8 +28,8 @@ pub trait Client {
 /// What a client does next in an operation.
 #[derive(Debug, PartialEq)]
 pub enum ClientStep {
-    /// It sends its node a request with that body, which still lacks the `msg_id`, and waits for the reply.
-    Send(Json),
+    /// It sends its node a request with that body, and waits for the reply.
+    Send(RequestBody),
     /// The operation has succeeded, with that result; with none, the history repeats the argument.
     Done(Value),
     /// The client crashes: the outcome is unknown.
@@ -41,7 +39,7 @@ pub enum ClientStep {
 /// A client whose operations are one request and one reply each, and which remembers nothing.
 pub trait Exchange {
     /// The body of the request.
-    fn body(&self, request: &Request) -> Json;
+    fn body(&self, request: &Request) -> RequestBody;
 
     /// What the reply to an operation named `f` brings, or what is wrong with it.
     fn accept(&self, f: &str, reply: Fields) -> Result<Value, Misfit>;
@@ -96,8 +94,8 @@ pub fn after_reply(
     written: &str,
 ) -> Result<ClientStep, (Kind, Failure)> {
     if reply.is("type", "error") {
-        let code = reply.get("code").and_then(|code| serde_json::from_str(code.get()).ok());
-        let text = reply.get("text").and_then(string).unwrap_or_default().into_owned();
+        let code = reply.text("code").and_then(|code| serde_json::from_str(code).ok());
+        let text = reply.text("text").and_then(string).unwrap_or_default().into_owned();
         let failure = Failure::Reply { code: code.unwrap_or_default(), text };
         return Err((client.after_failure(request, &failure), failure));
     }
@@ -107,28 +105,28 @@ pub fn after_reply(
     })
 }
 
-/// Takes the reply apart: it must be of type `kind` and hold the fields named, and no others.
+/// Takes the reply apart: it must be of type `kind` and hold the fields named, and no others. Gives their JSON texts.
 pub(super) fn fields<'a, const N: usize>(
     mut reply: Fields<'a>,
     kind: &str,
     names: [&str; N],
-) -> Result<[&'a RawValue; N], Misfit> {
-    let found = reply.take("type");
+) -> Result<[&'a str; N], Misfit> {
+    let found = reply.take_text("type");
     if found.and_then(string).is_none_or(|found| found != kind) {
-        let found = found.map_or("none".into(), |found| excerpt(found.get()));
+        let found = found.map_or("none".into(), excerpt);
         let should = format!("its type should be \"{kind}\"");
         return Err(Misfit::new(should, format!(" and is {found}")));
     }
     // Maelstrom refuses `"msg_id":null`, which serde writes for an `Option` that is not skipped.
-    if let Some(msg_id) = reply.take("msg_id").filter(|msg_id| !is_whole_number(msg_id)) {
+    if let Some(msg_id) = reply.take_text("msg_id").filter(|msg_id| !is_whole_number(msg_id)) {
         let should = "its \"msg_id\" should be a whole number or left out";
-        return Err(Misfit::new(should, format!(" and is {}", excerpt(msg_id.get()))));
+        return Err(Misfit::new(should, format!(" and is {}", excerpt(msg_id))));
     }
-    reply.take("in_reply_to");
-    let mut values = [RawValue::NULL; N];
+    reply.take_text("in_reply_to");
+    let mut values = [""; N];
     for (value, name) in values.iter_mut().zip(names) {
         let missing = || Misfit::new(format!("the field \"{name}\" is missing from {kind}"), "");
-        *value = reply.take(name).ok_or_else(missing)?;
+        *value = reply.take_text(name).ok_or_else(missing)?;
     }
     match reply.iter().next() {
         Some((name, _)) => {
@@ -140,11 +138,11 @@ pub(super) fn fields<'a, const N: usize>(
 }
 
 /// Reads the field `name` of a reply, which may be any JSON.
-pub(super) fn read(name: &str, value: &RawValue) -> Result<Value, Misfit> {
+pub(super) fn read(name: &str, value: &str) -> Result<Value, Misfit> {
     if let Some(text) = plain_string(value) {
         return Ok(Value::Json(text.into()));
     }
-    let read = JsonValue::read(value).map(Value::from);
+    let read = JsonValue::read(raw(value)).map(Value::from);
     read.map_err(|error| unreadable(name, &error))
 }
 
@@ -155,16 +153,16 @@ pub(super) fn unreadable(name: &str, error: &serde_json::Error) -> Misfit {
 
 /// Reads a field of a reply as a `T`. `should` says what it should be: `"offset" should be a whole number`.
 pub(super) fn read_as<'a, T: Deserialize<'a>>(
-    value: &'a RawValue,
+    value: &'a str,
     should: impl Into<String>,
 ) -> Result<T, Misfit> {
-    serde_json::from_str(value.get()).map_err(|error| {
-        let found = match value.get().as_bytes().first() {
+    serde_json::from_str(value).map_err(|error| {
+        let found = match value.as_bytes().first() {
             // Something inside is wrong, and there may be much around it.
             Some(b'[' | b'{') if error.column() > 0 => format!(": {}", value_in_words(&error)),
             Some(b'[') => " and is an array".to_owned(),
             Some(b'{') => " and is an object".to_owned(),
-            _ => format!(" and is {}", excerpt(value.get())),
+            _ => format!(" and is {}", excerpt(value)),
         };
         Misfit::new(should, found)
     })
@@ -179,7 +177,7 @@ pub fn is_ready(kind: &str, reply: Fields) -> Result<(), Misfit> {
     }
     if reply.is("type", "error") {
         let code = reply.get("code").map_or_else(String::new, |code| format!(" {code}"));
-        let text = reply.get("text").and_then(string).unwrap_or_else(|| "no text".into());
+        let text = reply.text("text").and_then(string).unwrap_or_else(|| "no text".into());
         return Err(Misfit::new(format!("it sent error{code}"), format!(": {}", excerpt(&*text))));
     }
     fields(reply, kind, []).map(|[]| ())
@@ -199,7 +197,7 @@ pub(super) fn ending(workload: super::WorkloadKind, request: &Request, reply: &s
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value as Json, json};
 
     use super::*;
     use crate::workload::{SessionOptions, WorkloadKind};

@@ -10,11 +10,11 @@ use std::{process, thread};
 
 use common::{Host, Mutex, Output, Storage};
 use tokio::runtime::{Builder, Handle};
-use tokio::sync::{Notify, mpsc};
+use tokio::sync::Notify;
 use tokio::time::{Instant, advance};
 
 use super::turns::{self, Birth, Deed, Turn, packed, unpacked};
-use crate::cluster::life::{MAX_INBOX_MESSAGES, StartNode};
+use crate::cluster::life::StartNode;
 
 /// Runs a node for the simulation at the other end of stdin, until one of them ends.
 pub fn live(start: &StartNode) -> io::Result<()> {
@@ -34,15 +34,14 @@ pub fn live(start: &StartNode) -> io::Result<()> {
         .build()?;
     runtime.block_on(async {
         let (born, outbox) = (Instant::now(), port.clone());
-        let (inbox, messages) = mpsc::channel(MAX_INBOX_MESSAGES);
-        let node = start(messages, Box::new(move |output| outbox.put(output)), seed);
+        let (deliver, node) = start(Box::new(move |output| outbox.put(output)), seed);
         let node = tokio::spawn(Host::new(port.clone(), restarts).run(node));
         while !node.is_finished() {
             let Turn { age, arrived } = turns::read(&mut simulation)?;
             advance(age.saturating_sub(born.elapsed())).await;
             for message in arrived {
                 // It is empty, and as large as the inbox from which these come.
-                let _ = inbox.try_send(unpacked(message)?);
+                let _ = deliver(unpacked(message)?);
             }
             all_wait.notified().await;
             let has_tasks = Handle::current().metrics().num_alive_tasks() > 1;

@@ -19,7 +19,8 @@ use tokio::time::{Instant, sleep};
 
 pub(super) use self::inside::live;
 use self::turns::{Birth, Deed, Turn, packed, unpacked};
-use super::life::{MAX_INBOX_MESSAGES, Surroundings};
+use super::inbox::{Inbox, MAX_INBOX_MESSAGES};
+use super::life::Surroundings;
 use super::process::describe;
 use super::reaper::this_program;
 use super::watchdog::Watchdog;
@@ -37,10 +38,10 @@ pub fn is_a_node() -> bool {
 }
 
 /// Starts the process of a node, and stands in for it until it ends. Dropping this kills it.
-pub(super) async fn stand_in(mut around: Surroundings, seed: u64, watchdog: Watchdog) {
+pub(super) async fn stand_in(inbox: Inbox, around: Surroundings, seed: u64, watchdog: Watchdog) {
     let last_words = match OwnProcess::start() {
         Ok(mut process) => {
-            let _ = process.take_turns(&mut around, seed, &watchdog).await;
+            let _ = process.take_turns(inbox, &around, seed, &watchdog).await;
             format!("its process {}", process.end())
         }
         Err(error) => format!("its process could not be started: {error}"),
@@ -72,7 +73,8 @@ impl OwnProcess {
     /// Fails when the process has ended.
     async fn take_turns(
         &mut self,
-        around: &mut Surroundings,
+        mut inbox: Inbox,
+        around: &Surroundings,
         seed: u64,
         watchdog: &Watchdog,
     ) -> io::Result<()> {
@@ -85,7 +87,7 @@ impl OwnProcess {
             let has_tasks = watchdog.waiting_for(self.child.id(), || self.turn(&turn, around))?;
             tokio::select! {
                 biased;
-                count = around.inbox.recv_many(&mut arrived, MAX_INBOX_MESSAGES) => if count == 0 {
+                count = inbox.recv_many(&mut arrived, MAX_INBOX_MESSAGES) => if count == 0 {
                     return Ok(());
                 },
                 () = sleep(TICK), if has_tasks => {}

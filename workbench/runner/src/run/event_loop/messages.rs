@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use common::excerpt;
-use serde_json::Value as Json;
 use serde_json::value::RawValue;
 use world::endpoint::Endpoint;
 use world::fields::{Fields, is_whole_number};
@@ -11,6 +10,7 @@ use world::network::{Disposition, Envelope};
 use world::record::journal::Fate;
 use world::record::outages::OutageKind;
 use world::service::Service;
+use world::workload::RequestBody;
 use world::workload::client::is_ready;
 
 use super::{EventLoop, PendingRequest, Scheduled};
@@ -97,7 +97,7 @@ impl EventLoop<'_> {
     /// A client receives a message. Only the reply that it waits for counts.
     pub(super) fn answer(&mut self, client: u64, envelope: &Envelope) {
         let written = envelope.body.get();
-        let reply = match Fields::read(written) {
+        let reply = match Fields::of(&envelope.body) {
             Ok(reply) => reply,
             // It passed for JSON unread: the name of a field is half an emoji, for example.
             Err(why) => {
@@ -105,21 +105,21 @@ impl EventLoop<'_> {
                     .record_unexpected_reply(envelope, &format!("it cannot be read: {why}"));
             }
         };
-        let Some(in_reply_to) = reply.get("in_reply_to") else {
+        let Some(in_reply_to) = reply.text("in_reply_to") else {
             return self.record_unexpected_reply(
                 envelope,
                 "it replies to no request: it has no in_reply_to",
             );
         };
         if !is_whole_number(in_reply_to) {
-            let found = excerpt(in_reply_to.get());
+            let found = excerpt(in_reply_to);
             let reason = format!(
                 "it replies to no request: its in_reply_to is {found}, which is not a whole number"
             );
             return self.record_unexpected_reply(envelope, &reason);
         }
         // The ids of requests are 1, 2, 3, …: whatever does not fit is none of them.
-        match self.clients.answer(client, in_reply_to.get().parse().unwrap_or(0)) {
+        match self.clients.answer(client, in_reply_to.parse().unwrap_or(0)) {
             Answer::Late => {}
             Answer::Repeated => self.record_unexpected_reply(
                 envelope,
@@ -156,7 +156,7 @@ impl EventLoop<'_> {
     pub(super) fn request(
         &mut self,
         client: u64,
-        body: Json,
+        body: RequestBody,
         purpose: PendingRequest,
         limit: Duration,
     ) {

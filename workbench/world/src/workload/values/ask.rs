@@ -14,7 +14,7 @@ use crate::record::value_set::ValueSet;
 use crate::time::Time;
 use crate::workload::client::{fields, read_as, unreadable};
 use crate::workload::session::{FinalRead, without_value};
-use crate::workload::{Client, Exchange, FinalOperations, Misfit, Request, Session};
+use crate::workload::{Client, Exchange, FinalOperations, Misfit, Request, RequestBody, Session};
 
 /// How clients hand the values 0, 1, 2, … to the cluster, in this order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -106,13 +106,13 @@ struct ValueClient {
 }
 
 impl Exchange for ValueClient {
-    fn body(&self, request: &Request) -> Json {
+    fn body(&self, request: &Request) -> RequestBody {
         match &request.value {
             Some(value) => {
                 let ValueOperation { f, field, .. } = self.workload.values;
-                json!({"type": f, (field): value})
+                RequestBody::new(f).with(field, value.clone())
             }
-            None => json!({"type": "read"}),
+            None => RequestBody::new("read"),
         }
     }
 
@@ -138,7 +138,7 @@ impl Exchange for ValueClient {
 
 /// Reads the list that a read returned in `field`, where so many values have been `issued`. Null is the
 /// empty list, as under Maelstrom: Go writes it for one.
-fn read_list(field: &str, list: &RawValue, issued: usize) -> Result<Value, Misfit> {
+fn read_list(field: &str, list: &str, issued: usize) -> Result<Value, Misfit> {
     if let Some(values) = ValueSet::read_plain(list, issued) {
         return Ok(Value::Set(values));
     }

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use serde_json::{Value as Json, json};
 
 use crate::arrange::Gather;
-use crate::fields::Fields;
+use crate::fields::{Fields, raw};
 use crate::json_key::JsonValue;
 use crate::record::history::{Failure, Kind, Value};
 use crate::workload::client::{fields, read_as};
 use crate::workload::kafka::message::{Polled, read_polled};
-use crate::workload::{Client, ClientStep, Misfit, Request};
+use crate::workload::{Client, ClientStep, Misfit, Request, RequestBody};
 
 /// A client of the logs.
 #[derive(Debug, Default)]
@@ -56,7 +56,7 @@ impl LogClient {
     /// Takes the reply to a poll. If it has brought messages, their offsets are committed next.
     fn take_messages(&mut self, reply: Fields) -> Result<ClientStep, Misfit> {
         let [messages] = fields(reply, "poll_ok", ["msgs"])?;
-        let value = Value::from(JsonValue::of(&[("poll", messages)]));
+        let value = Value::from(JsonValue::of(&[("poll", raw(messages))]));
         let Some(polled) = read_polled(&value) else {
             let should = "\"msgs\" should be an object like {\"7\": [[0, 5], [1, 6]]}";
             return read_as::<Polled>(messages, should).and(Err(Misfit::new(should, "")));
@@ -73,9 +73,7 @@ impl LogClient {
             return Ok(ClientStep::Done(value));
         }
         self.polled = Some(value);
-        let mut body = json!({"type": "commit_offsets"});
-        body["offsets"] = committed.into();
-        Ok(ClientStep::Send(body))
+        Ok(ClientStep::Send(RequestBody::new("commit_offsets").with("offsets", committed)))
     }
 }
 
@@ -85,15 +83,19 @@ impl Client for LogClient {
         let value = request.value.as_ref().unwrap_or(&Json::Null);
         match request.f {
             "send" => {
-                let (key, message) = (&value[0][1], &value[0][2]);
-                ClientStep::Send(json!({"type": "send", "key": key, "msg": message}))
+                let (key, message) = (value[0][1].clone(), value[0][2].clone());
+                ClientStep::Send(RequestBody::new("send").with("key", key).with("msg", message))
             }
-            "poll" => ClientStep::Send(json!({"type": "poll", "offsets": self.positions})),
+            "poll" => {
+                ClientStep::Send(RequestBody::new("poll").with("offsets", json!(self.positions)))
+            }
             "assign" if self.beginning == Beginning::StartUnasked => {
                 self.assign(value, &BTreeMap::new());
                 ClientStep::Done(Value::None)
             }
-            "assign" => ClientStep::Send(json!({"type": "list_committed_offsets", "keys": value})),
+            "assign" => ClientStep::Send(
+                RequestBody::new("list_committed_offsets").with("keys", value.clone()),
+            ),
             _ => ClientStep::Crash,
         }
     }

@@ -11,7 +11,7 @@ use crate::workload::shown_offset::{OffsetContent, ShownOffset};
 
 /// What `reply` tells the client that had sent `request`; nothing if it does not fit.
 pub fn read(request: &Fields, reply: &Fields) -> Vec<ShownOffset> {
-    let kind = reply.get("type").and_then(string).unwrap_or_default();
+    let kind = reply.text("type").and_then(string).unwrap_or_default();
     let shown = match &*kind {
         "send_ok" => acknowledged(request, reply),
         "poll_ok" => returned(reply),
@@ -22,7 +22,7 @@ pub fn read(request: &Fields, reply: &Fields) -> Vec<ShownOffset> {
 }
 
 fn acknowledged(request: &Fields, reply: &Fields) -> Option<Vec<ShownOffset>> {
-    let log = string(request.get("key")?)?.into_owned();
+    let log = string(request.text("key")?)?.into_owned();
     let offset = parse(reply.get("offset")?)?;
     let message = LogMessage::from(request.get("msg")?).to_string();
     Some(vec![ShownOffset { log, offset, content: OffsetContent::Acknowledged(message) }])

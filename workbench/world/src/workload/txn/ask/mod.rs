@@ -10,13 +10,13 @@ use serde_json::{Value as Json, json};
 use self::final_reads::FinalReads;
 use super::objects::Objects;
 use crate::excerpt::excerpt;
-use crate::fields::Fields;
+use crate::fields::{Fields, raw};
 use crate::json_key::{JsonValue, Text, json_written_as};
 use crate::record::history::Value;
 use crate::time::Time;
 use crate::workload::client::{Exchange, fields, read_as, unreadable};
 use crate::workload::{
-    Client, FinalOperations, Misfit, Request, Session, SessionOptions, WorkloadOptions,
+    Client, FinalOperations, Misfit, Request, RequestBody, Session, SessionOptions, WorkloadOptions,
 };
 
 /// Draws transactions over a pool of keys. Each value is written to a key once, and a key that has been written
@@ -111,8 +111,8 @@ impl Session for TransactionSession {
 
 /// Sends a transaction, and takes what the node says it did.
 impl Exchange for Objects {
-    fn body(&self, request: &Request) -> Json {
-        json!({"type": "txn", "txn": request.value})
+    fn body(&self, request: &Request) -> RequestBody {
+        RequestBody::new("txn").with("txn", request.value.clone())
     }
 
     fn accept(&self, _f: &str, reply: Fields) -> Result<Value, Misfit> {
@@ -125,7 +125,7 @@ impl Exchange for Objects {
             _ => false,
         };
         // Most replies are read once. The rest of this function is for the others, and says what is wrong.
-        if let Some(Json::Array(steps)) = json_written_as(transaction.get())
+        if let Some(Json::Array(steps)) = json_written_as(transaction)
             && steps.iter().all(is_step)
         {
             return Ok(Value::Json(Json::Array(steps)));
@@ -141,9 +141,9 @@ impl Exchange for Objects {
                 return Err(Misfit::new(should, found));
             }
         }
-        let text = JsonValue::read(transaction).map_err(|error| unreadable("txn", &error))?;
+        let text = JsonValue::read(raw(transaction)).map_err(|error| unreadable("txn", &error))?;
         // Spaces between values mean nothing. Numbers that serde would change are kept as text.
-        let json: Json = serde_json::from_str(transaction.get()).unwrap_or_default();
+        let json: Json = serde_json::from_str(transaction).unwrap_or_default();
         Ok(if JsonValue::of(&json) == text { Value::Json(json) } else { Value::from(text) })
     }
 }
