@@ -2,7 +2,7 @@
 #
 #     sh workbench/benchmarks/run.sh 26cbc7f
 #
-# It builds for a quarter of an hour, and then measures for two to four minutes.
+# It builds for up to half an hour, and then measures for two to three minutes.
 set -eu
 cd "$(dirname "$0")/../.."
 export CARGO_TARGET_DIR=target
@@ -31,4 +31,25 @@ $servers $in_one_piece $without_assertions
 $servers --profile sweep $without_assertions
 RUSTFLAGS="--cfg madsim" cargo build --release --manifest-path workbench/benchmarks/peers/Cargo.toml --target-dir target/benchmarks
 
-target/benchmarks/release/in-turns $earlier sweep=target/debug/examples/servers "long sweep=target/sweep/examples/servers"
+in_turns=target/benchmarks/release/in-turns
+set -- $earlier sweep=target/debug/examples/servers "long sweep=target/sweep/examples/servers"
+
+# As workbench/make/src/training.rs does it, except that one program learns from all challenges.
+platform=$(dirname "$(rustc --print target-libdir)")
+PATH=$platform/bin:$PATH
+if command -v llvm-profdata >/dev/null; then
+    host=$(basename "$platform")
+    trained=target/$host/sweep/examples/servers
+    RUSTFLAGS=-Cprofile-generate $servers --profile sweep --target "$host" $without_assertions
+    if [ ! -f "$trained.profdata" ] || [ "$trained" -nt "$trained.profdata" ]; then
+        rm -rf "$trained.counts"
+        LLVM_PROFILE_FILE=$trained.counts/%m.profraw $in_turns --train "$trained"
+        llvm-profdata merge "$trained.counts" -o "$trained.profdata"
+    fi
+    CARGO_ENCODED_RUSTFLAGS=-Cprofile-use=$PWD/$trained.profdata $servers --profile sweep --target "$host" $without_assertions
+    set -- "$@" "trained=$trained"
+else
+    echo "After \`rustup component add llvm-tools\`, this also measures a trained program." >&2
+fi
+
+$in_turns "$@"

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::time::SystemTime;
 
 use crate::error::{MakeError, refuse};
 
@@ -78,9 +79,11 @@ impl Build {
         command
     }
 
-    /// Builds, with cargo's messages on stderr. Gives the folder of the programs, which cargo's settings may move.
-    pub fn run(&self) -> Result<PathBuf, MakeError> {
-        let mut command = self.command(&["--message-format", "json-render-diagnostics"]);
+    /// Builds with these flags besides, and with cargo's messages on stderr. Gives the folder of the programs, which
+    /// cargo's settings may move.
+    pub fn run(&self, flags: &[&str]) -> Result<PathBuf, MakeError> {
+        let mut command =
+            self.command(&[flags, &["--message-format", "json-render-diagnostics"]].concat());
         command.stderr(Stdio::inherit());
         let output = command.output().map_err(MakeError::path("run", command.get_program()))?;
         if !output.status.success() {
@@ -110,7 +113,6 @@ fn last_program(messages: &str) -> Option<&Path> {
 /// The workbench or the simulation that was built last, found without cargo. It looks next to the folder of the
 /// running program, and leaves out simulations that are older than that, which may lack commands.
 pub fn last_built() -> Option<PathBuf> {
-    let modified = |path: &Path| path.metadata().ok()?.modified().ok();
     let running = std::env::current_exe().ok()?.canonicalize().ok()?;
     let mut programs = vec![];
     for profile in running.parent()?.parent()?.read_dir().ok()?.flatten() {
@@ -126,6 +128,10 @@ pub fn last_built() -> Option<PathBuf> {
         }
     }
     programs.into_iter().filter(|path| path.is_file()).max_by_key(|path| modified(path))
+}
+
+pub(crate) fn modified(path: &Path) -> Option<SystemTime> {
+    path.metadata().ok()?.modified().ok()
 }
 
 /// Makes `Cargo.lock` list the stages that there are now. It uses the network only if it has to.

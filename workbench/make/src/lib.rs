@@ -13,6 +13,7 @@ mod invocation;
 pub mod own_stage;
 pub mod recipe;
 pub mod shell;
+mod training;
 mod typed;
 pub mod workspace;
 
@@ -20,5 +21,6 @@ pub use build::Build;
 pub use error::MakeError;
 pub use goal::{Goal, Variable};
 pub use invocation::Invocation;
+pub use training::Trainer;
 pub use typed::Typed;
 pub use workspace::Workspace;

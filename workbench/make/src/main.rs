@@ -12,8 +12,9 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
+use workbench_make::build::{self, Profile};
 use workbench_make::recipe::{self, Builder, Context, LastStep};
-use workbench_make::{Build, Goal, MakeError, Typed, Workspace, build};
+use workbench_make::{Build, Goal, MakeError, Trainer, Typed, Workspace};
 
 fn main() -> ExitCode {
     let Err(error) = follow_arguments().and_then(finish) else { return ExitCode::SUCCESS };
@@ -71,12 +72,24 @@ struct Cargo;
 
 impl Builder for Cargo {
     fn build(&self, build: &Build) -> Result<PathBuf, MakeError> {
-        if let Build::Simulation(_, build::Profile::LongSweep) = build {
-            say("A sweep this long gets a faster program, which takes some minutes to build.");
-        } else if self.last_built().is_none() {
+        if self.last_built().is_none() {
             say("The first build takes a minute or two, and so does that of the first simulation.");
         }
-        build.run()
+        build.run(&[])
+    }
+
+    fn build_for_long_sweep(&self, stage: &str, flags: &[String]) -> Result<PathBuf, MakeError> {
+        say("A sweep this long gets a faster program, which takes some minutes to build.");
+        if let Some(trainer) = Trainer::find() {
+            say("It is built twice, and learns from the first seeds in between.");
+            if let Some(folder) = trainer.build(stage, flags)? {
+                return Ok(folder);
+            }
+            say("It could not learn from them, so it is built without. Are RUSTFLAGS set?");
+        } else {
+            say("After `rustup component add llvm-tools`, it would be faster still.");
+        }
+        Build::simulation(stage, Profile::LongSweep).run(&[])
     }
 
     fn last_built(&self) -> Option<PathBuf> {

@@ -4,6 +4,7 @@
 use memchr::memchr3;
 
 /// The length of the token that `text` begins with: a string, a number, or any other byte.
+#[inline]
 pub fn token_length(text: &[u8]) -> usize {
     match text[0] {
         b'"' => {

@@ -14,6 +14,9 @@ pub trait Builder {
     /// Builds, and gives the folder of the programs.
     fn build(&self, build: &Build) -> Result<PathBuf, MakeError>;
 
+    /// Builds the fastest simulation of a stage for a sweep with these flags, and gives its folder.
+    fn build_for_long_sweep(&self, stage: &str, flags: &[String]) -> Result<PathBuf, MakeError>;
+
     /// The workbench or the simulation that was built last.
     fn last_built(&self) -> Option<PathBuf>;
 

@@ -41,9 +41,15 @@ pub(super) fn simulate(
     words: &[&str],
     profile: Profile,
 ) -> Result<Command, MakeError> {
-    let (stage, flags) = (make.stage()?, what_happens(make)?);
-    let mut command = Command::new(simulation(make, stage, profile)?);
-    command.args(words).args(flags).args(last_flags(make, &single_run(make, make.asked)?));
+    let (stage, mut flags) = (make.stage()?, what_happens(make)?);
+    flags.extend(last_flags(make, &single_run(make, make.asked)?));
+    let mut command = Command::new(match profile {
+        Profile::LongSweep => {
+            make.builder.build_for_long_sweep(stage, &flags)?.join(simulation_of(stage))
+        }
+        Profile::Dev | Profile::Sweep => simulation(make, stage, profile)?,
+    });
+    command.args(words).args(flags);
     Ok(command)
 }
 

@@ -8,5 +8,6 @@ mod makefile;
 mod own_stages;
 mod recipes;
 mod rehearsal;
+mod training;
 mod update;
 mod variables;

@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::path::PathBuf;
 use std::process::Command;
 
+use workbench_make::build::Profile;
 use workbench_make::recipe::{self, Builder, Context, LastStep};
 use workbench_make::{Build, Goal, MakeError, Typed, Variable, shell};
 
@@ -21,6 +22,10 @@ impl Builder for Rehearsal {
     fn build(&self, build: &Build) -> Result<PathBuf, MakeError> {
         self.builds.borrow_mut().push(build.clone());
         Ok("built".into())
+    }
+
+    fn build_for_long_sweep(&self, stage: &str, _flags: &[String]) -> Result<PathBuf, MakeError> {
+        self.build(&Build::simulation(stage, Profile::LongSweep))
     }
 
     fn last_built(&self) -> Option<PathBuf> {

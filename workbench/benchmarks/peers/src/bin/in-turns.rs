@@ -1,46 +1,57 @@
-//! Starts programs in turns, and prints how much each gets done in a second of the processor's time.
+//! Lets programs take turns on one core, and prints how much each gets done in a second of the processor's time.
 //!
-//! Each argument is `NAME=PATH`, of a build of `../servers`. The others are compared with the first.
+//! Each argument is `NAME=PATH`, of a build of `../servers`. The others are compared with the first. With `--train PATH`,
+//! it only runs every challenge once, for a build that counts.
 
-use std::process::Command;
+use std::io::read_to_string;
+use std::process::{Command, Stdio};
+use std::sync::Mutex;
+use std::thread;
+use std::time::{Duration, Instant};
 
 use nix::sys::resource::{UsageWho, getrusage};
 use nix::sys::time::TimeValLike;
 use serde_json::Value as Json;
 
-const TURNS: usize = 5;
+/// For how long programs are started again: those that are compared with the peers, and those of one challenge.
+const MESSAGES_TIME: Duration = Duration::from_secs(15);
+const VERDICTS_TIME: Duration = Duration::from_secs(4);
 
-/// The challenges, each with as many seeds as take about half a second.
+/// The challenges, each with as many seeds as take about a second.
 const CHALLENGES: [(&str, u32); 16] = [
-    ("echo", 500),
-    ("unique-ids", 8),
-    ("broadcast-3a", 100),
-    ("broadcast-3b", 100),
-    ("broadcast-3c", 50),
-    ("broadcast-3d", 8),
-    ("broadcast-3e", 8),
-    ("counter", 50),
-    ("kafka-5a", 20),
-    ("kafka-5b", 10),
-    ("kafka-5c", 16),
-    ("txn-6a", 20),
-    ("txn-6b", 12),
-    ("txn-6c", 12),
-    ("ids-restart", 50),
-    ("broadcast-restart", 80),
+    ("echo", 1500),
+    ("unique-ids", 48),
+    ("broadcast-3a", 200),
+    ("broadcast-3b", 200),
+    ("broadcast-3c", 100),
+    ("broadcast-3d", 16),
+    ("broadcast-3e", 16),
+    ("counter", 100),
+    ("kafka-5a", 40),
+    ("kafka-5b", 20),
+    ("kafka-5c", 32),
+    ("txn-6a", 40),
+    ("txn-6b", 24),
+    ("txn-6c", 24),
+    ("ids-restart", 100),
+    ("broadcast-restart", 160),
 ];
 
-/// What a program printed, and its processor seconds in each turn.
-#[derive(Clone, Default)]
+/// What a program printed, and its mean processor seconds.
 struct Timed {
     output: String,
-    seconds: Vec<f64>,
+    seconds: f64,
 }
 
 fn main() {
     #[cfg(target_os = "linux")]
     keep_to_one_core();
     let arguments: Vec<String> = std::env::args().skip(1).collect();
+    if let [flag, program] = &arguments[..]
+        && flag == "--train"
+    {
+        return train(program);
+    }
     let builds = arguments.iter().map(|argument| argument.split_once('=').expect("NAME=PATH"));
     let (names, programs): (Vec<&str>, Vec<&str>) = builds.unzip();
     for latency in [0, 5] {
@@ -49,14 +60,22 @@ fn main() {
     verdicts(&names, &programs);
 }
 
-/// The peers have one thread, and a sweep has one for each core. Cores slow each other down, most of all the two halves
-/// of one, so a second is worth the same to all only if all have a single core.
+/// The system then gives the programs turns of a few milliseconds, so whatever slows the machine down slows them all.
+/// And a sweep uses one core, as the peers do: cores that work at once slow each other down.
 #[cfg(target_os = "linux")]
 fn keep_to_one_core() {
     use nix::sched::{CpuSet, sched_getcpu, sched_setaffinity};
     let mut cores = CpuSet::new();
     cores.set(sched_getcpu().expect("this core")).expect("the number of a core");
     sched_setaffinity(nix::unistd::Pid::from_raw(0), &cores).expect("a single core");
+}
+
+/// With other seeds than those that are timed.
+fn train(program: &str) {
+    for (challenge, seeds) in CHALLENGES {
+        let flags = flags_of(challenge) + " --draw --seed 1000000";
+        once(&mut sweep(program, challenge, seeds, &flags)).expect("a program that succeeds");
+    }
 }
 
 fn messages(names: &[&str], programs: &[&str], latency: u32) {
@@ -71,12 +90,14 @@ fn messages(names: &[&str], programs: &[&str], latency: u32) {
         "-w broadcast --node-count 5 --time-limit 20 --rate 20 --latency {latency} --latency-dist uniform"
     );
     let mut commands = vec![peer("madsim", 30), peer("turmoil", 4)];
-    commands.extend(programs.iter().map(|program| sweep(program, "broadcast-3c", 70, &flags)));
-    let timed = in_turns(commands).into_iter().map(|timed| timed.expect("a program that succeeds"));
-    let rates: Vec<_> = timed.map(|timed| timed.rates(timed.messages())).collect();
+    commands.extend(programs.iter().map(|program| sweep(program, "broadcast-3c", 140, &flags)));
+    let timed = in_turns(commands, MESSAGES_TIME)
+        .into_iter()
+        .map(|timed| timed.expect("a program that succeeds"));
+    let rates: Vec<_> = timed.map(|timed| timed.messages() / timed.seconds).collect();
     println!("Messages per processor second, with a latency of {latency} ms:");
     for (name, own) in ["madsim", "turmoil"].iter().chain(names).zip(&rates) {
-        println!("  {name:18}{}", compared(own, &rates[0]));
+        println!("  {name:18}{}", compared(*own, rates[0]));
     }
     println!();
 }
@@ -93,12 +114,13 @@ fn verdicts(names: &[&str], programs: &[&str]) {
         let flags = flags_of(challenge) + draw;
         let timed = in_turns(
             programs.iter().map(|program| sweep(program, challenge, seeds, &flags)).collect(),
+            VERDICTS_TIME,
         );
-        let rates = |timed: &Timed| timed.rates(60.0 * f64::from(seeds));
+        let rate = |timed: &Timed| 60.0 * f64::from(seeds) / timed.seconds;
         let first = timed.iter().flatten().next().expect("a program that succeeds");
         let cells = timed.iter().map(|timed| match timed {
             Some(timed) if timed.messages() == first.messages() => {
-                compared(&rates(timed), &rates(first))
+                compared(rate(timed), rate(first))
             }
             Some(_) => format!("{:>17}", "other runs"),
             None => format!("{:>17}", "refused"),
@@ -122,23 +144,33 @@ fn sweep(program: &str, challenge: &str, seeds: u32, flags: &str) -> Command {
     command
 }
 
-/// Times the commands. None for one that fails, as an earlier commit does on a later challenge.
-fn in_turns(mut commands: Vec<Command>) -> Vec<Option<Timed>> {
-    let mut all = vec![Some(Timed::default()); commands.len()];
-    for _ in 0..TURNS {
-        for (command, timed) in commands.iter_mut().zip(&mut all) {
-            let before = seconds_of_children();
-            let ended = command.output().unwrap_or_else(|error| panic!("{command:?}: {error}"));
-            match timed {
-                Some(timed) if ended.status.success() => {
-                    timed.seconds.push(seconds_of_children() - before);
-                    timed.output = String::from_utf8_lossy(&ended.stdout).into_owned();
-                }
-                _ => *timed = None,
-            }
-        }
+/// Times the commands, all at once. None for one that fails, as an earlier commit does on a later challenge.
+fn in_turns(commands: Vec<Command>, time: Duration) -> Vec<Option<Timed>> {
+    let end = Instant::now() + time;
+    let start = |command| thread::spawn(move || repeat(command, end));
+    let running: Vec<_> = commands.into_iter().map(start).collect();
+    running.into_iter().map(|thread| thread.join().expect("no panic")).collect()
+}
+
+fn repeat(mut command: Command, end: Instant) -> Option<Timed> {
+    let mut all = vec![once(&mut command)?];
+    while Instant::now() < end {
+        all.push(once(&mut command)?);
     }
-    all
+    let seconds = all.iter().map(|timed| timed.seconds).sum::<f64>() / all.len() as f64;
+    Some(Timed { seconds, ..all.pop()? })
+}
+
+fn once(command: &mut Command) -> Option<Timed> {
+    /// The time of a child counts from when it is waited for, so this is done for one at a time.
+    static WAITING: Mutex<()> = Mutex::new(());
+    let started = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn();
+    let mut child = started.unwrap_or_else(|error| panic!("{command:?}: {error}"));
+    let output = read_to_string(child.stdout.take().expect("a pipe")).expect("text");
+    let _alone = WAITING.lock();
+    let before = seconds_of_children();
+    let status = child.wait().expect("a child");
+    status.success().then(|| Timed { output, seconds: seconds_of_children() - before })
 }
 
 fn seconds_of_children() -> f64 {
@@ -155,19 +187,9 @@ impl Timed {
         };
         self.output.lines().map(|line| of_line(line).expect("a count of messages")).sum()
     }
-
-    fn rates(&self, work: f64) -> Vec<f64> {
-        self.seconds.iter().map(|seconds| work / seconds).collect()
-    }
 }
 
-/// The median rate, and the median of its ratios to the `others` of the same turn.
-fn compared(rates: &[f64], others: &[f64]) -> String {
-    let ratios = rates.iter().zip(others).map(|(own, other)| own / other);
-    format!("{:10.0} {:5.2}x", median(rates.to_vec()), median(ratios.collect()))
-}
-
-fn median(mut numbers: Vec<f64>) -> f64 {
-    numbers.sort_by(f64::total_cmp);
-    numbers[numbers.len() / 2]
+/// The rate, and its ratio to the other one.
+fn compared(rate: f64, other: f64) -> String {
+    format!("{rate:10.0} {:5.2}x", rate / other)
 }

@@ -1,0 +1,77 @@
+//! A long sweep trains its program, where Rust has the tools for that. Scripts take their place here.
+
+use crate::folder::{Folder, assert_contains};
+
+const LONG_SWEEP: &str = "make sweep MODULE=echo SEEDS=100000 FLAGS=--strict";
+const SIMULATION: &str = "target/debug/simulate-echo";
+
+const RUSTC: &str = r#"#!/bin/sh
+if [ "$1" = -vV ]; then echo 'LLVM version: 22.1.2'; else echo "$PWD/rust/some-host/lib"; fi
+"#;
+
+/// Adds its arguments to those before, and counts if it is asked to.
+const COUNTING: &str = r#"#!/bin/sh
+echo "$@" >>"$0.args"
+[ -z "$LLVM_PROFILE_FILE" ] || mkdir "$(dirname "$LLVM_PROFILE_FILE")"
+"#;
+
+/// A workspace whose Rust has LLVM 22, and an `llvm-profdata` of that version at that path.
+fn with_merger(path: &str, version: &str) -> Folder {
+    let folder = Folder::with_makefile();
+    folder.program("bin/rustc", RUSTC);
+    folder.write("rust/some-host/lib/libprofiler_builtins-1.rlib", "");
+    let merger = format!(
+        "#!/bin/sh\nif [ $1 = merge ]; then touch \"$4\"; else echo '  LLVM version {version}'; fi\n"
+    );
+    folder.program(path, &merger);
+    folder.program(SIMULATION, COUNTING);
+    folder
+}
+
+#[test]
+fn the_program_learns_from_the_first_seeds_once_until_it_changes() {
+    let folder = with_merger("rust/some-host/bin/llvm-profdata", "22.1.2-rust");
+    let learns = || {
+        folder.shell(LONG_SWEEP).succeeds();
+        let builds = folder.called("bin/cargo").expect("builds");
+        let (first, second) = builds.split_once(" rustc ").expect("two builds");
+        assert_contains(
+            first,
+            r#"--target some-host --config build.rustflags=["-Cprofile-generate"]"#,
+        );
+        assert_contains(second, r#"["-Cprofile-use=/"#);
+        assert_contains(second, r#"/target/debug/simulate-echo.profdata"]"#);
+        let calls = folder.called(SIMULATION).expect("a sweep");
+        let (before, flags) = calls.split_once("sweep --seeds 100000 ").expect("a long sweep");
+        assert!(before.is_empty() || before == format!("outcomes {flags} --seeds 100 "), "{calls}");
+        !before.is_empty()
+    };
+    assert!(learns());
+    assert!(!learns());
+    folder.shell(&format!("touch -t 200001010000 {SIMULATION}.profdata")).succeeds();
+    assert!(learns());
+}
+
+#[test]
+fn only_a_merger_of_the_compilers_own_version_will_do() {
+    let folder = with_merger("bin/llvm-profdata", "22.0.1");
+    assert_contains(&folder.shell(LONG_SWEEP).succeeds(), "It is built twice");
+    let folder = with_merger("bin/llvm-profdata", "19.1.7");
+    assert_contains(&folder.shell(LONG_SWEEP).succeeds(), "rustup component add llvm-tools");
+    let build = folder.called("bin/cargo").expect("a build");
+    assert!(build.contains("--profile sweep") && !build.contains("rustflags"), "{build}");
+}
+
+#[test]
+fn without_counts_the_sweep_still_runs_and_with_wrong_flags_nothing_more_is_built() {
+    let folder = with_merger("bin/llvm-profdata", "22.1.2");
+    folder.program(SIMULATION, "#!/bin/sh\necho \"$@\"\n");
+    let printed = folder.shell(LONG_SWEEP).succeeds();
+    assert_contains(&printed, "Are RUSTFLAGS set?");
+    assert_contains(&printed, "sweep --seeds 100000 ");
+    assert!(!folder.called("bin/cargo").expect("builds").contains("profile-use"));
+
+    folder.program(SIMULATION, "#!/bin/sh\necho no such flag >&2\nexit 2\n");
+    assert_contains(&folder.shell(LONG_SWEEP).fails(), "no such flag");
+    assert_eq!(folder.called("bin/cargo").expect("a build").matches("--example").count(), 1);
+}
