@@ -20,11 +20,11 @@ const VERDICTS_TIME: Duration = Duration::from_secs(4);
 /// The challenges, each with as many seeds as take about a second.
 const CHALLENGES: [(&str, u32); 16] = [
     ("echo", 1500),
-    ("unique-ids", 48),
+    ("unique-ids", 16),
     ("broadcast-3a", 200),
     ("broadcast-3b", 200),
     ("broadcast-3c", 100),
-    ("broadcast-3d", 16),
+    ("broadcast-3d", 10),
     ("broadcast-3e", 16),
     ("counter", 100),
     ("kafka-5a", 40),
