@@ -2,7 +2,6 @@
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::time::SystemTime;
 
 use crate::error::{MakeError, refuse};
 
@@ -130,7 +129,8 @@ pub fn last_built() -> Option<PathBuf> {
     programs.into_iter().filter(|path| path.is_file()).max_by_key(|path| modified(path))
 }
 
-pub(crate) fn modified(path: &Path) -> Option<SystemTime> {
+/// When a file was last written, if there is one.
+pub(crate) fn modified(path: &Path) -> Option<impl Ord + use<>> {
     path.metadata().ok()?.modified().ok()
 }
 

@@ -1,5 +1,7 @@
 //! The way of messages into a simulated node.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::task::{Context, Poll};
 
 use common::Message;
@@ -32,18 +34,43 @@ pub fn channel() -> (Deliver, Inbox) {
 /// The same for [`common::serve_polling`], which needs no channel.
 pub fn queue() -> (Deliver, impl FnMut(&mut Context) -> Poll<Option<Message>>) {
     let mut reader = Reader::new(MAX_INBOX_MESSAGES);
-    let unread = reader.unread.clone();
+    let (unread, in_hand) = (reader.unread.clone(), Arc::new(AtomicUsize::new(0)));
+    let told = in_hand.clone();
+    let inbox = move |context: &mut Context| {
+        let next = reader.poll_pop(context);
+        told.store(reader.in_hand(), Ordering::Relaxed);
+        next.map(Some)
+    };
     let deliver = move |message| {
         let mut unread = unread.lock();
-        if unread.room() == 0 {
+        if unread.room() <= in_hand.load(Ordering::Relaxed) {
             return Err(backlogged());
         }
         unread.push(message);
         Ok(())
     };
-    (Box::new(deliver), move |context: &mut Context| reader.poll_pop(context).map(Some))
+    (Box::new(deliver), inbox)
 }
 
 fn backlogged() -> Backlogged {
     Backlogged(format!("{MAX_INBOX_MESSAGES} messages wait for it in its inbox"))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::poll_fn;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_full_queue_has_room_for_as_many_messages_as_are_read() {
+        let (deliver, mut inbox) = queue();
+        let message = Message::new("n0", "n1", &()).unwrap();
+        let fill = || (0..).take_while(|_| deliver(message.clone()).is_ok()).count();
+        assert_eq!(fill(), MAX_INBOX_MESSAGES);
+        for _ in 0..3 {
+            poll_fn(&mut inbox).await;
+        }
+        assert_eq!(fill(), 3);
+    }
 }

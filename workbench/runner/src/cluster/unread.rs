@@ -49,6 +49,11 @@ impl<T> Reader<T> {
         Reader { unread: Arc::new(Mutex::new(unread)), taken: VecDeque::new() }
     }
 
+    /// How many events it has taken, and not yet given.
+    pub fn in_hand(&self) -> usize {
+        self.taken.len()
+    }
+
     /// Takes the oldest event, if there is one.
     pub fn pop(&mut self) -> Option<T> {
         if self.taken.is_empty() {

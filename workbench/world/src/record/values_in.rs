@@ -13,8 +13,8 @@ use crate::tokens::{number_and_comma, token_length};
 /// dates its messages may seem to carry some.
 ///
 /// The text of a `RawValue` is JSON, so it is enough to tell its tokens apart: a string with a colon
-/// after it is a name, and what begins with a digit is a number. A simulated run does this for every
-/// message between nodes. Names and digits with an escape in them are not looked for.
+/// after it is a name, and what begins with a digit is a number. Names and digits with an escape in
+/// them are not looked for.
 pub fn values_in(body: &RawValue) -> Vec<usize> {
     let mut found = vec![];
     find_values(body, &mut found);
