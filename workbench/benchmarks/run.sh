@@ -2,7 +2,7 @@
 #
 #     sh workbench/benchmarks/run.sh 26cbc7f
 #
-# It builds for up to half an hour, and then measures for two to three minutes.
+# It builds for twenty minutes, and then measures for about three.
 set -eu
 cd "$(dirname "$0")/../.."
 export CARGO_TARGET_DIR=target
