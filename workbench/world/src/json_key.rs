@@ -238,6 +238,17 @@ mod tests {
     }
 
     #[test]
+    fn only_what_serde_would_write_alike_becomes_json() {
+        for text in [r#"[["r",-1,null],true]"#, "1.5", r#""a b\n""#, r#"{"a":1,"b":2}"#] {
+            assert_eq!(json_written_as(text).unwrap().to_string(), text);
+        }
+        let long = "[18446744073709551616]";
+        for text in ["[1, 2]", "[1E2]", "-0", long, r#""\u0061""#, r#"[{"b":2,"a":1}]"#] {
+            assert_eq!(json_written_as(text), None, "{text}");
+        }
+    }
+
+    #[test]
     fn every_value_has_its_place() {
         let digits = "9".repeat(400);
         let rising = [

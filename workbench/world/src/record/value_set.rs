@@ -111,7 +111,7 @@ mod tests {
 
     #[test]
     fn only_a_list_of_distinct_issued_values_is_plain() {
-        let read = |list, issued| ValueSet::read_plain(serde_json::from_str(list).unwrap(), issued);
+        let read = ValueSet::read_plain;
         assert_eq!(read("[11,0,2]", 12), Some(ValueSet::new([0, 2, 11].map(Json::from), 12)));
         for list in [
             "[]",

@@ -91,6 +91,10 @@ mod tests {
         assert_eq!(found(json!({"seen": {"7": true, "n1": {"msg_id": 8}}, "é\n": 9})), [7, 8, 9]);
         assert!(found(json!({"a": "17", "b": -1, "c": 17.0, "d": null, "e": true})).is_empty());
         assert!(found(json!({"a": ["\"1", "\\", {"b\"2": "3:4"}, "é5é"], "b": 6.5})).is_empty());
+        assert_eq!(
+            found(json!({"a": [-4, 1.5, 2e30, 12_345_678_901_u64, 7, 0]})),
+            [0, 7, 12_345_678_901]
+        );
         assert!(found(json!({"code": 11, "type": "error", "text": "no", "seen": [1]})).is_empty());
     }
 
