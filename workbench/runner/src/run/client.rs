@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde_json::Value as Json;
 use serde_json::value::RawValue;
-use world::workload::RequestBody;
 
 /// The clients of a run: `c0`, `c1`, … in the order in which they were opened. `P` is the purpose of a
 /// request, which comes back with the reply.
@@ -73,14 +73,16 @@ impl<P> Clients<P> {
         number < self.opened
     }
 
-    /// Makes a request from `body`; none if the client is closed. The
+    /// Makes a request from `body`, a JSON object without `msg_id`; none if the client is closed. The
     /// client then waits for the reply to this request only.
-    pub fn request(&mut self, number: u64, body: RequestBody, purpose: P) -> Option<Sending> {
+    pub fn request(&mut self, number: u64, mut body: Json, purpose: P) -> Option<Sending> {
         let client = self.open.get_mut(&number)?;
         client.last_msg_id += 1;
         let msg_id = client.last_msg_id;
+        body["msg_id"] = msg_id.into();
+        let body = serde_json::value::to_raw_value(&body).ok()?;
         client.awaited = Some((msg_id, purpose));
-        Some(Sending { node: client.node, msg_id, body: body.written(msg_id) })
+        Some(Sending { node: client.node, msg_id, body })
     }
 
     /// Whether a client still waits for the reply to that request.
@@ -111,13 +113,15 @@ impl<P> Clients<P> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use serde_json::json;
+
+    use super::{Answer, Clients};
 
     #[test]
     fn a_reply_is_awaited_once_and_only_by_the_client_that_asked() {
         let mut clients = Clients::new();
         let (c0, c1) = (clients.open(0), clients.open(1));
-        let first = clients.request(c0, RequestBody::new("read"), "first").unwrap();
+        let first = clients.request(c0, json!({"type": "read"}), "first").unwrap();
         assert_eq!(first.body.get(), r#"{"msg_id":1,"type":"read"}"#);
         assert_eq!(clients.answer(c0, 9), Answer::Unexpected);
         assert_eq!(clients.answer(c1, 1), Answer::Unexpected, "somebody else asked that");
@@ -125,12 +129,12 @@ mod tests {
         assert_eq!(clients.answer(c0, 1), Answer::Repeated);
         assert_eq!(clients.give_up(c0, 1), None, "it has been answered");
 
-        clients.request(c0, RequestBody::new("read"), "second").unwrap();
+        clients.request(c0, json!({"type": "read"}), "second").unwrap();
         assert_eq!(clients.give_up(c0, 2), Some("second"));
         assert_eq!(clients.answer(c0, 2), Answer::Late);
         assert_eq!(clients.answer(c0, 2), Answer::Repeated, "late once, then once too often");
 
-        clients.request(c0, RequestBody::new("read"), "third").unwrap();
+        clients.request(c0, json!({"type": "read"}), "third").unwrap();
         clients.close(c0);
         assert_eq!(clients.answer(c0, 3), Answer::Late, "the client has been replaced");
         assert!(clients.exists(c0) && !clients.exists(2));

@@ -12,11 +12,11 @@ use std::pin::Pin;
 
 pub use event_loop::RunInputs;
 pub(crate) use event_loop::init;
+use serde_json::Value as Json;
 pub use settings::RunSettings;
 use world::error::Error;
 use world::plan::nemesis::NemesisAction;
 use world::record::recording::Recording;
-use world::workload::RequestBody;
 
 use crate::console::Phase;
 use crate::run::event_loop::EventLoop;
@@ -58,7 +58,7 @@ impl Run<'_> {
         let nodes = &self.settings.nodes;
         self.ask_every_node(|node| init(nodes, node), "init_ok").await?;
         if self.events.has_topology() {
-            let topology = self.settings.topology.body(nodes);
+            let topology = self.settings.topology.message(nodes);
             self.ask_every_node(|_| topology.clone(), "topology_ok").await?;
         }
         Ok(())
@@ -67,7 +67,7 @@ impl Run<'_> {
     /// Sends each node a request from a client of its own, and waits for all replies.
     async fn ask_every_node(
         &mut self,
-        body: impl Fn(usize) -> RequestBody,
+        body: impl Fn(usize) -> Json,
         expected: &'static str,
     ) -> Result<(), Error> {
         for node in 0..self.settings.nodes.count() {

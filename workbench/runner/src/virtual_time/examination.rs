@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use serde_json::value::RawValue;
+use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Value as Json, json};
 use tokio::task::yield_now;
 use tokio::time::{Instant, timeout_at};
@@ -13,7 +13,7 @@ use world::endpoint::Endpoint;
 use world::network::{Disposition, Envelope};
 use world::service::Services;
 use world::text::{ID, cut};
-use world::workload::{RequestBody, WorkloadKind};
+use world::workload::WorkloadKind;
 
 use super::own_thread::in_virtual_time;
 use super::thread_time::real_time;
@@ -51,9 +51,7 @@ impl Examination {
         }
         let [write, read] = write_and_read(self.settings.workload)?;
         // A sum may have the mark once for each node, and the adds of earlier runs.
-        let is_sum =
-            matches!(self.settings.workload, WorkloadKind::GCounter | WorkloadKind::PnCounter);
-        let signs = if is_sum { MARK / 2..=MARK * 100 } else { MARK..=MARK };
+        let signs = if write["delta"].is_null() { MARK..=MARK } else { MARK / 2..=MARK * 100 };
         self.ask_new_cluster(write).await;
         let mut reply = self.ask_new_cluster(read).await?;
         reply.as_object_mut()?.remove("msg_id");
@@ -74,7 +72,7 @@ impl Examination {
                 yield_now().await;
                 unasked.stop();
             }
-            ids.push(self.ask_new_cluster(RequestBody::new("generate")).await?["id"].to_string());
+            ids.push(self.ask_new_cluster(json!({"type": "generate"})).await?["id"].to_string());
             if cluster > 1 && !has_even_steps(&ids) {
                 return None;
             }
@@ -90,14 +88,14 @@ impl Examination {
     }
 
     /// Starts a cluster, sends its first node a request, and kills it. Gives the reply, unless that is an error.
-    async fn ask_new_cluster(&self, request: RequestBody) -> Option<Json> {
+    async fn ask_new_cluster(&self, request: Json) -> Option<Json> {
         let RunSettings { nodes, workload, topology, .. } = &self.settings;
         let tasks = self.start_cluster()?;
         let mut cluster = TrialCluster { examination: self, tasks, services: Services::new(0) };
         for node in 0..nodes.count() {
             cluster.request(node, 1, init(nodes, node));
             if workload.has_topology() {
-                cluster.request(node, 2, topology.body(nodes));
+                cluster.request(node, 2, topology.message(nodes));
             }
         }
         cluster.run().await;
@@ -118,8 +116,9 @@ struct TrialCluster<'a> {
 }
 
 impl TrialCluster<'_> {
-    fn request(&mut self, node: usize, msg_id: u64, body: RequestBody) {
-        self.deliver(Endpoint::Client(0), node, body.written(msg_id));
+    fn request(&mut self, node: usize, msg_id: u64, mut body: Json) {
+        body["msg_id"] = msg_id.into();
+        self.deliver(Endpoint::Client(0), node, to_raw_value(&body).expect("a value is JSON"));
     }
 
     /// Carries messages for as long as a client waits. Gives the last one for the client.
@@ -159,23 +158,22 @@ impl TrialCluster<'_> {
 }
 
 /// A request that hands a cluster the [`MARK`], and one that gets it back.
-fn write_and_read(workload: WorkloadKind) -> Option<[RequestBody; 2]> {
-    let (read, log) = (RequestBody::new("read"), KEY.to_string());
-    let txn =
-        |f: &str, value: Option<u64>| RequestBody::new("txn").with("txn", json!([[f, KEY, value]]));
+fn write_and_read(workload: WorkloadKind) -> Option<[Json; 2]> {
+    let (read, log) = (json!({"type": "read"}), KEY.to_string());
+    let txn = |f: &str, value: Option<u64>| json!({"type": "txn", "txn": [[f, KEY, value]]});
     Some(match workload {
-        WorkloadKind::Broadcast => [RequestBody::new("broadcast").with("message", MARK), read],
-        WorkloadKind::GSet => [RequestBody::new("add").with("element", MARK), read],
+        WorkloadKind::Broadcast => [json!({"type": "broadcast", "message": MARK}), read],
+        WorkloadKind::GSet => [json!({"type": "add", "element": MARK}), read],
         WorkloadKind::GCounter | WorkloadKind::PnCounter => {
-            [RequestBody::new("add").with("delta", MARK), read]
+            [json!({"type": "add", "delta": MARK}), read]
         }
         WorkloadKind::Kafka => [
-            RequestBody::new("send").with("key", log.as_str()).with("msg", MARK),
-            RequestBody::new("poll").with("offsets", json!({log: 0})),
+            json!({"type": "send", "key": log, "msg": MARK}),
+            json!({"type": "poll", "offsets": {log: 0}}),
         ],
         WorkloadKind::LinKv => [
-            RequestBody::new("write").with("key", KEY).with("value", MARK),
-            RequestBody::new("read").with("key", KEY),
+            json!({"type": "write", "key": KEY, "value": MARK}),
+            json!({"type": "read", "key": KEY}),
         ],
         WorkloadKind::TxnRwRegister => [txn("w", Some(MARK)), txn("r", None)],
         WorkloadKind::TxnListAppend => [txn("append", Some(MARK)), txn("r", None)],

@@ -6,15 +6,11 @@ pub mod fields;
 use std::ops::Deref;
 use std::time::Duration;
 
-use serde_json::{Value as Json, json};
-
 use self::fields::EarlierFields;
 use crate::checker::Finding;
-use crate::names::NodeNames;
 use crate::record::propagation::Propagation;
 use crate::record::recording::Recording;
 use crate::time::Time;
-use crate::workload::broadcast::topology::Topology;
 
 #[allow(non_upper_case_globals, missing_docs, reason = "they were the variants of an enum")]
 impl Finding {
@@ -30,13 +26,6 @@ impl Finding {
 
     pub fn name(self) -> &'static str {
         self.0
-    }
-}
-
-#[allow(missing_docs, reason = "it is what `body` gives")]
-impl Topology {
-    pub fn message(self, nodes: &NodeNames) -> Json {
-        json!({"type": "topology", "topology": self.by_name(nodes)})
     }
 }
 

@@ -3,8 +3,9 @@
 use std::fmt;
 
 use serde::Deserialize;
+use serde_json::Value as Json;
 
-use super::{Request, RequestBody};
+use super::Request;
 use crate::excerpt::excerpt;
 use crate::fields::{Fields, is_whole_number, raw, string, value_in_words};
 use crate::json_key::{JsonValue, plain_string};
@@ -28,8 +29,8 @@ pub trait Client {
 /// What a client does next in an operation.
 #[derive(Debug, PartialEq)]
 pub enum ClientStep {
-    /// It sends its node a request with that body, and waits for the reply.
-    Send(RequestBody),
+    /// It sends its node a request with that body, which still lacks the `msg_id`, and waits for the reply.
+    Send(Json),
     /// The operation has succeeded, with that result; with none, the history repeats the argument.
     Done(Value),
     /// The client crashes: the outcome is unknown.
@@ -39,7 +40,7 @@ pub enum ClientStep {
 /// A client whose operations are one request and one reply each, and which remembers nothing.
 pub trait Exchange {
     /// The body of the request.
-    fn body(&self, request: &Request) -> RequestBody;
+    fn body(&self, request: &Request) -> Json;
 
     /// What the reply to an operation named `f` brings, or what is wrong with it.
     fn accept(&self, f: &str, reply: Fields) -> Result<Value, Misfit>;
@@ -197,7 +198,7 @@ pub(super) fn ending(workload: super::WorkloadKind, request: &Request, reply: &s
 
 #[cfg(test)]
 mod tests {
-    use serde_json::{Value as Json, json};
+    use serde_json::json;
 
     use super::*;
     use crate::workload::{SessionOptions, WorkloadKind};

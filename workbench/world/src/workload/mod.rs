@@ -11,7 +11,6 @@ pub mod grid;
 pub mod kafka;
 pub mod lin_kv;
 mod options;
-mod request_body;
 pub mod results;
 mod results_edn;
 mod service_requests;
@@ -30,7 +29,6 @@ pub use client::{Client, ClientStep, Exchange, Misfit};
 pub use echo::{EchoError, EchoResults, WrongEcho};
 pub use explanation::{Explanation, Paragraph};
 pub use options::{SessionOptions, WorkloadOptions};
-pub use request_body::RequestBody;
 pub use results::{Input, Results, WorkloadResults, check};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -234,7 +232,7 @@ mod tests {
             Ok(session.client().ask(&request))
         };
         let billion = 1_000_000_000;
-        let body = RequestBody::new("add").with("delta", 0);
+        let body = json!({"type": "add", "delta": 0});
         assert_eq!(asked(GCounter, "add", json!(0)), Ok(ClientStep::Send(body)));
         assert!(asked(GCounter, "add", json!(billion)).is_ok());
         let refusal = "add takes a value: a whole number from 0 to 1000000000";

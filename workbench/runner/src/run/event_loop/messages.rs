@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use common::excerpt;
+use serde_json::Value as Json;
 use serde_json::value::RawValue;
 use world::endpoint::Endpoint;
 use world::fields::{Fields, is_whole_number};
@@ -10,7 +11,6 @@ use world::network::{Disposition, Envelope};
 use world::record::journal::Fate;
 use world::record::outages::OutageKind;
 use world::service::Service;
-use world::workload::RequestBody;
 use world::workload::client::is_ready;
 
 use super::{EventLoop, PendingRequest, Scheduled};
@@ -156,7 +156,7 @@ impl EventLoop<'_> {
     pub(super) fn request(
         &mut self,
         client: u64,
-        body: RequestBody,
+        body: Json,
         purpose: PendingRequest,
         limit: Duration,
     ) {

@@ -4,7 +4,7 @@ use std::pin::pin;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use serde_json::json;
+use serde_json::{Value as Json, json};
 use tokio::time::{Instant, sleep};
 use world::endpoint::Endpoint;
 use world::error::Error;
@@ -16,7 +16,6 @@ use world::record::journal::Fate;
 use world::record::recording::Recording;
 use world::text::counted;
 use world::time::Time;
-use world::workload::RequestBody;
 
 use super::{EventLoop, PendingRequest, Scheduled};
 use crate::cluster::NodeEvent;
@@ -30,14 +29,14 @@ pub(super) const SET_UP_LIMIT: Duration = Duration::from_secs(10);
 const LAST_WATCH: Duration = Duration::from_millis(250);
 
 /// The body of `init` for node number `node`.
-pub fn init(nodes: &NodeNames, node: usize) -> RequestBody {
-    RequestBody::new("init").with("node_id", &nodes[node]).with("node_ids", json!(nodes))
+pub fn init(nodes: &NodeNames, node: usize) -> Json {
+    json!({"type": "init", "node_id": &nodes[node], "node_ids": nodes})
 }
 
 impl EventLoop<'_> {
     /// Sends a node a request, from a client of its own, whose reply must have the type `expected`. Gives the
     /// client.
-    pub fn set_up(&mut self, node: usize, body: RequestBody, expected: &'static str) -> u64 {
+    pub fn set_up(&mut self, node: usize, body: Json, expected: &'static str) -> u64 {
         self.unready += 1;
         let client = self.clients.open(node);
         self.request(client, body, PendingRequest::SetUp(node, expected), SET_UP_LIMIT);

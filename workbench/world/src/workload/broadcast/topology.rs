@@ -4,11 +4,10 @@ use std::collections::BTreeMap;
 
 use clap::ValueEnum;
 use serde::Serialize;
-use serde_json::json;
+use serde_json::{Value as Json, json};
 
 use crate::arrange::Gather;
 use crate::names::NodeNames;
-use crate::workload::RequestBody;
 
 /// The shape of the neighbourhood that the `topology` message describes (`--topology`).
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize)]
@@ -58,8 +57,8 @@ impl Topology {
     }
 
     /// What each node is sent: `{"type": "topology", "topology": {"n0": ["n1", "n3"], …}}`.
-    pub fn body(self, nodes: &NodeNames) -> RequestBody {
-        RequestBody::new("topology").with("topology", json!(self.by_name(nodes)))
+    pub fn message(self, nodes: &NodeNames) -> Json {
+        json!({"type": "topology", "topology": self.by_name(nodes)})
     }
 }
 

@@ -11,7 +11,7 @@ use crate::record::history::{Failure, Kind, Value};
 use crate::time::Time;
 use crate::workload::client::{fields, read_as};
 use crate::workload::session::{FinalRead, without_value};
-use crate::workload::{Client, Exchange, FinalOperations, Misfit, Request, RequestBody, Session};
+use crate::workload::{Client, Exchange, FinalOperations, Misfit, Request, Session};
 
 /// A counter, and what clients add to it.
 #[derive(Debug, Clone)]
@@ -82,10 +82,10 @@ impl Session for Counter {
 struct CounterClient;
 
 impl Exchange for CounterClient {
-    fn body(&self, request: &Request) -> RequestBody {
+    fn body(&self, request: &Request) -> Json {
         match &request.value {
-            Some(delta) => RequestBody::new("add").with("delta", delta.clone()),
-            None => RequestBody::new("read"),
+            Some(delta) => json!({"type": "add", "delta": delta}),
+            None => json!({"type": "read"}),
         }
     }
 

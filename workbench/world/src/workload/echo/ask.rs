@@ -8,7 +8,7 @@ use crate::fields::Fields;
 use crate::record::history::Value;
 use crate::time::Time;
 use crate::workload::client::{fields, read};
-use crate::workload::{Client, Exchange, Misfit, Request, RequestBody, Session};
+use crate::workload::{Client, Exchange, Misfit, Request, Session};
 
 /// Asks for the echo of `Please echo K`, K from 0 to 127.
 pub struct EchoClient;
@@ -30,8 +30,8 @@ impl Session for EchoClient {
 }
 
 impl Exchange for EchoClient {
-    fn body(&self, request: &Request) -> RequestBody {
-        RequestBody::new("echo").with("echo", request.value.clone())
+    fn body(&self, request: &Request) -> Json {
+        json!({"type": "echo", "echo": request.value})
     }
 
     fn accept(&self, _f: &str, reply: Fields) -> Result<Value, Misfit> {

@@ -10,7 +10,7 @@ use crate::fields::{Fields, raw};
 use crate::record::history::{Failure, Kind, Value};
 use crate::time::Time;
 use crate::workload::client::{fields, read, unreadable};
-use crate::workload::{Client, ClientStep, Misfit, Request, RequestBody, Session};
+use crate::workload::{Client, ClientStep, Misfit, Request, Session};
 
 /// How many operations a key takes before the next one takes its place. An operation in doubt may take effect
 /// at any later time, so every one of them makes it harder to tell what a key must hold. Maelstrom goes on to the
@@ -109,11 +109,10 @@ impl Client for KeyClient {
     fn ask(&mut self, request: &Request) -> ClientStep {
         let asked = request.value.as_ref().unwrap_or(&Json::Null);
         let (f, key, argument) = (request.f, &asked[0], &asked[1]);
-        let body = RequestBody::new(f).with("key", key.clone());
         ClientStep::Send(match f {
-            "read" => body,
-            "write" => body.with("value", argument.clone()),
-            _ => body.with("from", argument[0].clone()).with("to", argument[1].clone()),
+            "read" => json!({"type": f, "key": key}),
+            "write" => json!({"type": f, "key": key, "value": argument}),
+            _ => json!({"type": f, "key": key, "from": argument[0], "to": argument[1]}),
         })
     }
 
@@ -169,8 +168,6 @@ mod tests {
     fn exchange(f: &str, value: Json, reply: &str) -> (Json, String) {
         let request = KeySession::new(1).request(f, Some(&value)).unwrap();
         let ClientStep::Send(body) = KeyClient.ask(&request) else { panic!("{request:?}") };
-        let mut body: Json = serde_json::from_str(body.written(1).get()).unwrap();
-        body.as_object_mut().unwrap().remove("msg_id");
         (body, ending(WorkloadKind::LinKv, &request, reply))
     }
 

@@ -1,14 +1,14 @@
 //! How clients ask for ids, and what a reply must look like.
 
 use rand::rngs::StdRng;
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 
 use crate::fields::Fields;
 use crate::record::history::Value;
 use crate::time::Time;
 use crate::workload::client::{fields, read};
 use crate::workload::session::without_value;
-use crate::workload::{Client, Exchange, Misfit, Request, RequestBody, Session};
+use crate::workload::{Client, Exchange, Misfit, Request, Session};
 
 /// Asks for ids; they may be of any JSON type.
 pub struct IdClient;
@@ -30,8 +30,8 @@ impl Session for IdClient {
 }
 
 impl Exchange for IdClient {
-    fn body(&self, _request: &Request) -> RequestBody {
-        RequestBody::new("generate")
+    fn body(&self, _request: &Request) -> Json {
+        json!({"type": "generate"})
     }
 
     fn accept(&self, _f: &str, reply: Fields) -> Result<Value, Misfit> {

@@ -14,7 +14,7 @@ use crate::record::value_set::ValueSet;
 use crate::time::Time;
 use crate::workload::client::{fields, read_as, unreadable};
 use crate::workload::session::{FinalRead, without_value};
-use crate::workload::{Client, Exchange, FinalOperations, Misfit, Request, RequestBody, Session};
+use crate::workload::{Client, Exchange, FinalOperations, Misfit, Request, Session};
 
 /// How clients hand the values 0, 1, 2, … to the cluster, in this order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -106,13 +106,13 @@ struct ValueClient {
 }
 
 impl Exchange for ValueClient {
-    fn body(&self, request: &Request) -> RequestBody {
+    fn body(&self, request: &Request) -> Json {
         match &request.value {
             Some(value) => {
                 let ValueOperation { f, field, .. } = self.workload.values;
-                RequestBody::new(f).with(field, value.clone())
+                json!({"type": f, (field): value})
             }
-            None => RequestBody::new("read"),
+            None => json!({"type": "read"}),
         }
     }
 

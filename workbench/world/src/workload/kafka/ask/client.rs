@@ -10,7 +10,7 @@ use crate::json_key::JsonValue;
 use crate::record::history::{Failure, Kind, Value};
 use crate::workload::client::{fields, read_as};
 use crate::workload::kafka::message::{Polled, read_polled};
-use crate::workload::{Client, ClientStep, Misfit, Request, RequestBody};
+use crate::workload::{Client, ClientStep, Misfit, Request};
 
 /// A client of the logs.
 #[derive(Debug, Default)]
@@ -73,7 +73,9 @@ impl LogClient {
             return Ok(ClientStep::Done(value));
         }
         self.polled = Some(value);
-        Ok(ClientStep::Send(RequestBody::new("commit_offsets").with("offsets", committed)))
+        let mut body = json!({"type": "commit_offsets"});
+        body["offsets"] = committed.into();
+        Ok(ClientStep::Send(body))
     }
 }
 
@@ -83,19 +85,15 @@ impl Client for LogClient {
         let value = request.value.as_ref().unwrap_or(&Json::Null);
         match request.f {
             "send" => {
-                let (key, message) = (value[0][1].clone(), value[0][2].clone());
-                ClientStep::Send(RequestBody::new("send").with("key", key).with("msg", message))
+                let (key, message) = (&value[0][1], &value[0][2]);
+                ClientStep::Send(json!({"type": "send", "key": key, "msg": message}))
             }
-            "poll" => {
-                ClientStep::Send(RequestBody::new("poll").with("offsets", json!(self.positions)))
-            }
+            "poll" => ClientStep::Send(json!({"type": "poll", "offsets": self.positions})),
             "assign" if self.beginning == Beginning::StartUnasked => {
                 self.assign(value, &BTreeMap::new());
                 ClientStep::Done(Value::None)
             }
-            "assign" => ClientStep::Send(
-                RequestBody::new("list_committed_offsets").with("keys", value.clone()),
-            ),
+            "assign" => ClientStep::Send(json!({"type": "list_committed_offsets", "keys": value})),
             _ => ClientStep::Crash,
         }
     }

@@ -16,7 +16,7 @@ use crate::record::history::Value;
 use crate::time::Time;
 use crate::workload::client::{Exchange, fields, read_as, unreadable};
 use crate::workload::{
-    Client, FinalOperations, Misfit, Request, RequestBody, Session, SessionOptions, WorkloadOptions,
+    Client, FinalOperations, Misfit, Request, Session, SessionOptions, WorkloadOptions,
 };
 
 /// Draws transactions over a pool of keys. Each value is written to a key once, and a key that has been written
@@ -111,8 +111,8 @@ impl Session for TransactionSession {
 
 /// Sends a transaction, and takes what the node says it did.
 impl Exchange for Objects {
-    fn body(&self, request: &Request) -> RequestBody {
-        RequestBody::new("txn").with("txn", request.value.clone())
+    fn body(&self, request: &Request) -> Json {
+        json!({"type": "txn", "txn": request.value})
     }
 
     fn accept(&self, _f: &str, reply: Fields) -> Result<Value, Misfit> {
