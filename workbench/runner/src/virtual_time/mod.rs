@@ -1,4 +1,29 @@
-//! Virtual time: a whole cluster in one thread, whose clock jumps from one deadline to the next.
+//! Virtual time: a whole cluster on one thread, whose clock jumps from one deadline to the next.
+//!
+//! The event loop and the nodes run as tasks on a single-threaded tokio runtime with a paused
+//! clock. While any task can make progress, time stands still. When all tasks are waiting, tokio
+//! advances the clock to the earliest timer. So computing takes no virtual time, and waiting takes
+//! no real time. Here a node retries after a timeout of one second, with a latency of 100 ms:
+//!
+//! ```text
+//! clock     what runs                                 next deadline
+//!    0 ms   n0 sends a message and starts a timer      100 ms
+//!  100 ms   a partition drops the message             1000 ms
+//! 1000 ms   the timer fires, and n0 retries           1100 ms
+//! 1100 ms   n1 receives the message and replies       1200 ms
+//! ```
+//!
+//! With one thread there is one order of events, and all of the simulator's randomness comes from
+//! the seed. So the same server, flags, seed and scenario reproduce the same run, provided that the
+//! server is deterministic too. Sweeps and shrinking depend on that.
+//!
+//! Sharing a thread has two hazards. A node that blocks or loops forever stops the whole cluster,
+//! so the calling thread watches the simulation in real time and reports a stall (`own_thread`,
+//! `stall`). And tasks share every `static`, which real nodes do not, so [`hosting`] decides
+//! whether each node needs a separate process, which is much slower.
+//!
+//! The technique is called deterministic simulation testing. See Zhou et al., "FoundationDB: A
+//! Distributed Unbundled Transactional Key Value Store" (SIGMOD 2021).
 
 mod examination;
 mod own_thread;

@@ -1,7 +1,30 @@
-//! Shrinking: from a run that fails to the smallest one that fails in the same way.
+//! Shrinking: reduces a failing run to the smallest one it can find that fails in the same way.
 //!
-//! Each try is a run in virtual time. What still fails is kept, so the result is always a run that was seen
-//! to fail.
+//! The run's plan is first written out as a scenario, which can be edited. Each attempt removes or
+//! simplifies something, and simulates the result in virtual time. The change is kept only if the
+//! run still has the same [`FailureKind`], so the result is always a run that was seen to fail.
+//!
+//! Operations, faults and slow messages are removed by delta debugging: try a part of the list,
+//! then the list without a part, and use smaller parts when neither fails. Suppose that a bug needs
+//! operations 2 and 4 out of eight. These runs still fail, so each is kept in turn:
+//!
+//! ```text
+//! 1 2 3 4 5 6 7 8   the original run
+//! 1 2 3 4           its first half
+//!   2 3 4           no half and no single operation fails, so remove one at a time
+//!   2   4           both are needed: done
+//! ```
+//!
+//! Other passes remove nodes, and simplify arguments, partitions, latencies and times; `search` has
+//! their order. Random losses, duplicates and latencies are first replaced by explicit faults of
+//! single messages where possible, so that these can be removed one by one too.
+//!
+//! The result is a local minimum at best. [`MAX_RUNS`] and [`MAX_MESSAGES`] limit work, not time,
+//! so a busy machine finds the same run unless the caller stops the search. A run that only missed
+//! a performance target is not shrunk, because a target is about the whole run.
+//!
+//! The algorithm in `minimize` is `ddmin`, from Zeller and Hildebrandt, "Simplifying and Isolating
+//! Failure-Inducing Input" (IEEE Transactions on Software Engineering, 2002).
 
 mod case;
 mod failure;

@@ -1,5 +1,30 @@
-//! The network between nodes, clients and services: how long a message takes, and whom a partition
-//! cuts off.
+//! The network between nodes, clients and services: latency, loss, duplication and partitions.
+//!
+//! The network holds no messages; it only decides what happens to them. [`Network::send`] sets a
+//! message's arrival time, and decides whether the message is lost or duplicated. The event loop
+//! keeps the message until that time, and then asks [`Network::blocks`] whether a partition drops
+//! it. So only the partition at the time of arrival matters. With a latency of 100 ms, and n0 cut
+//! off from n1 between 150 ms and 300 ms:
+//!
+//! ```text
+//! sent     due      outcome
+//!   0 ms   100 ms   delivered
+//! 100 ms   200 ms   dropped, although it was sent before the partition started
+//! 250 ms   350 ms   delivered, although it was sent during the partition
+//! ```
+//!
+//! If latencies vary, messages can overtake each other. Messages to or from a client arrive at
+//! once, and exactly once. Messages to or from a service can be delayed, lost and duplicated, but
+//! partitions only separate nodes from other nodes.
+//!
+//! Each *link*, from one sender to one receiver, has its own random number generator, derived from
+//! the run's seed, and every message consumes the same amount of randomness. So the third message
+//! from n0 to n1 gets the same random numbers whatever the other links carry. Shrinking relies on
+//! this: removing an operation does not reshuffle the faults on unrelated links. A scenario can
+//! also give a single message a fault, by its position on its link.
+//!
+//! The model follows Maelstrom's `maelstrom.net`. One difference is that Maelstrom checks for a
+//! partition when the receiver takes a message from its queue, which can be before it is due.
 
 mod conditions;
 pub mod delays;

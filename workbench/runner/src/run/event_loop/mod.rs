@@ -1,4 +1,30 @@
 //! The event loop of a run: handles messages, operations, faults and deadlines, one at a time.
+//!
+//! Events have two sources. The *queue* holds everything that is scheduled for a known time, such
+//! as the next operation, the next fault, a message's arrival or a client's timeout. The *cluster*
+//! reports what nodes do: send a message, print an invalid line or exit. Each call of `advance`
+//! handles the scheduled events that are due, or else one event from a node, or else waits for
+//! either. Scheduled events have priority, so that a partition starts on time, and events that are
+//! due at the same time keep the order in which they were scheduled.
+//!
+//! Handling an event often schedules another. Here is one broadcast with a latency of 100 ms:
+//!
+//! ```text
+//! time    source   event                  effect
+//!   0 ms  queue    operation: broadcast   deliver the request to n0, schedule its timeout
+//!   0 ms  cluster  n0 sends to n1         schedule the message's arrival for 100 ms
+//!   0 ms  cluster  n0 replies to client   record `ok` in the history, cancel the timeout
+//!  50 ms  queue    partition: n0 | n1     cut the link
+//! 100 ms  queue    the message arrives    drop it, and record that in the journal
+//! ```
+//!
+//! A message without latency, such as a client's request, bypasses the queue. The loop only records
+//! the history and the journal: the checkers run afterwards. The parent module decides which phase
+//! comes next, and calls `advance` until that phase is over.
+//!
+//! This is the main loop of a discrete-event simulation. It reads only tokio's clock, so the same
+//! code drives processes in real time and tasks in virtual time. Jepsen's counterpart is
+//! `jepsen.generator.interpreter`, which uses worker threads; here, one task does all the work.
 
 mod final_phase;
 mod messages;

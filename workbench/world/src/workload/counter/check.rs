@@ -1,4 +1,28 @@
-//! Every final read of a counter returns what was added to it (Maelstrom's `pn-counter` check).
+//! The counter checker: every final read must return the sum of what was added.
+//!
+//! An acknowledged add must be counted. Any other add is *in doubt*: after a timeout or an error,
+//! it may or may not have taken effect. So a final read is acceptable if it equals the sum of the
+//! acknowledged adds plus any subset of the adds in doubt.
+//!
+//! ```text
+//! operation   completion   acceptable sums
+//! add 5       ok           5
+//! add 1       info         5 to 6
+//! add 3       info         5 to 6, or 8 to 9
+//!
+//! final reads: 6 at n0 and 8 at n1 are acceptable; 7 at n2 makes the history invalid
+//! ```
+//!
+//! Each add in doubt can double the number of sums, so they are stored as ranges, which soon merge
+//! because deltas are small. If there are ever more than `MAX_RANGES`, neighbouring ranges are
+//! joined. The checker may then accept a wrong sum, but it never rejects a correct one.
+//!
+//! The counter only has to be eventually consistent, so reads before the final phase are not
+//! checked. Each final read is checked separately: nodes need not agree on the adds in doubt. A
+//! final read that did not end `ok` is ignored.
+//!
+//! The rules follow the checker in Maelstrom's `maelstrom.workload.pn-counter`, which also checks
+//! the `g-counter` workload.
 
 use std::fmt;
 

@@ -1,4 +1,22 @@
-//! Every echo returns what was sent (Maelstrom's `echo` check).
+//! The echo checker: every echo must return the payload that was sent.
+//!
+//! The checker pairs each invocation in the history with its completion, and checks each pair
+//! separately. An operation that ended `ok` must have returned its payload, compared as a JSON
+//! value and not as text. An operation that ended `fail` is an error too: the node definitely did
+//! not echo. An operation that ended `info` has an unknown outcome, and is ignored.
+//!
+//! ```text
+//! sent              completion              result
+//! "Please echo 7"   ok "Please echo 7"      correct
+//! "Please echo 8"   ok "Please echo 7"      error: the wrong payload
+//! "Please echo 9"   fail (error code 11)    error: a definite failure
+//! "Please echo 3"   info (timeout)          ignored
+//! ```
+//!
+//! One error makes the history invalid. A node that never answers an echo passes this checker, but
+//! not the shared `stats` checker, which requires at least one `ok`.
+//!
+//! The rules follow the checker in Maelstrom's `maelstrom.workload.echo`.
 
 use crate::checker::Verdict;
 use crate::names::NodeNames;

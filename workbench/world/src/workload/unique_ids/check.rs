@@ -1,4 +1,24 @@
-//! No two generated ids are equal (Jepsen's `unique-ids`, for ids of any type).
+//! The unique IDs checker: no two generated IDs may be equal.
+//!
+//! The checker collects the ID of every `generate` that ended `ok`, sorts the IDs and looks for
+//! equal neighbours. It does not matter which node generated an ID, or when, and IDs need not
+//! increase. An operation that failed or timed out returned no ID, and only counts as an attempt.
+//!
+//! An ID can be any JSON value, and IDs are compared as values, not as text. Integers are exact at
+//! any size, an integer never equals a float, and the order of an object's fields is irrelevant:
+//!
+//! ```text
+//! n0 returns          n1 returns          result
+//! 1                   "1"                 distinct
+//! 2                   2.0                 distinct
+//! "n0-3"              "n0-3"              duplicate
+//! {"a": 1, "b": 2}    {"b": 2, "a": 1}    duplicate
+//! ```
+//!
+//! One duplicate makes the history invalid.
+//!
+//! The rules follow Jepsen's `jepsen.checker/unique-ids`, which Maelstrom uses. That checker cannot
+//! order IDs of mixed types, and reports an unknown verdict for them; this one accepts any mix.
 
 use crate::checker::Verdict;
 use crate::json_key::{JsonKey, JsonValue};

@@ -1,5 +1,30 @@
-//! Judges a history as Jepsen's check does (`jepsen.tests.kafka`), in time and memory that do not depend on
-//! how high offsets are.
+//! The Kafka checker: clients must see one consistent, append-only log for each key.
+//!
+//! The checker reconstructs each log from the offsets that sends and polls returned (`known_log`).
+//! Offsets may have gaps, so it numbers the occupied ones 0, 1, 2, … and compares these *indices*.
+//! Its time and memory therefore do not depend on how high the offsets are. The `rules` are:
+//!
+//! - An offset holds one message, and a message has one offset.
+//! - Every acknowledged message is returned by at least one poll.
+//! - A poll returns no message whose send failed, started after the poll ended, or never happened.
+//! - A process's polls neither skip a message nor go back, and its sends get increasing offsets.
+//!   An `assign` that omits a key resets this rule for that key.
+//!
+//! ```text
+//! operation   result                    index
+//! send 1      offset 10                 0
+//! send 2      offset 12                 1
+//! send 3      offset 15                 2
+//! poll        [[10, 1], [15, 3]]        0, then 2: int-poll-skip
+//! ```
+//!
+//! The gaps between the offsets are legal, but the poll skipped message 2. If no other poll returns
+//! that message, it is also `unseen`, and a `lost-write` because a later message was read. Any
+//! anomaly makes the history invalid. Polls may lag behind sends: `lag` only measures that.
+//!
+//! The rules and the names of the anomalies follow Jepsen's `jepsen.tests.kafka`, which Maelstrom
+//! uses. Two flags go further: `--strict` requires every node to return every acknowledged message
+//! (`shown`), and `--committed-offsets` requires nodes to remember committed offsets (`commits`).
 
 pub mod anomaly;
 mod commits;

@@ -1,8 +1,30 @@
-//! What became of each value (Jepsen's `set-full`).
+//! The set-full checker: classifies each value added to a set as stable, lost or never read.
 //!
-//! A value's fate depends on only two reads, the latest with it and the latest without it. So the
-//! check walks the reads once, from the latest, and drops each value once it has found both. It
-//! handles a word of values at a time.
+//! A value is *known* once its add is acknowledged or a read returns it. Of the successful reads
+//! that completed after the add was invoked, only two determine the outcome: the latest with the
+//! value and the latest without it, ordered by invocation. The value is *stable* if the very last
+//! read contains it. It is *lost* if that read omits it, and started after the value was known.
+//! Otherwise it is *never read*. A stable value is also *stale* if a read omitted it a millisecond
+//! or more after it was known.
+//!
+//! ```text
+//!   0 ms  add 0, 1 and 2: ok     value 0: stable
+//! 100 ms  read: [0, 2]           value 1: stable, but stale, with a latency of 100 ms
+//! 200 ms  read: [0, 1]           value 2: lost
+//! 300 ms  add 3: ok              value 3: never read
+//! ```
+//!
+//! The history is invalid if a value is lost. Otherwise it is valid if a value is stable, and
+//! unknown if none is. Stale reads are allowed: the set only has to be eventually consistent.
+//!
+//! The checker treats the cluster as one set, and ignores which node served a read. So a value can
+//! be stable although some node never received it; the `incomplete` module finds those values.
+//!
+//! To find each value's two reads, the checker walks the reads once, from the latest, and drops a
+//! value when it has found both. Bit sets let it process a machine word of values at a time.
+//!
+//! The rules follow Jepsen's `jepsen.checker/set-full`, which Maelstrom uses for the `broadcast`
+//! and `g-set` workloads.
 
 use fixedbitset::FixedBitSet;
 
