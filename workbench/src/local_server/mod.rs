@@ -13,6 +13,7 @@ mod tests;
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 use std::thread;
 
@@ -30,6 +31,11 @@ pub struct LocalServer {
     guard: Guard,
     changes: BTreeMap<&'static str, Change>,
 }
+
+// Released programs rely on these, and the compiler cannot infer them through `dyn Fn`. The
+// handlers run on the server's threads, so a panic of the caller cannot interrupt them.
+impl UnwindSafe for LocalServer {}
+impl RefUnwindSafe for LocalServer {}
 
 impl LocalServer {
     /// Listens on that port; 0 is any that is free. Requests wait until the server [serves](Self::serve).

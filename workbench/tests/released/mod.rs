@@ -3,6 +3,7 @@
 //! `1` was written by commit b6e8ecf, `2` by 21b685c, `3` by d4d4841. Pages and pictures are left out. The broadcasts of
 //! the first two have lost most of their messages, and the first one some operations: their counts are those of the rest.
 
+mod auto_traits;
 mod damaged;
 mod names;
 mod other_forms;

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::future::poll_fn;
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -34,6 +35,11 @@ pub struct Tasks {
     /// The `src` and `dest` of messages that nodes have sent. Their memory serves for those that nodes get.
     spare_names: Vec<[String; 2]>,
 }
+
+// Released programs rely on these, and the compiler cannot infer them through `dyn Fn` and
+// `dyn Storage`. Nodes run in their own tasks, so a panic of the caller cannot interrupt them.
+impl UnwindSafe for Tasks {}
+impl RefUnwindSafe for Tasks {}
 
 /// A node, and what it keeps over a restart.
 struct NodeTask {
