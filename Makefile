@@ -22,7 +22,7 @@ endif
 listed_names = $(shell awk -F '[ \t:?+]*=' '/^[a-z][a-z0-9-]*[ \t:?+]*=/ && !seen[$$1]++ { print $$1 }' workbench/challenges.mk)
 stage_folders = $(sort $(shell { ls -d */examples/simulate.rs; grep -l 'metadata\.stage' */Cargo.toml; } 2>/dev/null | cut -d / -f 1))
 stage_names = $(strip $(foreach name,$(listed_names) $(filter-out $(listed_names),$(stage_folders)),\
-	$(if $(wildcard $(name)/Cargo.toml),$(name))))
+	$(if $(wildcard $(name)/Cargo.toml book/stages/$(name)/Cargo.toml),$(name))))
 more_challenges = $(filter-out $(stage_names),$(listed_names))
 
 define help_text
@@ -38,7 +38,7 @@ make compare MODULE=broadcast-3c      what that buys, and costs, in 200 runs
 make new MODULE=mine FROM=echo        begin a stage of your own, a copy of echo
 make new MODULE=mine WORKLOAD=echo    or from scratch: it answers init alone
 make remove MODULE=mine               remove it
-make test                             run all tests; MODULE=mine: only its tests
+make test                             run the quick tests, or MODULE=mine's
 make book                             build the book
 make help                             list all other commands and variables
 
@@ -75,14 +75,16 @@ watch, lab and book-serve also take
 
 make progress                         list the challenges that your own
                                       stages meet, with SEEDS=100
-make diff MODULE=… FROM=…             compare the code of any two stages
+make new MODULE=mine FROM=batches     begin with a solution to an exercise
+make diff MODULE=… FROM=…             compare any two stages or solutions
 make compare MODULE=… FROM=…          compare their runs; SEEDS=200
 make prune                            keep the newest KEEP=20 runs in store/
 make build                            build the stages and the workbench
 make dist                             pack the workbench for use without Rust
 make book-serve                       serve the book at http://127.0.0.1:3000;
                                       it follows your changes
-make test INSTA_UPDATE=always         accept changed snapshots and pages
+make test-all                         run all tests, those of the book too
+make test-all INSTA_UPDATE=always     accept changed snapshots and pages
 make test-browser                     test reports and book in a real Chromium
 make lint                             check format, lints and documentation
 make bench                            measure the speed of nodes and workbench
@@ -94,8 +96,8 @@ make maelstrom                        download the real Maelstrom
 make clean                            delete what was built, but not store/
 endef
 
-.PHONY: short_help help run simulate sweep shrink watch lab progress report diff compare new remove prune build test test-browser bench \
-	bench-sweeps fuzz soak lint book book-serve dist clean maelstrom no_variables
+.PHONY: short_help help run simulate sweep shrink watch lab progress report diff compare new remove prune build test test-all \
+	test-browser bench bench-sweeps fuzz soak lint book book-serve dist clean maelstrom no_variables
 
 short_help:
 	$(info $(help_text))@:
@@ -111,7 +113,7 @@ progress report diff new remove prune:
 	@$(pass_on)
 
 # These need the program only to refuse a variable.
-short_help help build bench lint book dist clean maelstrom: no_variables
+short_help help build test-all bench lint book dist clean maelstrom: no_variables
 no_variables:
 	@$(if $(typed_names),$(pass_on),:)
 
@@ -120,22 +122,32 @@ build:
 
 # Readers' own stages are tested one at a time: one that does not compile yet must not stop the others.
 tested_packages := --workspace --exclude browser-tests --exclude benchmark-servers $$($(make_program) --exclusions)
-tested_stage := $(patsubst %/,%,$(if $(filter STAGE,$(typed_names)),$(STAGE),$(MODULE)))
+tested_stage := $(strip $(if $(filter STAGE,$(typed_names)),$(STAGE),$(MODULE)))
 optimised := workbench-world workbench-runner common
 not_optimised := $(foreach name,$(optimised),--config profile.dev.package.$(name).opt-level=0)
+# The tests of these three crates take seconds without the optimiser, and optimising them takes minutes.
+test_core = $(CARGO) test --no-fail-fast $(optimised:%=--package %) --tests $(not_optimised)
+
+# If a test fails, the others are still run.
 test:
 	@$(pass_on)
 ifneq ($(tested_stage),)
-	$(CARGO) test --no-fail-fast --lib --test '*' --package $(tested_stage)
+	$(CARGO) test --no-fail-fast --lib --test '*' --package "$$($(make_program) --package $(call in_quotes,$(tested_stage)))"
 else
-# The tests of three crates take seconds without the optimiser, and optimising them minutes. If a test fails, the
-# others are run all the same. The tests named PAGE.md come after those that accept what pages show.
-	$(CARGO) test --no-fail-fast $(optimised:%=--package %) --tests $(not_optimised); failed=$$?; \
+	$(test_core); failed=$$?; \
+	$(CARGO) test --no-fail-fast --package workbench $$($(make_program) --stage-packages) --test all \
+		-- protocol:: workload:: known_bad:: --skip _shrinks_ || failed=$$?; \
+	$(CARGO) test --no-fail-fast --package workbench --lib && exit $$failed
+	@echo "Not tested here: the book, and the rest of the workbench. \`make test-all\` does that."
+endif
+
+# The tests named PAGE.md come after those that accept what pages show.
+test-all:
+	$(test_core); failed=$$?; \
 	$(CARGO) test --no-fail-fast --tests $(tested_packages) $(optimised:%=--exclude %) -- --skip .md || failed=$$?; \
 	$(CARGO) test --no-fail-fast --test book $(tested_packages) && \
 	$(CARGO) test --no-fail-fast --doc $(tested_packages) && exit $$failed
 	@echo "Not tested here: how pages look in a browser. \`make test-browser\` does that."
-endif
 
 # Only some shells replace the ~ of CHROMIUM=~/chromium.
 override CHROMIUM := $(patsubst ~/%,$(HOME)/%,$(CHROMIUM))

@@ -1,6 +1,6 @@
 # The challenges, in the order of the stages: a line each, NAME = the flags of `workbench test`.
 #
-# A challenge needs no stage of its own: any stage can face it, with WORKLOAD=broadcast-3d. What a
+# A stage faces the challenge of its name, and any other one with WORKLOAD=broadcast-3d. What a
 # line NAME_targets adds is not for the real Maelstrom: it has no such flags, or asks for less than the
 # book's page does.
 #

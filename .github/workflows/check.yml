@@ -25,8 +25,9 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v6
-      - run: rustup toolchain install stable --profile minimal --component rustfmt --component clippy
-      - run: bash .ci/run
+      # One version, because .ci/api reads rustdoc's JSON, whose format changes.
+      - run: rustup toolchain install 1.95.0 --profile minimal --component rustfmt --component clippy
+      - run: RUSTUP_TOOLCHAIN=1.95.0 bash .ci/run
 
   # The Rust version that Cargo.toml promises.
   oldest-rust:
@@ -48,7 +49,7 @@ jobs:
       - run: cargo install --locked cargo-deny
       - run: cargo deny check
 
-  # A stage is a folder with a challenge's name: a new one is judged without a word here.
+  # The stages that `make` lists, except those whose nodes restart: `make maelstrom` downloads a release without kills.
   stages:
     runs-on: ubuntu-latest
     outputs:
@@ -57,7 +58,7 @@ jobs:
       - uses: actions/checkout@v6
       - id: find
         run: |
-          names=$(make | sed -n 's/^Stages: //p' | jq --raw-input --compact-output 'split(" ")')
+          names=$(make | sed -n 's/^Stages: //p' | jq --raw-input --compact-output 'split(" ") | map(select(endswith("-restart") | not))')
           echo "names=$names" >> "$GITHUB_OUTPUT"
 
   maelstrom:

@@ -1,5 +1,5 @@
 //! Makes a module of each mutation in mutations.toml: the stage's own source with the change applied; and of
-//! each pause that the chapter on 3e tries. No code is repeated, and an edit to a stage reaches its mutations
+//! each batch interval that the chapter on 3e tries. No code is repeated, and an edit to a stage reaches its mutations
 //! or fails here.
 
 use std::collections::BTreeMap;
@@ -10,18 +10,20 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use mutation::Mutation;
+use workbench_make::own_stage::crate_name;
 
 mod mutation;
 
+const ROOT: &str = "../..";
 const MUTATIONS: &str = "mutations.toml";
 
-/// The solution of 3e, the pause in it, and the others to try, in milliseconds.
-const BATCHES: &str = "src/solutions/my_broadcast_3e.rs";
-const PAUSE: &str = "const PAUSE: Duration = Duration::from_millis(200);";
-const PAUSES: [u64; 5] = [50, 100, 200, 400, 800];
+/// The server of 3e, the interval in it, and the others to try, in milliseconds.
+const BATCHES: &str = "../stages/broadcast-3e/src/lib.rs";
+const INTERVAL: &str = "const BATCH_INTERVAL: Duration = Duration::from_millis(200);";
+const INTERVALS: [u64; 5] = [50, 100, 200, 400, 800];
 
 fn main() -> ExitCode {
-    match generate_mutations().and_then(|()| generate_pauses()) {
+    match generate_mutations().and_then(|()| generate_intervals()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(why) => {
             // Cargo shows these lines whatever the verbosity.
@@ -40,13 +42,10 @@ fn generate_mutations() -> Result<(), String> {
     let mut list = String::new();
     for (name, mutation) in &mutations {
         let module = name.replace('-', "_");
-        let original = match &mutation.solution {
-            Some(solution) => format!("crate::solutions::{solution}"),
-            None => mutation.stage.clone(),
-        };
-        let before = read(&Path::new("../..").join(mutation.path()))?;
+        let original = mutation.stage_crate(Path::new(ROOT));
+        let before = read(&Path::new(ROOT).join(original.server()))?;
         let source =
-            with_messages_of(&original.replace('-', "_"), &before, &mutation.source(name)?);
+            with_messages_of(&crate_name(&original.package), &before, &mutation.source(name)?);
         let Mutation { stage, says, run, .. } = mutation;
         // Writing to a String cannot fail.
         let _ = writeln!(
@@ -65,27 +64,29 @@ fn generate_mutations() -> Result<(), String> {
     write("mutations.rs", &generated)
 }
 
-fn generate_pauses() -> Result<(), String> {
+fn generate_intervals() -> Result<(), String> {
     println_for_cargo(&format!("rerun-if-changed={BATCHES}"));
     let source = read(Path::new(BATCHES))?;
-    if source.matches(PAUSE).count() != 1 {
+    if source.matches(INTERVAL).count() != 1 {
         return Err(format!(
-            "book/exercises/{BATCHES} does not contain this line once:\n\n{PAUSE}"
+            "book/exercises/{BATCHES} does not contain this line once:\n\n{INTERVAL}"
         ));
     }
     let mut modules = String::new();
     let mut list = String::new();
-    for pause in PAUSES {
-        let changed = source.replace(PAUSE, &PAUSE.replace("200", &pause.to_string()));
-        let source = with_messages_of("crate::solutions::my_broadcast_3e", &source, &changed);
+    for interval in INTERVALS {
+        let changed = source.replace(INTERVAL, &INTERVAL.replace("200", &interval.to_string()));
+        let source = with_messages_of("stage_broadcast_3e", &source, &changed);
         // Writing to a String cannot fail.
-        let _ = writeln!(modules, "#[allow(unused, clippy::all)]\nmod of_{pause} {{\n{source}}}");
-        let program = format!("Program::of::<of_{pause}::Server>");
-        let _ = writeln!(list, "Paused {{ millis: {pause}, program: {program} }},");
+        let _ =
+            writeln!(modules, "#[allow(unused, clippy::all)]\nmod of_{interval} {{\n{source}}}");
+        let program = format!("Program::of::<of_{interval}::Server>");
+        let _ = writeln!(list, "Variant {{ millis: {interval}, program: {program} }},");
     }
-    let list =
-        format!("\n/// Every pause, shortest first.\npub static ALL: &[Paused] = &[\n{list}];\n");
-    write("pauses.rs", &(modules + &list))
+    let list = format!(
+        "\n/// Every interval, shortest first.\npub static ALL: &[Variant] = &[\n{list}];\n"
+    );
+    write("intervals.rs", &(modules + &list))
 }
 
 /// The `source` of a changed server, which takes `Request` and `Response` from the `original` module if they are as
@@ -122,8 +123,8 @@ impl Mutation {
     /// The source with the change applied.
     fn source(&self, name: &str) -> Result<String, String> {
         let Mutation { find, replace, .. } = self;
-        let changed = self.path();
-        let path = Path::new("../..").join(&changed);
+        let changed = self.stage_crate(Path::new(ROOT)).server();
+        let (path, changed) = (Path::new(ROOT).join(&changed), changed.display());
         println_for_cargo(&format!("rerun-if-changed={}", path.display()));
         let source = read(&path)?;
         match source.matches(find).count() {

@@ -1,15 +1,16 @@
 //! An entry of `mutations.toml`. `build.rs` applies it, and `book/pages` shows it.
 
-use serde::Deserialize;
+use std::path::Path;
 
-/// A change to a stage or a solution, and the command that shows its effect.
+use serde::Deserialize;
+use workbench_make::workspace::StageCrate;
+
+/// A change to a stage, and the command that shows its effect.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Mutation {
-    /// The folder of the stage; for a solution, the challenge that it meets.
+    /// The name of the stage.
     pub stage: String,
-    /// The name of the solution, if it is one that is changed.
-    pub solution: Option<String>,
     /// What it does, in a sentence of the book.
     pub says: String,
     /// The lines to replace, which occur in its source exactly once.
@@ -21,11 +22,8 @@ pub struct Mutation {
 }
 
 impl Mutation {
-    /// The file that is changed, from the repository's root.
-    pub fn path(&self) -> String {
-        match &self.solution {
-            Some(name) => format!("book/exercises/src/solutions/{}.rs", name.replace('-', "_")),
-            None => format!("{}/src/lib.rs", self.stage),
-        }
+    /// The crate that is changed, in the repository at `root`.
+    pub fn stage_crate(&self, root: &Path) -> StageCrate {
+        StageCrate::of_tutorial(root, &self.stage)
     }
 }

@@ -6,6 +6,8 @@ use serde_json::value::RawValue;
 
 pub struct Server;
 
+// No `tag = "type"`, unlike the other stages: serde can't read a `RawValue` in a tagged enum.
+// `common` chooses the variant by its `type` either way.
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Request {

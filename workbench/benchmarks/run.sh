@@ -7,7 +7,7 @@ set -eu
 cd "$(dirname "$0")/../.."
 export CARGO_TARGET_DIR=target
 servers="cargo rustc --package benchmark-servers --example servers"
-# Each commit is built as its `make sweep` builds a stage.
+# Each commit is built as its `make sweep SEEDS=10000` builds a stage.
 in_one_piece="--config profile.dev.package.benchmark-servers.codegen-units=1"
 without_assertions="-- -Cdebug-assertions=off -Coverflow-checks=on"
 
@@ -18,6 +18,7 @@ if [ $# -gt 0 ]; then
     mkdir -p "$tree/workbench/benchmarks"
     git archive "$commit" | tar -x -C "$tree"
     cp -Rp workbench/benchmarks/servers "$tree/workbench/benchmarks"
+    [ -d "$tree/book/stages" ] || cp -Rp book/stages "$tree/book"
     git show "$commit:Cargo.toml" | sed 's|^members = \[|&"workbench/benchmarks/servers",|' >"$tree/Cargo.toml"
     flags=
     [ -f "$tree/common/src/disk.rs" ] || flags=--no-default-features

@@ -86,7 +86,7 @@ fn any_scenario_gives_the_same_run_in_the_lab() {
 
 #[test]
 fn every_challenge_opens_in_the_lab() {
-    let root = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+    let root = env!("CARGO_WORKSPACE_DIR");
     for challenge in read_challenges(root.as_ref()).unwrap() {
         let scenario = Experiment::blank(&challenge.flags.parse().unwrap()).scenario();
         assert!(scenario.is_ok(), "{}: {scenario:?}", challenge.name);

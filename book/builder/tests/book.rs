@@ -9,7 +9,7 @@ use book_pages::Book;
 
 use crate::made_up::Repository;
 
-const BOOK: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+const BOOK: &str = concat!(env!("CARGO_WORKSPACE_DIR"), "/book");
 
 /// Links are checked by GitHub's rules, so they work in both places.
 #[test]

@@ -2,6 +2,10 @@
 
 use std::process::ExitCode;
 
+/// Large clusters are simulated faster with it.
+#[global_allocator]
+static ALLOCATOR: workbench::Allocator = workbench::Allocator;
+
 fn main() -> ExitCode {
     workbench::simulate::<elsewhere::Server>()
 }

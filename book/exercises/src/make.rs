@@ -7,7 +7,6 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use common::Mutex;
-use workbench::challenge::read_flags;
 use workbench::cluster::tasks::Program;
 use workbench::judge::check;
 use workbench::options::Options;
@@ -20,13 +19,14 @@ use workbench::simulation::shrink::shrink_briefly;
 use workbench::simulation::sweep::judge_seed;
 use workbench::simulation::{JudgedRun, judge_run, printed_without_verdict, simulate_run};
 use workbench::time::Time;
-use workbench_make::{Goal, Invocation, Variable, shell};
+use workbench_make::workspace::{FlagsFor, StageCrate};
+use workbench_make::{Goal, Invocation, Variable, Workspace, shell};
 
 /// A command such as `make simulate MODULE=broadcast-3b WORKLOAD=broadcast-3c SEED=1`.
 #[derive(Debug, Clone)]
 pub struct Make {
     command: Invocation,
-    own_flags: &'static str,
+    own_flags: String,
     seed: Option<u64>,
     seeds: Option<u64>,
 }
@@ -50,7 +50,7 @@ impl FromStr for Make {
         match (command.goal(), seed, seeds) {
             // Without a seed, each run is different.
             (Goal::Simulate, Some(_), None) | (Goal::Sweep | Goal::Compare, _, Some(_)) => {
-                Ok(Make { command, own_flags: "", seed, seeds })
+                Ok(Make { command, own_flags: String::new(), seed, seeds })
             }
             _ => Err(wrong(
                 "the pages show `simulate` with SEED=, and `sweep` and `compare` with SEEDS=",
@@ -61,8 +61,8 @@ impl FromStr for Make {
 
 impl Make {
     /// The command for a stage whose `Cargo.toml` adds these flags to its challenge.
-    pub fn with_own_flags(self, own_flags: &'static str) -> Make {
-        Make { own_flags, ..self }
+    pub fn with_own_flags(self, own_flags: &str) -> Make {
+        Make { own_flags: own_flags.to_owned(), ..self }
     }
 
     /// The stage that is simulated.
@@ -164,19 +164,29 @@ impl Make {
 
     /// The options of its runs, without their seed.
     pub fn options(&self, stage: &str) -> Options {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+        let workspace = workspace();
         let named = self.command.get(Variable::Challenge);
         let run = self.command.single_run().facing(named.unwrap_or(self.module()));
-        let flags = read_flags(&root, named.unwrap_or(stage), run.draws());
+        let ours = StageCrate::of_tutorial(workspace.root(), named.unwrap_or(stage));
+        let challenge = workspace.canonical_name(&ours.package);
+        let flags = workspace.flags(&challenge, FlagsFor::Workbench { draws: run.draws() });
         let mut flags = flags.unwrap_or_else(|error| panic!("{run}: {error}"));
         if named.is_none() {
-            flags.extend(shell::words(self.own_flags));
+            flags.extend(shell::words(&self.own_flags));
         }
         flags.extend(run.added_flags(&shell::words(run.get_or(Variable::Flags, ""))));
         let options = Options::parse(flags.iter().map(String::as_str));
         let options = options.unwrap_or_else(|error| panic!("{run}: {error}"));
         Options { reproduce_with: Some(run.to_string()), ..options }
     }
+}
+
+/// The stages, challenges and solutions of this repository.
+///
+/// Panics if they cannot be read: this is for tests.
+pub fn workspace() -> Workspace {
+    let root = Path::new(env!("CARGO_WORKSPACE_DIR"));
+    Workspace::read(root).unwrap_or_else(|error| panic!("{error}"))
 }
 
 /// Removes the messages that set up the cluster: they come before the clock starts.

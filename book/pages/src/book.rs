@@ -9,7 +9,7 @@ use crate::page::{self, Fault, Mark, marks};
 use crate::repository::{PAGES, PICTURES, Repository};
 use crate::{block, check};
 
-const HOW_TO_ACCEPT: &str = "If this is intended: INSTA_UPDATE=always make test";
+const HOW_TO_ACCEPT: &str = "If this is intended: INSTA_UPDATE=always make test-all";
 
 /// The pages of a repository. An error lists all that is wrong, each with its page and line.
 pub struct Book {
@@ -21,7 +21,7 @@ impl Book {
     /// The book of this repository. It accepts changes if `INSTA_UPDATE` is `always`, as snapshots do.
     pub fn here() -> Book {
         let accepts = std::env::var("INSTA_UPDATE").is_ok_and(|update| update == "always");
-        Book::of(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../.."), accepts)
+        Book::of(Path::new(env!("CARGO_WORKSPACE_DIR")), accepts)
     }
 
     /// The book of the repository at `root`. If it `accepts`, an outdated block is replaced, and is not an error.

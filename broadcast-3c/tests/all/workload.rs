@@ -9,8 +9,8 @@ fn stage() -> Stage {
     Stage::named(env!("CARGO_PKG_NAME"))
 }
 
-/// A try dropped just before the heal times out after 1 s, and is retried at most 1 s later. The rest
-/// is a margin for slower networks.
+/// An attempt dropped just before the heal times out after 1 s, and is retried at most 1 s later.
+/// The rest is a margin for slower networks.
 const CONVERGED: Duration = Duration::from_millis(3500);
 
 #[track_caller]

@@ -1,4 +1,4 @@
-//! A right server for each challenge.
+//! The server of each stage.
 
 #[path = "../../../broadcast-3a/src/lib.rs"]
 pub mod broadcast_3a;
@@ -6,42 +6,31 @@ pub mod broadcast_3a;
 pub mod broadcast_3b;
 #[path = "../../../broadcast-3c/src/lib.rs"]
 pub mod broadcast_3c;
-#[rustfmt::skip]
-#[path = "../../../book/exercises/src/solutions/my_broadcast_3d.rs"]
+#[path = "../../../book/stages/broadcast-3d/src/lib.rs"]
 pub mod broadcast_3d;
-#[rustfmt::skip]
-#[path = "../../../book/exercises/src/solutions/my_broadcast_3e.rs"]
+#[path = "../../../book/stages/broadcast-3e/src/lib.rs"]
 pub mod broadcast_3e;
 #[cfg(feature = "disk")]
-#[rustfmt::skip]
-#[path = "../../../book/exercises/src/solutions/my_broadcast_restart.rs"]
+#[path = "../../../book/stages/broadcast-restart/src/lib.rs"]
 pub mod broadcast_restart;
-#[rustfmt::skip]
-#[path = "../../../book/exercises/src/solutions/my_counter.rs"]
+#[path = "../../../book/stages/counter/src/lib.rs"]
 pub mod counter;
 #[path = "../../../echo/src/lib.rs"]
 pub mod echo;
 #[cfg(feature = "disk")]
-#[rustfmt::skip]
-#[path = "../../../book/exercises/src/solutions/my_ids_restart.rs"]
+#[path = "../../../book/stages/ids-restart/src/lib.rs"]
 pub mod ids_restart;
-#[rustfmt::skip]
-#[path = "../../../book/exercises/src/solutions/my_log_5a.rs"]
+#[path = "../../../book/stages/kafka-5a/src/lib.rs"]
 pub mod kafka_5a;
-#[rustfmt::skip]
-#[path = "../../../book/exercises/src/solutions/my_log_5b.rs"]
+#[path = "../../../book/stages/kafka-5b/src/lib.rs"]
 pub mod kafka_5b;
-#[rustfmt::skip]
-#[path = "../../../book/exercises/src/solutions/my_log_5c.rs"]
+#[path = "../../../book/stages/kafka-5c/src/lib.rs"]
 pub mod kafka_5c;
-#[rustfmt::skip]
-#[path = "../../../book/exercises/src/solutions/my_txn_6a.rs"]
+#[path = "../../../book/stages/txn-6a/src/lib.rs"]
 pub mod txn_6a;
-#[rustfmt::skip]
-#[path = "../../../book/exercises/src/solutions/my_txn_6b.rs"]
+#[path = "../../../book/stages/txn-6b/src/lib.rs"]
 pub mod txn_6b;
-#[rustfmt::skip]
-#[path = "../../../book/exercises/src/solutions/my_txn_6c.rs"]
+#[path = "../../../book/stages/txn-6c/src/lib.rs"]
 pub mod txn_6c;
 #[path = "../../../unique-ids/src/lib.rs"]
 pub mod unique_ids;

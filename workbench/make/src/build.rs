@@ -11,7 +11,8 @@ const SIMULATOR: [&str; 3] = ["workbench-world", "workbench-runner", "common"];
 /// What the name of a stage's simulation begins with.
 pub const SIMULATION_PREFIX: &str = "simulate-";
 
-/// The name of the example that simulates a stage, and of its program.
+/// The name of the example that simulates a stage, and of its program. Here, as in [`Build`], a stage
+/// has the name of its package.
 pub fn simulation_of(stage: &str) -> String {
     format!("{SIMULATION_PREFIX}{stage}")
 }
@@ -23,7 +24,7 @@ const WITHOUT_ASSERTIONS: [&str; 2] = ["-Cdebug-assertions=off", "-Coverflow-che
 /// How much the build of a simulation optimises.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Profile {
-    /// Cargo's profile `dev`, which the tests use, too.
+    /// Cargo's profile `dev`: for tests, single runs, shrinking, `make watch` and everyday sweeps.
     Dev,
     /// As `Dev`, with the stage compiled in one piece: that takes seconds longer, and every run is faster.
     Sweep,

@@ -2,8 +2,10 @@
 //!
 //! ```text
 //! workbench-make GOAL 'ALL GOALS' 'NAMES OF TYPED VARIABLES' FOLDER_OF_THE_CALLER [WORDS OF FLAGS=]…
-//! workbench-make --exclusions     cargo's flags that leave out the stages of your own
-//! workbench-make --last-stage     the name of the tutorial's last stage
+//! workbench-make --exclusions      cargo's flags that leave out the stages of your own
+//! workbench-make --stage-packages  cargo's flags that select the tutorial's stages
+//! workbench-make --package STAGE   the name of that stage's package
+//! workbench-make --last-stage      the name of the tutorial's last stage
 //! ```
 
 use std::env;
@@ -30,6 +32,15 @@ fn follow_arguments() -> Result<LastStep, MakeError> {
         [flag] if flag == "--exclusions" => Ok(LastStep::Print(
             workspace.own_stages().iter().map(|stage| format!("--exclude {stage}\n")).collect(),
         )),
+        [flag] if flag == "--stage-packages" => {
+            let stages = workspace.stages().into_iter().filter(|stage| workspace.is_listed(stage));
+            let packages = stages.map(|stage| workspace.stage_crate(stage).package);
+            Ok(LastStep::Print(packages.map(|name| format!("--package {name}\n")).collect()))
+        }
+        [flag, stage] if flag == "--package" => {
+            let stage = workspace.canonical_name(stage.trim_end_matches('/'));
+            Ok(LastStep::Print(workspace.stage_crate(&stage).package))
+        }
         [flag] if flag == "--last-stage" => {
             Ok(LastStep::Print(workspace.last_stage().unwrap_or_default().to_owned()))
         }

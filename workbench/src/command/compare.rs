@@ -8,6 +8,7 @@ use clap::Args;
 use indicatif::ProgressBar;
 use runner::console::{print_stderr, progress_bar};
 use workbench_make::build::SIMULATION_PREFIX;
+use workbench_make::{Invocation, Variable};
 use world::error::Error;
 use world::numbers::whole;
 
@@ -60,8 +61,8 @@ impl CompareArguments {
         let count = seeds.end - seeds.start;
         let bar =
             progress_bar(Some(2 * count), "{wide_bar} {pos} of {len} runs, {eta} left, {msg}");
-        let from = self.sweep(&self.from, count, &bar).await?;
-        let stages = [from, self.sweep(&self.to, count, &bar).await?];
+        let from = self.sweep(0, &self.from, count, &bar).await?;
+        let stages = [from, self.sweep(1, &self.to, count, &bar).await?];
         bar.finish_and_clear();
         let [from, to] = [(0, &self.from), (1, &self.to)]
             .map(|(place, program)| move |seed| self.reproduce(place, program, seed));
@@ -71,11 +72,14 @@ impl CompareArguments {
     /// How the runs of a stage end.
     async fn sweep(
         &self,
+        index: usize,
         program: &Path,
         count: u64,
         bar: &ProgressBar,
     ) -> Result<ComparedStage, Error> {
-        let name = stage_name(program);
+        let command = self.reproduce_with.get(index).and_then(|text| Invocation::read(text));
+        let named = command.as_ref().and_then(|command| command.get(Variable::Stage));
+        let name = named.map_or_else(|| stage_name(program), str::to_owned);
         bar.set_message(name.clone());
         let simulation = StageProgram { stage: name.clone(), simulate: program.to_owned() };
         let mut outcomes = vec![];

@@ -21,10 +21,10 @@ pub struct NewArguments {
 #[derive(Args)]
 #[group(required = true, multiple = true)]
 struct Origin {
-    /// The stage to copy; without it, the new one starts from scratch
+    /// The stage or the solution to copy; without it, the new one starts from scratch
     #[arg(long, value_name = "STAGE")]
     from: Option<String>,
-    /// The challenge to face; without it, that of the stage that is copied
+    /// The challenge to face; without it, that of what is copied
     #[arg(long, visible_alias = "challenge", value_name = "CHALLENGE")]
     workload: Option<String>,
 }

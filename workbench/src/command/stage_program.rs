@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use tokio::process::Command;
 use workbench_make::build::{Build, Profile, simulation_of};
+use workbench_make::workspace::StageCrate;
 use world::error::{Error, WRONG_ARGUMENTS};
 
 use super::child::{self, Finished};
@@ -13,6 +14,11 @@ use crate::output::seed_outcome::SeedOutcome;
 
 /// The folder in which cargo puts examples, unless its settings name another.
 pub const EXAMPLES: &str = "target/debug/examples";
+
+/// The crate of a stage of the workspace in the current folder.
+pub fn stage_crate(stage: &str) -> StageCrate {
+    StageCrate::find(Path::new(""), stage)
+}
 
 /// A stage, and the program that simulates it.
 #[derive(Debug, Clone)]
@@ -26,7 +32,7 @@ pub struct StageProgram {
 impl StageProgram {
     /// That of the stage. Without a program, it is the one that cargo builds in its usual folder.
     pub fn of(stage: String, simulate: Option<PathBuf>) -> StageProgram {
-        let usual = || Path::new(EXAMPLES).join(simulation_of(&stage));
+        let usual = || Path::new(EXAMPLES).join(simulation_of(&stage_crate(&stage).package));
         let simulate = simulate.unwrap_or_else(usual);
         StageProgram { stage, simulate }
     }
@@ -34,7 +40,7 @@ impl StageProgram {
     /// Builds the program. What cargo says has colours if what is printed here may have some.
     pub async fn build(&self) -> Result<Finished, Error> {
         let colour = if has_colour() { "always" } else { "never" };
-        let build = Build::simulation(&self.stage, Profile::Dev);
+        let build = Build::simulation(&stage_crate(&self.stage).package, Profile::Dev);
         child::run(&mut build.command(&["--quiet", "--color", colour]).into()).await
     }
 

@@ -1,14 +1,15 @@
 //! For the tests of a stage: runs of its challenge in virtual time.
 
-use std::fmt;
 use std::ops::Deref;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::{env, fmt};
 
 use common::Handler;
 use runner::cluster::tasks::Program;
+use workbench_make::Workspace;
 use world::plan::scenario::ScenarioFile;
 
-use crate::challenge::{Challenge, challenges_file, read_challenges};
+use crate::challenge::{Challenge, challenges_file};
 use crate::options::Options;
 use crate::simulation::{JudgedRun, judge_run};
 
@@ -27,8 +28,7 @@ impl Stage {
     ///
     /// Panics if it has none: this is for tests.
     pub fn named(name: &str) -> Stage {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the workspace's folder");
-        Stage::find(root, name).unwrap_or_else(|why| {
+        Stage::find(&workspace_root(), name).unwrap_or_else(|why| {
             panic!("{why}. In a project of its own: Stage::with_flags(\"{name}\", \"-w …\")")
         })
     }
@@ -39,15 +39,17 @@ impl Stage {
     }
 
     fn find(root: &Path, name: &str) -> Result<Stage, String> {
-        let challenges = read_challenges(root).map_err(|error| error.to_string())?;
-        let challenge = challenges.into_iter().find(|challenge| challenge.name == name);
-        let Challenge { name, flags, .. } = challenge.ok_or_else(|| {
+        let workspace = Workspace::read(root).map_err(|error| error.to_string())?;
+        let challenges = workspace.challenges().map_err(|error| error.to_string())?;
+        let listed = workspace.canonical_name(name);
+        let challenge = challenges.into_iter().find(|challenge| challenge.name == listed);
+        let Challenge { flags, .. } = challenge.ok_or_else(|| {
             format!(
                 "no line `{name} = …` in {}, and no `flags` in {name}/Cargo.toml",
                 challenges_file(root).display()
             )
         })?;
-        Ok(Stage { name, flags })
+        Ok(Stage { name: name.to_owned(), flags })
     }
 
     /// Simulates a cluster of servers of type `H` with these flags, which need not be the stage's.
@@ -72,6 +74,16 @@ impl Stage {
             format!("make simulate MODULE={} SCENARIO=… with this file:\n\n{text}", self.name);
         simulated::<H>(&options, options.seed_or_random(), command)
     }
+}
+
+/// The clone in which the tests run. It is found at run time, because cargo does not rebuild a clone
+/// that was copied or renamed. Outside any clone, it is the one that this crate was built from.
+fn workspace_root() -> PathBuf {
+    let package = env::var_os("CARGO_MANIFEST_DIR").map(PathBuf::from);
+    let start = package.or_else(|| env::current_dir().ok()).unwrap_or_default();
+    let clone = start.ancestors().find(|folder| challenges_file(folder).is_file());
+    let built_in = Path::new(env!("CARGO_MANIFEST_DIR")).parent();
+    clone.or(built_in).expect("the workspace's folder").to_owned()
 }
 
 fn simulated<H: Handler>(options: &Options, seed: u64, command: String) -> Simulated {
@@ -105,6 +117,13 @@ impl fmt::Display for Simulated {
 #[cfg(test)]
 mod tests {
     use super::Stage;
+
+    #[test]
+    fn a_stage_of_the_book_is_found_by_the_name_of_its_package() {
+        let stage = Stage::named("stage-kafka-5b");
+        assert!(stage.flags.starts_with("-w kafka --node-count 2 "), "{}", stage.flags);
+        assert_eq!(stage.name, "stage-kafka-5b", "its example is named after that");
+    }
 
     #[test]
     #[should_panic(expected = "Cargo.toml. In a project of its own: Stage::with_flags(\"mine\", ")]

@@ -196,7 +196,7 @@ impl Asked {
 }
 
 fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
+    Path::new(env!("CARGO_WORKSPACE_DIR")).to_owned()
 }
 
 /// What made a run invalid: of the workload's own checks, what they found; of the others, their names.

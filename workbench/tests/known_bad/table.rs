@@ -35,7 +35,7 @@ use crate::known_bad::transactions::versions::*;
 /// Of so many seeds the table speaks.
 const SEEDS: u64 = 20;
 
-/// With so many runs as the table says, `make test` is content.
+/// With so many runs as the table says, a test is content.
 const ENOUGH: u64 = 2;
 
 // What results tell, by name.

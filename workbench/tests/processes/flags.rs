@@ -92,7 +92,7 @@ fn what_only_simulated_stages_have_is_called_so() {
     let folder = tempfile::tempdir().expect("a folder");
     for (root, typed) in [
         (folder.path(), "cargo run --example simulate-my-stage -- sweep -w echo"),
-        (Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("a root"), "make sweep MODULE="),
+        (Path::new(env!("CARGO_WORKSPACE_DIR")), "make sweep MODULE="),
     ] {
         let mut command = command::workbench();
         let output = command.args(["sweep", "--seeds", "5"]).current_dir(root).output();

@@ -166,7 +166,7 @@ fn a_lost_value_of_the_first_version_is_explained() {
     for expected in [
         "Values          110: 94 stable",
         "Why value 17 was lost",
-        "dropped at 2.635 s by the partition n2 |",
+        "dropped at 2.635 s by the partition\n    n2 | n0 n1 n3 n4;",
         "Partitions      0.000 s to 17.507 s, one: n2 | n0 n1 n3 n4",
     ] {
         assert!(words.contains(expected), "{expected}: {words}");

@@ -30,7 +30,7 @@ pub fn plural(noun: &str) -> String {
 const LINE_WIDTH: usize = 80;
 
 /// Wraps `words` into lines, each with its line end. The first line begins with `first`, the others with
-/// `rest`. Only a word that is longer than a line is broken.
+/// `rest`. Only a word or a partition that is longer than a line is broken.
 pub fn wrap(first: &str, rest: &str, words: &str) -> String {
     wrap_to(LINE_WIDTH, first, rest, words)
 }
@@ -40,7 +40,8 @@ pub fn wrap_to(width: usize, first: &str, rest: &str, words: &str) -> String {
     let mut text = String::new();
     let mut line = first.to_owned();
     let mut end_line = |line: &mut String| text += &(std::mem::replace(line, rest.into()) + "\n");
-    for (index, word) in words.split(' ').enumerate() {
+    let room = width.saturating_sub(rest.chars().count());
+    for (index, word) in unbreakable_parts(words, room).into_iter().enumerate() {
         let is_full = line.chars().count() + 1 + word.chars().count() > width;
         if index > 0 && is_full && !line.trim().is_empty() {
             end_line(&mut line);
@@ -56,6 +57,36 @@ pub fn wrap_to(width: usize, first: &str, rest: &str, words: &str) -> String {
     }
     end_line(&mut line);
     text
+}
+
+/// The words of a text. A partition such as `n2 | n0 n1` counts as one, if it is at most `room` long.
+fn unbreakable_parts(text: &str, room: usize) -> Vec<&str> {
+    let mut parts = vec![];
+    let mut rest = Some(text);
+    while let Some(text) = rest {
+        let word = text.find(' ').unwrap_or(text.len());
+        let end = partition_length(text).filter(|length| *length <= room).unwrap_or(word);
+        parts.push(&text[..end]);
+        rest = text.get(end + 1..);
+    }
+    parts
+}
+
+/// The length of the partition with which a text starts, with any punctuation after it.
+fn partition_length(text: &str) -> Option<usize> {
+    let mut length = 0;
+    for word in text.split(' ') {
+        let name = word.trim_end_matches([',', ';', ':', '.', ')']);
+        let is_node = name.strip_prefix('n').is_some_and(|number| number.parse::<u32>().is_ok());
+        if !is_node && word != "|" {
+            break;
+        }
+        length += usize::from(length > 0) + word.len();
+        if name != word {
+            break;
+        }
+    }
+    text[..length].contains('|').then_some(length)
 }
 
 /// Escapes invisible characters, except line ends and tabs.
@@ -213,6 +244,13 @@ mod tests {
         let long = "x".repeat(100);
         let expected = format!("    {}\nb {} y\n", &long[..76], &long[76..]);
         assert_eq!(wrap("  ", "b ", &format!("  {long} y")), expected);
+    }
+
+    #[test]
+    fn a_partition_is_wrapped_only_if_it_is_longer_than_a_line() {
+        let text = "dropped by n2 | n0 n1; n0 waits";
+        assert_eq!(wrap_to(16, "", "", text), "dropped by\nn2 | n0 n1; n0\nwaits\n");
+        assert_eq!(wrap_to(7, "", "", "n2 | n0 n1 n3"), "n2 | n0\nn1 n3\n");
     }
 
     #[test]

@@ -88,7 +88,8 @@ fn python(node: &str, lines: &str) -> Option<Vec<Json>> {
     use std::io::Write;
     use std::process::{Command, Stdio};
 
-    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("nodes").join(node);
+    let path =
+        std::path::Path::new(env!("CARGO_WORKSPACE_DIR")).join("book/exercises/nodes").join(node);
     let python =
         Command::new("python3").arg(path).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
     let Ok(mut python) = python else {

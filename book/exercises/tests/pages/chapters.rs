@@ -1,12 +1,12 @@
 //! What the chapters before and after the stages show: runs, and the four shapes of a partition.
 
+use exercises::servers;
 use exercises::shapes;
 use workbench::record::journal::Fate;
 use workbench::report::message_window::{Message, Window};
 use workbench::report::replay::trace;
 use workbench::time::Time;
 
-use crate::runs::stage;
 use crate::{keep, make};
 
 /// The runs: the name of each output, and the command that prints it.
@@ -28,14 +28,14 @@ const START: &str = "make simulate MODULE=broadcast-3c SEED=866 FLAGS=\"--latenc
 fn the_runs_in_the_chapters_print_what_they_show() {
     for (name, command) in RUNS {
         let make = make(command);
-        keep(&format!("{name}.txt"), &make.prints(&stage(make.module()), make.module()));
+        keep(&format!("{name}.txt"), &make.prints(&servers::named(make.module()), make.module()));
     }
 }
 
 #[test]
 fn the_captions_of_the_first_page_are_true() {
     let make = make(START);
-    let run = make.judged(&stage(make.module()), make.module());
+    let run = make.judged(&servers::named(make.module()), make.module());
     let at = Time::from_millis;
     let message_window = run.window(Window { from: at(0), to: at(4000) });
     keep("start.trace.json", &trace(&message_window));

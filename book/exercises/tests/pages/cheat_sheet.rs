@@ -7,9 +7,9 @@ use crate::keep;
 
 #[test]
 fn the_cheat_sheet_has_every_command() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    let root = Path::new(env!("CARGO_WORKSPACE_DIR"));
     let mut make = Command::new("make");
-    // `make test` hands its own flags down, and a make within a make names its folder.
+    // `make test-all` hands its own flags down, and a make within a make names its folder.
     for variable in ["MAKEFLAGS", "MFLAGS", "MAKELEVEL"] {
         make.env_remove(variable);
     }

@@ -1,18 +1,20 @@
 //! Every simulation that a page tells the reader to run is run by a test, and every output is made by one.
 
 use book_pages::Book;
-use exercises::{mutations, solutions};
+use exercises::mutations;
 
 use crate::pictures::PICTURED;
 use crate::runs::{COMPARISONS, RUNS};
 use crate::small_runs::{SCENARIOS, SHRUNK};
-use crate::{chapters, sources};
+use crate::{chapters, solutions, sources};
 
-/// Commands that no test of the pages runs: the help, a stage that is a plain copy, a run of which only the
-/// history matters, and a sweep that takes too long for a test.
-const NOT_RUN: [&str; 4] = [
+/// Commands that no test of the pages runs: the help, runs of a reader's own stages, and a sweep
+/// that takes too long for a test.
+const NOT_RUN: [&str; 6] = [
     "make simulate MODULE=echo FLAGS=--help",
     "make simulate MODULE=my-stage SEED=1",
+    "make simulate MODULE=my-tree SEED=1",
+    "make simulate MODULE=my-broadcast-3e SEED=1",
     "make simulate MODULE=my-txn-6b SCENARIO=same-key.toml",
     "make sweep MODULE=broadcast-3c SEEDS=100000 DRAW=no FLAGS=\"--loss 0.2 --duplicate 0.2 --latency 50 \
      --latency-dist exponential\"",
@@ -22,7 +24,7 @@ const NOT_RUN: [&str; 4] = [
 fn every_simulation_on_a_page_is_run_by_a_test() {
     let mut known: Vec<&str> = RUNS.iter().map(|(_, command)| *command).collect();
     known.extend(COMPARISONS.iter().map(|(_, _, command)| *command));
-    known.extend(crate::solutions::COMPARISONS.iter().map(|(_, command)| *command));
+    known.extend(solutions::COMPARISONS.iter().map(|(_, command)| *command));
     known.extend(PICTURED);
     known.extend(SHRUNK);
     known.extend(crate::crashes::COMMANDS);
@@ -30,7 +32,7 @@ fn every_simulation_on_a_page_is_run_by_a_test() {
     known.extend(chapters::RUNS.iter().map(|(_, command)| *command));
     known.extend(NOT_RUN);
     known.extend(mutations::ALL.iter().map(|mutation| mutation.run));
-    known.extend(solutions::ALL.iter().flat_map(|solution| solution.runs).map(|run| run.1));
+    known.extend(solutions::RUNS.iter().map(|(_, command)| *command));
     let goals = ["make simulate ", "make sweep ", "make compare ", "make shrink "];
     let mut unknown = vec![];
     let book = Book::here();
@@ -54,7 +56,7 @@ fn every_output_on_a_page_is_named_by_a_test() {
     for mutation in mutations::ALL {
         names.remove(&format!("mutation-{}.txt", mutation.name));
     }
-    for (name, _) in solutions::ALL.iter().flat_map(|solution| solution.runs) {
+    for (name, _) in solutions::RUNS {
         names.remove(&format!("solution-{name}.txt"));
     }
     let is_named = |name: &str| tests.contains(&format!("\"{name}\","));

@@ -1,10 +1,9 @@
 //! What the pages on crashes and pauses show.
 
-use exercises::solutions;
+use exercises::servers::{self, STAGES};
 use workbench::cluster::tasks::Program;
 use workbench::simulation::sweep::judge_seed;
 
-use crate::runs::stage;
 use crate::small_runs::{diagram_of_all, run, shrunk};
 use crate::{keep, make};
 
@@ -21,30 +20,25 @@ const FAULTS: [&str; 5] = ["loss", "duplicate", "partition", "pause", "kill"];
 
 #[test]
 fn the_stages_forget_as_the_pages_show() {
-    keep("turn-ids-restart.txt", &shrunk(&stage("unique-ids"), SHRINK_IDS).2);
-    let run = run(stage("broadcast-3c"), include_str!("small_runs/forgotten.toml"));
+    keep("turn-ids-restart.txt", &shrunk(&servers::named("unique-ids"), SHRINK_IDS).2);
+    let run = run(servers::named("broadcast-3c"), include_str!("small_runs/forgotten.toml"));
     keep("forgotten.svg", &diagram_of_all(&run));
     keep("scenario-forgotten.txt", run.explanation().in_words(&[]).trim_start());
 }
 
 #[test]
 fn each_fault_breaks_the_stages_that_the_table_says() {
-    let mut table = format!("{:20}  {}\n", "", FAULTS.join("  "));
-    for name in ["echo", "unique-ids", "broadcast-3a", "broadcast-3b", "broadcast-3c"] {
-        table += &row(name, name, &stage(name));
-    }
-    for solution in solutions::ALL {
-        if solution.name.starts_with("my-") && solution.name != "my-tree" {
-            table += &row(solution.name, solution.from, &(solution.program)());
-        }
+    let mut table = format!("{:17}  {}\n", "", FAULTS.join("  "));
+    for (name, program) in STAGES {
+        table += &row(name, &program());
     }
     keep("what-breaks.txt", &table);
 }
 
-/// How many runs of a server in its challenge fail with each fault.
-fn row(name: &str, challenge: &str, program: &Program) -> String {
+/// How many runs of a stage in its challenge fail with each fault.
+fn row(name: &str, program: &Program) -> String {
     let cell = |fault: &str| {
-        let options = make(&CELL.replace("kill", fault)).options(challenge);
+        let options = make(&CELL.replace("kill", fault)).options(name);
         let failures = (1..=10).filter_map(|seed| judge_seed(program, &options, seed).failure);
         let failed = match failures.count() {
             0 => "·".to_owned(),
@@ -52,5 +46,5 @@ fn row(name: &str, challenge: &str, program: &Program) -> String {
         };
         format!("{failed:>width$}", width = fault.len())
     };
-    format!("{name:20}  {}\n", FAULTS.map(cell).join("  "))
+    format!("{name:17}  {}\n", FAULTS.map(cell).join("  "))
 }

@@ -1,7 +1,7 @@
 //! The page about the lab: the runs of the lab in it, and the solutions of its exercises.
 
 use exercises::mutations::txn_last_arrival;
-use exercises::solutions::{lossy_counter, my_txn_6b};
+use exercises::solutions::wrong::lossy_counter;
 use serde_json::{Value as Json, json};
 use workbench::Stage;
 use workbench::cluster::tasks::Program;
@@ -101,7 +101,7 @@ fn writes_that_cross_make_nodes_disagree() {
     let write = |at, node, value| ask(at, node, "txn", json!([["w", 0, value]]));
     let crossing = experiment("txn-6b", &[write(0.0, "n0", 1), write(0.025, "n1", 2)]);
     keep("lab-6b.txt", &why(&run::<txn_last_arrival::Server>(&crossing)));
-    assert_eq!(run::<my_txn_6b::Server>(&crossing)["verdict"]["kind"], "valid");
+    assert_eq!(run::<stage_txn_6b::Server>(&crossing)["verdict"]["kind"], "valid");
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Recreates the outputs, pictures and replays on the pages, and compares.
 //!
-//! `INSTA_UPDATE=always make test` accepts changes, as it does for the stages' snapshots.
+//! `INSTA_UPDATE=always make test-all` accepts changes, as it does for the stages' snapshots.
 
 mod by_hand;
 mod chapters;
@@ -55,7 +55,7 @@ fn page(name: &str) -> String {
 
 /// The text of a Rust file, or of all in a folder. The path starts at this crate.
 fn sources(path: impl AsRef<Path>) -> String {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(path);
+    let path = Path::new(env!("CARGO_WORKSPACE_DIR")).join("book/exercises").join(path);
     if path.extension() == Some("rs".as_ref()) {
         return fs::read_to_string(path).unwrap_or_default();
     }

@@ -18,8 +18,8 @@ fn unique_ids_mutations_print_what_the_book_shows() {
 }
 
 #[test]
-fn mutations_of_solutions_print_what_the_book_shows() {
-    run(is_of_solution);
+fn mutations_of_logs_and_transactions_print_what_the_book_shows() {
+    run(is_log_or_txn);
 }
 
 #[test]
@@ -29,11 +29,10 @@ fn mutations_that_restarts_break_print_what_the_book_shows() {
 
 #[test]
 fn all_other_mutations_print_what_the_book_shows() {
-    run(|name| !name.starts_with("ids-") && !name.starts_with("restart-") && !is_of_solution(name));
+    run(|name| !name.starts_with("ids-") && !name.starts_with("restart-") && !is_log_or_txn(name));
 }
 
-/// Whether a mutation changes a solution, not a stage.
-fn is_of_solution(name: &str) -> bool {
+fn is_log_or_txn(name: &str) -> bool {
     name.starts_with("log-") || name.starts_with("txn-")
 }
 

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use exercises::servers;
 use exercises::{film, mutations};
 use workbench::record::journal::Fate;
 use workbench::report::diagram::diagram;
@@ -9,7 +10,6 @@ use workbench::report::message_window::{Message, MessageWindow};
 use workbench::report::replay::trace;
 use workbench::time::Time;
 
-use crate::runs::stage;
 use crate::{keep, make};
 
 /// The commands whose runs are pictured.
@@ -31,7 +31,7 @@ const STAIRCASE: &str =
 /// The window of the run of `command`, in milliseconds.
 fn message_window(command: &str, window: Range<i64>) -> MessageWindow {
     let make = make(command);
-    make.window(&stage(make.module()), make.module(), window.start, window.end)
+    make.window(&servers::named(make.module()), make.module(), window.start, window.end)
 }
 
 /// When node `src` sent value 0 to node `dest`, in milliseconds. The captions repeat these times.

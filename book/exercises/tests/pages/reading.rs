@@ -1,5 +1,6 @@
 //! What "Reading a run" shows: parts of the files of one run.
 
+use exercises::servers;
 use workbench::output::history::write_text;
 use workbench::record::journal::JournalLine;
 use workbench::report::diagram::diagram;
@@ -8,13 +9,12 @@ use workbench::report::replay::trace;
 use workbench::simulation::JudgedRun;
 use workbench::time::Time;
 
-use crate::runs::stage;
 use crate::{keep, make};
 
 fn run() -> JudgedRun {
     let command = "make simulate MODULE=broadcast-3b WORKLOAD=broadcast-3c SEED=1";
     let make = make(command);
-    make.judged(&stage(make.module()), make.module())
+    make.judged(&servers::named(make.module()), make.module())
 }
 
 #[test]

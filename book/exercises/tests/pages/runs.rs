@@ -1,6 +1,6 @@
 //! The runs of the stages that the pages show.
 
-use workbench::cluster::tasks::Program;
+use exercises::servers;
 
 use crate::{keep, make};
 
@@ -51,25 +51,11 @@ pub const COMPARISONS: [(&str, &str, &str); 3] = [
     ),
 ];
 
-/// The server of a stage of the workspace.
-///
-/// Panics if there is no such stage.
-pub fn stage(name: &str) -> Program {
-    match name {
-        "echo" => Program::of::<echo::Server>(),
-        "unique-ids" => Program::of::<unique_ids::Server>(),
-        "broadcast-3a" => Program::of::<broadcast_3a::Server>(),
-        "broadcast-3b" => Program::of::<broadcast_3b::Server>(),
-        "broadcast-3c" => Program::of::<broadcast_3c::Server>(),
-        other => panic!("there is no stage {other}"),
-    }
-}
-
 #[test]
 fn the_stages_print_what_the_pages_show() {
     for (name, command) in RUNS {
         let make = make(command);
-        let printed = make.prints(&stage(make.module()), make.module());
+        let printed = make.prints(&servers::named(make.module()), make.module());
         keep(&format!("{name}.txt"), &printed);
     }
 }
@@ -78,7 +64,8 @@ fn the_stages_print_what_the_pages_show() {
 fn what_a_stage_buys_and_costs() {
     for (name, before, command) in COMPARISONS {
         let make = make(command);
-        let printed = make.compares((before, &stage(before)), &stage(make.module()));
+        let printed =
+            make.compares((before, &servers::named(before)), &servers::named(make.module()));
         keep(&format!("{name}.txt"), &printed);
     }
 }
@@ -86,7 +73,7 @@ fn what_a_stage_buys_and_costs() {
 #[test]
 fn a_run_of_3c_sends_40_messages_per_value_and_one_more_per_drop() {
     let make = make("make simulate MODULE=broadcast-3c SEED=1");
-    let run = make.judged(&stage(make.module()), make.module());
+    let run = make.judged(&servers::named(make.module()), make.module());
     let dropped = run.journal.lines().filter(|line| line.contains("\"dropped\"")).count() as u64;
     let values = run.recording.propagation.values() as u64;
     assert_eq!(run.recording.traffic.servers.sent, 40 * values + dropped);

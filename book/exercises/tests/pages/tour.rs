@@ -9,8 +9,8 @@ fn every_command_of_the_tour_is_run_by_a_test() {
     let mut known = vec![
         SHRINK_3B,
         "make run MODULE=broadcast-3c SEED=1",
-        "make new MODULE=my-fix FROM=broadcast-3b",
-        "make watch MODULE=my-fix WORKLOAD=broadcast-3c",
+        "make new MODULE=my-fix FROM=broadcast-3b WORKLOAD=broadcast-3c",
+        "make watch MODULE=my-fix",
     ];
     known.extend(RUNS.iter().map(|(_, command)| *command));
     let page = page("tour");
@@ -26,9 +26,10 @@ fn what_the_tour_says_of_its_runs_is_true() {
     let page = page("tour");
     for shown in [
         "16 lost",
+        "n2 lacked 84 ",
         "```text\nWhy value 17 was lost\n",
         "n2 acknowledged it",
-        "by the partition n2 |",
+        " n2 | n0 n1 n3 n4; never sent again",
         "Runs            100: 8 valid, 92 invalid\n",
         "Passed          8 runs with the partition shape majorities-ring",
         "seed 13: ",

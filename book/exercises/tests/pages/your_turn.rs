@@ -1,7 +1,8 @@
 //! What readers see in "Your turn": the run that `make watch` shows them before they begin, made as small
 //! as it gets.
 
-use exercises::{mutations, solutions};
+use exercises::mutations;
+use exercises::servers;
 use serde_json::Value as Json;
 use workbench::Stage;
 use workbench::cluster::tasks::Program;
@@ -13,7 +14,6 @@ use workbench::simulation::{JudgedRun, judge_run};
 use workbench::time::Time;
 
 use crate::keep;
-use crate::runs::stage;
 use crate::small_runs::{self, diagram_of_all, shrunk};
 
 /// The smallest run of `program` that fails in the challenge of that name as its first one does, and what
@@ -41,14 +41,14 @@ fn forgetting_fails_as_the_chapter_on_3a_shows() {
 
 #[test]
 fn a_stage_that_forwards_nothing_fails_as_the_chapter_on_3b_shows() {
-    let (run, printed) = smallest(&stage("broadcast-3a"), "broadcast-3b");
+    let (run, printed) = smallest(&servers::named("broadcast-3a"), "broadcast-3b");
     keep("turn-3b.txt", &printed);
     keep("turn-3b.svg", &diagram_of_all(&run));
 }
 
 #[test]
 fn a_counter_that_loses_an_update_fails_as_its_chapter_shows() {
-    keep("turn-counter.txt", &smallest(&solutions::named("lossy-counter"), "counter").1);
+    keep("turn-counter.txt", &smallest(&servers::named("lossy-counter"), "counter").1);
 }
 
 /// The same with these flags: at the full rate of the logs' challenges, a search takes long.
@@ -63,10 +63,10 @@ fn smallest_log(program: &Program, challenge: &str, flags: &str) -> (JudgedRun, 
 fn logs_fail_as_their_chapters_show() {
     let after = smallest_log(&mutations::named("log-after"), "kafka-5a", "--rate 100");
     keep("turn-5a.txt", &after.1);
-    let lossy = smallest_log(&solutions::named("lossy-log"), "kafka-5b", "--rate 100");
+    let lossy = smallest_log(&servers::named("lossy-log"), "kafka-5b", "--rate 100");
     keep("turn-5b.txt", &lossy.1);
     let flags = "--latency 5 --time-limit 1 --committed-offsets=false";
-    let (run, printed) = smallest_log(&solutions::named("leaderless-log"), "kafka-5c", flags);
+    let (run, printed) = smallest_log(&servers::named("leaderless-log"), "kafka-5c", flags);
     keep("turn-5c.txt", &printed);
     let window = Window { from: Time::from_millis(2), to: Time::from_millis(12) };
     assert!(printed.contains("0.008 s  poll"), "the replay and its captions are about this moment");
@@ -78,7 +78,7 @@ fn transactions_fail_as_their_chapters_show() {
     let command = "make shrink MODULE=my-stage WORKLOAD=txn-6b SEED=7 FLAGS=\"--rate 10\"";
     keep("turn-6b.txt", &shrunk(&mutations::named("txn-one-try"), command).2);
     let command = "make shrink MODULE=my-stage WORKLOAD=txn-6c SEED=2 DRAW=yes";
-    keep("turn-6c.txt", &shrunk(&solutions::named("my-txn-6b"), command).2);
+    keep("turn-6c.txt", &shrunk(&servers::named("txn-6b"), command).2);
 }
 
 /// The chapter on 6b has its readers look at these reads.
@@ -94,7 +94,7 @@ fn after_a_partition_both_nodes_return_the_same_write_unless_the_last_to_arrive_
         });
         replies.collect::<Vec<_>>()
     };
-    assert_eq!(last_reads(solutions::named("my-txn-6b")), [Some(2), Some(2)]);
+    assert_eq!(last_reads(servers::named("txn-6b")), [Some(2), Some(2)]);
     assert_eq!(last_reads(mutations::named("txn-last-arrival")), [Some(2), Some(1)]);
 }
 
@@ -102,7 +102,7 @@ fn after_a_partition_both_nodes_return_the_same_write_unless_the_last_to_arrive_
 #[test]
 fn every_stage_is_written_by_its_readers_first() {
     for page in ["echo", "unique-ids", "broadcast-3a", "broadcast-3b", "broadcast-3c"] {
-        let path = format!("{}/../src/{page}.md", env!("CARGO_MANIFEST_DIR"));
+        let path = format!("{}/book/src/{page}.md", env!("CARGO_WORKSPACE_DIR"));
         let text = std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{path}: {error}"));
         let turn = text.split_once("\n## Your turn\n").map(|(_, turn)| turn);
         let turn = turn.and_then(|turn| turn.split_once("\n## The change\n")).map(|(turn, _)| turn);
@@ -131,7 +131,7 @@ fn told(run: &JudgedRun, nodes: &[&str], partition: usize) -> Vec<i64> {
 #[test]
 fn what_3b_loses_is_what_the_chapter_on_3c_says() {
     let options: Options = Stage::named("broadcast-3c").flags.parse().expect("flags");
-    let run = judge_run(stage("broadcast-3b"), &options, 1).expect("a verdict");
+    let run = judge_run(servers::named("broadcast-3b"), &options, 1).expect("a verdict");
     assert_eq!(told(&run, &["n2"], 0).len(), 14);
     assert_eq!(told(&run, &["n3"], 1), [103, 105]);
     assert_eq!(told(&run, &["n0", "n1", "n2", "n4"], 1).len(), 7);

@@ -1,4 +1,4 @@
-//! `mutation NAME`: a small change to a stage or a solution, and the command that shows its effect.
+//! `mutation NAME`: a small change to a stage, and the command that shows its effect.
 
 use std::collections::BTreeMap;
 
@@ -31,7 +31,7 @@ pub fn mutation(mark: &Mark, repository: &Repository) -> Result<String, String> 
     let changes = diff::changes(&text(old), &text(new));
     Ok(format!(
         "<a id=\"mutation-{name}\"></a>{says} `{}` {}\n{}{}",
-        mutation.path(),
+        mutation.stage_crate(&repository.root).server().display(),
         diff::count(&changes),
         fenced("diff", &changes),
         fenced("sh", &[run]),

@@ -16,6 +16,8 @@ pub fn faults(parts: &[Part], earlier: &str, repository: &Repository) -> Vec<Fau
     let targets: Vec<&str> = phony.unwrap_or_default().split_whitespace().collect();
     let workspace = Workspace::read(&repository.root);
     let stages = workspace.as_ref().map(Workspace::challenge_names).unwrap_or_default();
+    let solutions = workspace.iter().flat_map(Workspace::solutions).flatten();
+    let solutions: BTreeSet<String> = solutions.map(|solution| solution.name).collect();
     let mut own: BTreeSet<String> = earlier.lines().filter_map(new_stage).collect();
 
     let mut faults = Vec::new();
@@ -33,7 +35,12 @@ pub fn faults(parts: &[Part], earlier: &str, repository: &Repository) -> Vec<Fau
         for variable in [Variable::Stage, Variable::Challenge, Variable::From] {
             let Some(value) = command.get(variable) else { continue };
             let is_commit = command.goal() == Goal::BenchSweeps;
-            if !is_commit && !stages.contains(&value) && !own.contains(value) {
+            let is_solution = solutions.contains(value)
+                && matches!(
+                    (command.goal(), variable),
+                    (Goal::New, Variable::From) | (Goal::Diff, _)
+                );
+            if !is_commit && !is_solution && !stages.contains(&value) && !own.contains(value) {
                 let (name, stages) = (variable.name(), stages.join(", "));
                 faults.push((
                     line,

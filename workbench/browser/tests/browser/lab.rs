@@ -228,7 +228,7 @@ async fn the_lab_looks_right_in_every_view(browser: &Browser) -> Result<()> {
 
 async fn the_lab_in_the_book_needs_no_server(browser: &Browser) -> Result<()> {
     let mut page = browser.page(View::DESK).await?;
-    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../book/book/the-lab.html");
+    let file = concat!(env!("CARGO_WORKSPACE_DIR"), "/book/book/the-lab.html");
     page.open_file(file.as_ref(), "").await?;
     shows(&page, ".lab-verdict", "Promise kept").await?;
     choose(&page, "n0 n2 1", "Drop").await?;

@@ -52,18 +52,21 @@ impl Manifest {
         self.add(path, self.0.len(), "\n[dependencies.tokio]\nworkspace = true\n");
     }
 
-    /// Says which challenge the stage faces. False if the manifest has no room for that.
-    pub fn set_challenge(&mut self, challenge: &str) -> bool {
-        let (path, flags) = (format!("{STAGE_TABLE}.flags"), format!("$({challenge})"));
+    /// Says which challenge the stage faces, with `more` flags. False if the manifest has no room for that.
+    pub fn set_challenge(&mut self, challenge: &str, more: &str) -> bool {
+        let path = format!("{STAGE_TABLE}.flags");
+        let flags = format!("$({challenge}) {more}").trim_end().to_owned();
         let comment = challenge_comment(challenge);
         if let Some(old) = self.string(&path) {
             let old = old.split(['(', ')']).nth(1).unwrap_or_default();
             self.0 = self.0.replacen(&challenge_comment(old), &comment, 1);
         }
         self.set(&path, &flags);
-        let table = format!(
-            "\n[{STAGE_TABLE}]\n{comment} More flags may follow the bracket.\nflags = \"{flags}\"\n"
-        );
+        let lines = format!("\n{comment} More flags may follow the bracket.\nflags = \"{flags}\"");
+        if let Some(header) = self.place(STAGE_TABLE) {
+            self.add(&path, header.end, &lines);
+        }
+        let table = format!("\n[{STAGE_TABLE}]{lines}\n");
         if let Some(second_table) = self.0.find("\n\n[") {
             self.add(&path, second_table + 1, &table);
         }

@@ -1,4 +1,4 @@
-//! Creates a stage of your own, as a copy of another or from scratch.
+//! Creates a stage of your own, as a copy of a stage or a solution, or from scratch.
 
 use std::fs;
 use std::io;
@@ -7,23 +7,19 @@ use std::path::{Path, PathBuf};
 use super::manifest::Manifest;
 use super::name::{crate_name, refusal};
 use crate::error::{MakeError, refuse};
-use crate::workspace::{Workspace, challenges_file};
+use crate::workspace::{STARTER, Solution, StageCrate, Workspace, challenges_file};
 
 /// The folders that are copied. A stage's tests and benchmarks are about that stage, not about yours.
 const COPIED_FOLDERS: [&str; 2] = ["src", "examples"];
-
-/// What a stage from scratch is a copy of: a crate of the workspace, so that it is compiled and tested.
-const STARTER: &str = "starter";
-const STARTER_FOLDER: &str = "workbench/templates/starter";
 
 /// A stage that is to be created.
 #[derive(Debug, Clone, Copy)]
 pub struct NewStage<'a> {
     /// Its name, which is also its folder.
     pub name: &'a str,
-    /// The stage to copy. Without one, it starts from scratch.
+    /// The stage or the solution to copy. Without one, it starts from scratch.
     pub from: Option<&'a str>,
-    /// The challenge that it faces.
+    /// The challenge that it faces. The name of a solution stands for the solution's challenge.
     pub challenge: &'a str,
 }
 
@@ -33,24 +29,37 @@ impl NewStage<'_> {
     /// If the name cannot be used, the stage to copy or the challenge does not exist, or a file cannot be
     /// written, it fails and leaves nothing behind.
     pub fn create(&self, workspace: &Workspace) -> Result<String, MakeError> {
-        self.check(workspace)?;
-        self.copy(workspace.root()).inspect_err(|_| {
+        let from = self.from.filter(|from| *from != STARTER);
+        let solution = from.map(|name| workspace.solution(name)).transpose()?.flatten();
+        let (from, challenge) = match &solution {
+            Some(solution) if from == Some(self.challenge) => {
+                (Some(&*solution.name), &*solution.challenge)
+            }
+            Some(solution) => (Some(&*solution.name), self.challenge),
+            None => (from, self.challenge),
+        };
+        let (stage, solution) = (NewStage { from, challenge, ..*self }, solution.as_ref());
+        stage.check(workspace, solution)?;
+        stage.copy(workspace, solution).inspect_err(|_| {
             // A stage is created completely, or not at all.
             let _ = fs::remove_dir_all(workspace.root().join(self.name));
         })?;
-        Ok(self.next_steps(workspace))
+        Ok(stage.next_steps(workspace, solution))
     }
 
-    fn check(&self, workspace: &Workspace) -> Result<(), MakeError> {
+    fn check(&self, workspace: &Workspace, solution: Option<&Solution>) -> Result<(), MakeError> {
         let NewStage { name, from, challenge } = *self;
         if let Some(why) = refusal(name, workspace.root()) {
             return refuse(&format!("a stage cannot be called `{name}`: {why}"));
         }
         let challenges = workspace.challenge_names();
         if challenges.contains(&name) {
-            let file = challenges_file(workspace.root());
-            return refuse(&format!("`{name}` is a line of {} already", file.display()));
+            return refuse(&format!(
+                "`{name}` is a line of {} already: choose another name, such as my-{name}",
+                challenges_file(workspace.root()).display()
+            ));
         }
+        let from = from.filter(|_| solution.is_none());
         for (noun, name, known) in
             [("stage", from, workspace.stages()), ("challenge", Some(challenge), challenges)]
         {
@@ -64,18 +73,23 @@ impl NewStage<'_> {
         Ok(())
     }
 
-    fn next_steps(&self, workspace: &Workspace) -> String {
+    fn next_steps(&self, workspace: &Workspace, solution: Option<&Solution>) -> String {
         let NewStage { name, from, challenge } = *self;
         let begins = match from {
+            Some(from) if solution.is_some_and(|solution| solution.is_wrong) => {
+                format!("begins as a copy of {from}, which is wrong on purpose")
+            }
             Some(from) => format!("begins as a copy of {from}"),
             None => "answers `init`, and nothing else yet".into(),
         };
-        let diff = match from {
-            Some(_) => format!("  make diff MODULE={name}\n      See what you have changed.\n"),
-            None if workspace.stages().contains(&challenge) => {
-                format!("  make diff MODULE={name}\n      Compare it with {challenge}.\n")
+        let diff = |purpose: &str| format!("  make diff MODULE={name}\n      {purpose}.\n");
+        let diff = match (solution, from) {
+            (Some(solution), _) => diff(&format!("Compare it with {}", solution.previous)),
+            (None, Some(_)) => diff("See what you have changed"),
+            _ if workspace.stages().contains(&challenge) => {
+                diff(&format!("Compare it with {challenge}"))
             }
-            None => String::new(),
+            _ => String::new(),
         };
         format!(
             "{name}/ {begins}. Next:\n  \
@@ -87,37 +101,51 @@ impl NewStage<'_> {
         )
     }
 
-    fn copy(&self, root: &Path) -> Result<(), MakeError> {
-        let (name, package) = (self.name, self.from.unwrap_or(STARTER));
-        let source = &root.join(self.from.unwrap_or(STARTER_FOLDER));
-        let target = root.join(name);
+    /// A solution is only a server: the rest of its crate is that of the starter.
+    fn copy(&self, workspace: &Workspace, solution: Option<&Solution>) -> Result<(), MakeError> {
+        let (root, name) = (workspace.root(), self.name);
+        let original = self.from.filter(|_| solution.is_none()).unwrap_or(STARTER);
+        let original = workspace.stage_crate(original);
+        let (source, target) = (&root.join(&original.folder), root.join(name));
         for folder in COPIED_FOLDERS {
             for path in files(&source.join(folder))? {
                 let inner = path.strip_prefix(source).unwrap_or(&path);
                 let text = read(&path)?;
-                let renamed = rename(&text, &crate_name(package), &crate_name(name));
+                let renamed = rename(&text, &crate_name(&original.package), &crate_name(name));
                 write(&target.join(inner), &renamed)?;
             }
         }
-        write(&target.join("Cargo.toml"), &self.manifest(&source.join("Cargo.toml"), package)?)?;
+        if let Some(solution) = solution {
+            write(&target.join("src/lib.rs"), &read(&root.join(&solution.server))?)?;
+        }
+        write(&target.join("Cargo.toml"), &self.manifest(root, &original, solution)?)?;
         write(&target.join("tests/challenge.rs"), &test(name))
     }
 
-    /// The manifest of a copy of that package.
-    fn manifest(&self, original: &Path, package: &str) -> Result<String, MakeError> {
-        let mut manifest = Manifest(read(original)?.replace("\r\n", "\n"));
+    /// The manifest of a copy of that crate.
+    fn manifest(
+        &self,
+        root: &Path,
+        original: &StageCrate,
+        solution: Option<&Solution>,
+    ) -> Result<String, MakeError> {
+        let path = root.join(original.manifest());
+        let mut manifest = Manifest(read(&path)?.replace("\r\n", "\n"));
         let begun = self.from.map(|from| format!(", begun as {from}")).unwrap_or_default();
-        manifest.rename(package, self.name, &format!("A stage of your own{begun}."));
+        manifest.rename(&original.package, self.name, &format!("A stage of your own{begun}."));
         manifest.remove_benches();
         manifest.add_tokio();
-        if !manifest.set_challenge(self.challenge) {
+        // Another challenge may have no use for a solution's flags.
+        let faced = solution.filter(|solution| solution.challenge == self.challenge);
+        let flags = faced.map_or("", |solution| &solution.flags);
+        if !manifest.set_challenge(self.challenge, flags) {
             return refuse(&format!(
                 "{} cannot be copied: make it valid TOML, with `flags` in [package.metadata.stage]",
-                original.display()
+                path.display()
             ));
         }
-        if let Some(from) = self.from {
-            manifest.set_previous(from);
+        if let Some(previous) = solution.map(|solution| &*solution.previous).or(self.from) {
+            manifest.set_previous(previous);
         }
         Ok(manifest.0)
     }

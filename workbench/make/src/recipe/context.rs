@@ -5,9 +5,9 @@ use std::process::Command;
 
 use crate::build::Build;
 use crate::error::{MakeError, one_of, refuse};
-use crate::goal::Variable::{Bench, Bin, Challenge, From, Stage};
+use crate::goal::Variable::{self, Bench, Bin, Challenge, From, Stage};
 use crate::invocation::Invocation;
-use crate::workspace::Workspace;
+use crate::workspace::{STARTER, Solution, Workspace};
 
 /// Cargo, or what takes its place in a test.
 pub trait Builder {
@@ -39,21 +39,46 @@ pub struct Context<'a> {
 }
 
 /// What `make run` starts as nodes.
-pub(super) enum NodeProgram<'a> {
-    OfStage(&'a str),
+pub(super) enum NodeProgram {
+    OfPackage(String),
     At(PathBuf),
 }
 
 impl Context<'_> {
     pub(super) fn stage(&self) -> Result<&str, MakeError> {
-        one_of(Stage.name(), self.asked.get(Stage), "stage", &self.workspace.stages())
+        self.stage_in(Stage)
+    }
+
+    /// The stage that a variable names.
+    fn stage_in(&self, variable: Variable) -> Result<&str, MakeError> {
+        let (typed, name) = (variable.name(), self.asked.get(variable));
+        if name == Some(STARTER) {
+            return Ok(STARTER);
+        }
+        if let Some(Solution { name, .. }) = self.solution_in(variable)? {
+            return refuse(&format!(
+                "{typed}={name}: that is a solution, not a stage. \
+                 `make new MODULE={name} FROM={name}` makes a stage of it"
+            ));
+        }
+        one_of(typed, name, "stage", &self.workspace.stages())
+    }
+
+    /// The solution that a variable names, if it names one.
+    pub(super) fn solution_in(&self, variable: Variable) -> Result<Option<Solution>, MakeError> {
+        self.asked.get(variable).map_or(Ok(None), |name| self.workspace.solution(name))
+    }
+
+    /// What cargo calls a stage.
+    pub(super) fn package(&self, stage: &str) -> String {
+        self.workspace.stage_crate(stage).package
     }
 
     /// The stage that `FROM=` names, or else the one before.
     pub(super) fn other_stage(&self) -> Result<&str, MakeError> {
         match self.asked.get(From) {
             None => self.workspace.stage_before(self.stage()?),
-            named => one_of(From.name(), named, "stage", &self.workspace.stages()),
+            Some(_) => self.stage_in(From),
         }
     }
 
@@ -69,8 +94,10 @@ impl Context<'_> {
     }
 
     /// A relative `BIN=` is looked for where it was typed, and then in the workspace.
-    pub(super) fn node(&self) -> Result<NodeProgram<'_>, MakeError> {
-        let Some(path) = self.asked.get(Bin) else { return self.stage().map(NodeProgram::OfStage) };
+    pub(super) fn node(&self) -> Result<NodeProgram, MakeError> {
+        let Some(path) = self.asked.get(Bin) else {
+            return Ok(NodeProgram::OfPackage(self.package(self.stage()?)));
+        };
         if self.asked.get(Stage).is_some() {
             return refuse("BIN= takes the place of MODULE=: set one of them");
         }
@@ -80,9 +107,9 @@ impl Context<'_> {
         Ok(NodeProgram::At(here.join(folder).join(path)))
     }
 
-    /// Builds the workbench, with the nodes of these stages. Gives a call of it, and the folder that they are in.
-    pub(super) fn workbench(&self, stages: &[&str]) -> Result<(Command, PathBuf), MakeError> {
-        let folder = self.builder.build(&Build::programs(&[&["workbench"], stages].concat()))?;
+    /// Builds the workbench, with the nodes of these packages. Gives a call of it, and the folder that they are in.
+    pub(super) fn workbench(&self, packages: &[&str]) -> Result<(Command, PathBuf), MakeError> {
+        let folder = self.builder.build(&Build::programs(&[&["workbench"], packages].concat()))?;
         Ok((Command::new(folder.join("workbench")), folder))
     }
 }

@@ -1,17 +1,28 @@
-//! `make diff`: what a stage's server adds to that of another.
+//! `make diff`: what a stage or a solution changes in another.
 
 use std::process::{Command, Stdio};
 
 use super::context::Context;
 use crate::error::MakeError;
+use crate::goal::Variable::{From, Stage};
 
 /// Lets git print the difference, and gives a line that sums it up.
 pub(super) fn diff(make: &Context) -> Result<String, MakeError> {
-    let (to, from) = (make.stage()?, make.other_stage()?);
+    let stage = |name: &str| (name.to_owned(), make.workspace.stage_crate(name).server());
+    let solution = make.solution_in(Stage)?;
+    let (to, new) = match &solution {
+        Some(solution) => (solution.name.clone(), solution.server.clone()),
+        None => stage(make.stage()?),
+    };
+    let (from, old) = match (make.solution_in(From)?, solution) {
+        (Some(named), _) => (named.name, named.server),
+        (None, Some(solution)) if make.asked.get(From).is_none() => stage(&solution.previous),
+        (None, _) => stage(make.other_stage()?),
+    };
     let git = |flags: &[&str], stdout: Stdio| {
         let mut git = Command::new("git");
         git.args(["--no-pager", "diff", "--no-index"]).args(flags);
-        git.args([from, to].map(|stage| make.workspace.root().join(stage).join("src/lib.rs")));
+        git.args([&old, &new].map(|file| make.workspace.root().join(file)));
         let output = git
             .stdout(stdout)
             .stderr(Stdio::inherit())

@@ -41,7 +41,7 @@ pub(super) fn run(make: &Context) -> Result<Command, MakeError> {
     }
     let node = match node {
         NodeProgram::At(path) => path,
-        NodeProgram::OfStage(stage) => make.builder.build(&Build::programs(&[stage]))?.join(stage),
+        NodeProgram::OfPackage(name) => make.builder.build(&Build::programs(&[&name]))?.join(name),
     };
     command.arg("test").args(flags).arg("--bin").arg(node).args(make.more_flags);
     Ok(command)

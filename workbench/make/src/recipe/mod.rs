@@ -12,6 +12,7 @@ pub use self::context::{Builder, Context};
 use crate::build::Profile;
 use crate::error::{MakeError, refuse};
 use crate::goal::{Goal, Variable};
+use crate::invocation::Invocation;
 
 /// What is left to do when a goal has been checked, and its programs are built.
 #[derive(Debug)]
@@ -26,6 +27,7 @@ pub enum LastStep {
 
 /// Follows the recipe of a goal up to its last step. Whatever is refused, is refused before anything is built.
 pub fn follow(make: &Context) -> Result<LastStep, MakeError> {
+    let make = &Context { asked: &with_canonical_names(make), ..*make };
     let start = |command| LastStep::Start(Box::new(command));
     Ok(match make.asked.goal() {
         Goal::Run if make.is_for_maelstrom()? => start(maelstrom::run(make)?),
@@ -52,6 +54,18 @@ pub fn follow(make: &Context) -> Result<LastStep, MakeError> {
         | Goal::Soak
         | Goal::Other => LastStep::Nothing,
     })
+}
+
+/// The command, with each stage and challenge under the name that the workspace lists.
+fn with_canonical_names(make: &Context) -> Invocation {
+    let mut asked = make.asked.clone();
+    for variable in [Variable::Stage, Variable::From, Variable::Challenge] {
+        let is_new_name = variable == Variable::Stage && asked.goal() == Goal::New;
+        if let Some(typed) = make.asked.get(variable).filter(|_| !is_new_name) {
+            asked = asked.with(variable, &make.workspace.canonical_name(typed));
+        }
+    }
+    asked
 }
 
 fn report(make: &Context) -> Result<Command, MakeError> {

@@ -11,16 +11,23 @@ use crate::goal::Variable::{AllowedHost, Challenge, Port, Scenario, Seeds, Stage
 use crate::invocation::Invocation;
 use crate::workspace::FlagsFor;
 
-/// From this many seeds on, a sweep is worth a build of its own.
-const LONG_SWEEP: u64 = 100_000;
+/// The build that a sweep of that many seeds repays. Everyday sweeps share theirs with `make
+/// simulate`, `shrink` and `watch`, so that an edit is compiled once.
+fn profile_for(seeds: &str) -> Profile {
+    match seeds.parse().unwrap_or(0_u64) {
+        0..10_000 => Profile::Dev,
+        10_000..100_000 => Profile::Sweep,
+        100_000.. => Profile::LongSweep,
+    }
+}
 
 pub(super) fn run(make: &Context) -> Result<Command, MakeError> {
     let (node, flags) = (make.node()?, what_happens(make)?);
     let (mut command, node) = match node {
         NodeProgram::At(path) => (make.workbench(&[])?.0, path),
-        NodeProgram::OfStage(stage) => {
-            let (command, folder) = make.workbench(&[stage])?;
-            (command, folder.join(stage))
+        NodeProgram::OfPackage(package) => {
+            let (command, folder) = make.workbench(&[&package])?;
+            (command, folder.join(package))
         }
     };
     command.arg("test").args(flags).arg("--bin").arg(node);
@@ -30,9 +37,7 @@ pub(super) fn run(make: &Context) -> Result<Command, MakeError> {
 
 pub(super) fn sweep(make: &Context) -> Result<Command, MakeError> {
     let seeds = make.asked.get_or(Seeds, "1000");
-    let is_long = seeds.parse().is_ok_and(|seeds: u64| seeds >= LONG_SWEEP);
-    let profile = if is_long { Profile::LongSweep } else { Profile::Sweep };
-    simulate(make, &["sweep", "--seeds", seeds], profile)
+    simulate(make, &["sweep", "--seeds", seeds], profile_for(seeds))
 }
 
 /// A call of the stage's simulation that begins with these words.
@@ -45,7 +50,8 @@ pub(super) fn simulate(
     flags.extend(last_flags(make, &single_run(make, make.asked)?));
     let mut command = Command::new(match profile {
         Profile::LongSweep => {
-            make.builder.build_for_long_sweep(stage, &flags)?.join(simulation_of(stage))
+            let package = &make.package(stage);
+            make.builder.build_for_long_sweep(package, &flags)?.join(simulation_of(package))
         }
         Profile::Dev | Profile::Sweep => simulation(make, stage, profile)?,
     });
@@ -55,7 +61,8 @@ pub(super) fn simulate(
 
 /// Builds the program that simulates a stage.
 fn simulation(make: &Context, stage: &str, profile: Profile) -> Result<PathBuf, MakeError> {
-    Ok(make.builder.build(&Build::simulation(stage, profile))?.join(simulation_of(stage)))
+    let package = &make.package(stage);
+    Ok(make.builder.build(&Build::simulation(package, profile))?.join(simulation_of(package)))
 }
 
 /// The workbench builds the stage itself, after every save.
@@ -74,7 +81,9 @@ pub(super) fn watch(make: &Context) -> Result<Command, MakeError> {
     if let Some(scenario) = asked.get(Scenario) {
         command.args(["--open", scenario]);
     }
-    command.arg("--simulate").arg(folder.join("examples").join(simulation_of(stage)));
+    command
+        .arg("--simulate")
+        .arg(folder.join("examples").join(simulation_of(&make.package(stage))));
     // It goes on to other challenges by itself, and the lab only begins with its scenario.
     command
         .arg("--")
@@ -86,12 +95,13 @@ pub(super) fn compare(make: &Context) -> Result<Command, MakeError> {
     let (stage, flags) = (make.stage()?, challenge_flags(make)?);
     let stages = [make.other_stage()?, stage];
     let (mut command, _) = make.workbench(&[])?;
-    command.args(["compare", "--seeds", make.asked.get_or(Seeds, "200"), "--reproduce-with"]);
+    let seeds = make.asked.get_or(Seeds, "200");
+    command.args(["compare", "--seeds", seeds, "--reproduce-with"]);
     for stage in stages {
         command.arg(single_run(make, &make.asked.clone().with(Stage, stage))?.to_string());
     }
     for stage in stages {
-        command.arg(simulation(make, stage, Profile::Sweep)?);
+        command.arg(simulation(make, stage, profile_for(seeds))?);
     }
     command.args(flags).args(make.asked.added_flags(make.more_flags));
     Ok(command)

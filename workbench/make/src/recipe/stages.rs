@@ -8,7 +8,7 @@ use crate::own_stage::{self, NewStage, is_in_lock};
 pub(super) fn new(make: &Context) -> Result<String, MakeError> {
     let Context { asked, workspace, .. } = make;
     let named = asked.get(Challenge).map(|_| make.challenge()).transpose()?;
-    let from = asked.get(From).map(|_| make.other_stage()).transpose()?;
+    let from = asked.get(From).map(|name| original(make, name)).transpose()?;
     let Some(challenge) = named.or(from) else {
         return refuse(&format!(
             "name a stage to copy with FROM=, or a challenge with WORKLOAD= to begin from scratch. \
@@ -23,6 +23,19 @@ pub(super) fn new(make: &Context) -> Result<String, MakeError> {
         make.builder.update_lock();
     }
     NewStage { name, from, challenge }.create(workspace)
+}
+
+/// Checks that `FROM=` names a stage or a solution.
+fn original<'a>(make: &'a Context, name: &'a str) -> Result<&'a str, MakeError> {
+    if make.solution_in(From)?.is_some() {
+        return Ok(name);
+    }
+    let solutions = make.workspace.solutions()?;
+    let names: Vec<&str> = solutions.iter().map(|solution| &*solution.name).collect();
+    make.other_stage().or_else(|error| match names[..] {
+        [] => Err(error),
+        _ => refuse(&format!("{error} And these solutions: {}.", names.join(" "))),
+    })
 }
 
 pub(super) fn remove(make: &Context) -> Result<String, MakeError> {

@@ -33,6 +33,12 @@ impl Definition {
         }
     }
 
+    /// Replaces a name among its references, and as its previous stage.
+    pub fn rename(&mut self, old: &str, new: &str) {
+        let names = self.references.iter_mut().chain(&mut self.previous);
+        names.filter(|name| *name == old).for_each(|name| new.clone_into(name));
+    }
+
     /// Whether it is a reader's: the tutorial's own are lines that refer to no other.
     pub fn is_own(&self) -> bool {
         self.line.is_none() || !self.references.is_empty()

@@ -5,6 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::definition::Definition;
+use super::stage_crate::{PACKAGE_PREFIX, StageCrate};
 use crate::error::{MakeError, refuse};
 
 /// What the name of a line ends in that adds targets to a challenge.
@@ -16,6 +17,9 @@ pub fn challenges_file(root: &Path) -> PathBuf {
 }
 
 /// Reads all lines. Of two with one name, which a merge can leave, the last counts.
+///
+/// Where a reader's stage shadows a stage of the book, the tutorial's lines get the name of the
+/// package, so that both can be used.
 pub(super) fn read(root: &Path) -> Result<Vec<Definition>, MakeError> {
     let path = challenges_file(root);
     let mut definitions: Vec<Definition> = vec![];
@@ -33,6 +37,10 @@ pub(super) fn read(root: &Path) -> Result<Vec<Definition>, MakeError> {
         };
         let mut new = Definition::new(name(left), Some(number));
         new.add(value);
+        let stage = new.name.trim_end_matches(TARGETS);
+        if !new.is_own() && StageCrate::is_shadowed(root, stage) {
+            new.name.insert_str(0, PACKAGE_PREFIX);
+        }
         match definitions.iter_mut().find(|earlier| earlier.name == new.name) {
             Some(earlier) if left.ends_with('+') => earlier.add(value),
             Some(_) if left.ends_with('?') => {}
@@ -43,19 +51,16 @@ pub(super) fn read(root: &Path) -> Result<Vec<Definition>, MakeError> {
     Ok(definitions)
 }
 
-/// Removes the lines of a stage, if it has any.
+/// Removes the lines of a reader's stage, if it has any. Those of a stage of the book stay.
 pub(crate) fn remove_lines(root: &Path, stage: &str) -> Result<(), MakeError> {
     let path = challenges_file(root);
     let text = read_text(&path)?;
-    let mut kept = String::new();
-    for (_, line) in joined_lines(&text) {
-        if line
-            .split_once('=')
-            .is_none_or(|(left, _)| name(left).trim_end_matches(TARGETS) != stage)
-        {
-            kept += &line;
-        }
-    }
+    let is_in_book = StageCrate::in_book(stage).exists(root);
+    let is_readers = |(left, value): (&str, &str)| {
+        name(left).trim_end_matches(TARGETS) == stage && (!is_in_book || value.contains('$'))
+    };
+    let lines = joined_lines(&text).into_iter().map(|(_, line)| line);
+    let kept: String = lines.filter(|line| !line.split_once('=').is_some_and(is_readers)).collect();
     if kept == text {
         Ok(())
     } else {

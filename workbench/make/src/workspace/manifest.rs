@@ -1,4 +1,4 @@
-//! The table `[package.metadata.stage]` in the `Cargo.toml` of a stage of your own.
+//! The table `[package.metadata.stage]` in the `Cargo.toml` of a stage.
 
 use std::fs;
 use std::path::Path;
@@ -7,15 +7,16 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::definition::Definition;
+use super::stage_crate::StageCrate;
 use crate::error::MakeError;
 
 /// The path of the table.
 pub(crate) const STAGE_TABLE: &str = "package.metadata.stage";
 
-/// What the folder of that name says about its challenge. None if it is not a stage: it has neither the table nor a
+/// What the crate of that name says about its challenge. None if it is not a stage: it has neither the table nor a
 /// simulation.
 pub(super) fn read(root: &Path, name: &str) -> Option<Definition> {
-    let folder = root.join(name);
+    let folder = root.join(StageCrate::find(root, name).folder);
     let bytes = fs::read(folder.join("Cargo.toml")).ok()?;
     let text = String::from_utf8_lossy(&bytes);
     let (manifest, errors) = DeTable::parse_recoverable(&text);
@@ -30,6 +31,8 @@ pub(super) fn read(root: &Path, name: &str) -> Option<Definition> {
         (Some(error), _) => {
             stage.mistake = Some(format!("{name}/Cargo.toml: {}", error.to_string().trim_end()))
         }
+        // A stage with the name of one of the book's faces that challenge, unless it names another.
+        (None, None) if StageCrate::is_shadowed(root, name) => stage.add(&format!("$({name})")),
         (None, None) => {
             stage.mistake = Some(format!(
                 "{name}/Cargo.toml: [package.metadata.stage] names no challenge: write flags = \"$(echo)\""
@@ -43,7 +46,7 @@ pub(super) fn read(root: &Path, name: &str) -> Option<Definition> {
 /// Gives a stage of your own that challenge, and leaves the rest of its `Cargo.toml` as it is written. False if that
 /// does not refer to a challenge.
 pub fn set_challenge(root: &Path, stage: &str, challenge: &str) -> Result<bool, MakeError> {
-    let path = root.join(stage).join("Cargo.toml");
+    let path = root.join(StageCrate::find(root, stage).manifest());
     let text = fs::read_to_string(&path).map_err(MakeError::path("read", &path))?;
     let Some(text) = with_challenge(&text, challenge) else { return Ok(false) };
     fs::write(&path, text).map_err(MakeError::path("write", &path))?;

@@ -1,9 +1,11 @@
-//! What there is: the challenges, and the stages, each of which is a folder with a challenge's name.
+//! The challenges, the stages and the solutions of a clone. A stage is a crate with a challenge's name.
 
 mod challenge;
 mod definition;
 mod lines;
 mod manifest;
+mod solution;
+mod stage_crate;
 
 use std::path::{Path, PathBuf};
 
@@ -14,6 +16,10 @@ pub use self::lines::challenges_file;
 pub(crate) use self::lines::remove_lines;
 pub use self::manifest::set_challenge;
 pub(crate) use self::manifest::{STAGE_TABLE, challenge_comment, value_at};
+pub use self::solution::Solution;
+pub(crate) use self::stage_crate::STARTER;
+pub use self::stage_crate::StageCrate;
+use self::stage_crate::{BOOK_STAGES, PACKAGE_PREFIX};
 use crate::error::{MakeError, one_of, refuse};
 
 /// The challenges and stages of a clone of the tutorial.
@@ -46,15 +52,73 @@ impl Workspace {
         let entries = folder.read_dir().map_err(MakeError::path("read", &folder))?;
         let mut names: Vec<String> =
             entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok()).collect();
+        names.retain(|name| {
+            !name.starts_with('.') && definitions.iter().all(|line| line.name != *name)
+        });
         names.sort();
-        for name in names.iter().filter(|name| !name.starts_with('.')) {
-            let Some(stage) = manifest::read(root, name) else { continue };
-            match definitions.iter_mut().find(|line| line.name == *name) {
-                Some(line) => line.previous = stage.previous,
-                None => definitions.push(stage),
+        for line in &mut definitions {
+            line.previous = manifest::read(root, &line.name).and_then(|stage| stage.previous);
+        }
+        definitions.extend(names.iter().filter_map(|name| manifest::read(root, name)));
+        let mut workspace = Workspace { root: root.to_owned(), definitions };
+        workspace.resolve_names();
+        Ok(workspace)
+    }
+
+    /// Makes the names within definitions those of other definitions.
+    ///
+    /// `stage-counter` is called `counter`, unless a reader's stage shadows it. If one does,
+    /// `counter` means the reader's stage, except within that stage and within the tutorial's.
+    fn resolve_names(&mut self) {
+        let in_book = |name: &str| StageCrate::in_book(name).exists(&self.root);
+        let names = self.definitions.iter().map(|one| one.name.as_str());
+        let names: Vec<String> = names.filter(|name| in_book(name)).map(str::to_owned).collect();
+        for name in &names {
+            let package = &StageCrate::in_book(name).package;
+            let is_shadowed = StageCrate::is_shadowed(&self.root, name);
+            for one in &mut self.definitions {
+                if !is_shadowed {
+                    one.rename(package, name);
+                } else if one.name == *name || !one.is_own() {
+                    one.rename(name, package);
+                }
             }
         }
-        Ok(Workspace { root: root.to_owned(), definitions })
+    }
+
+    /// The name under which a stage or challenge is listed, for what people type: also the name of
+    /// a package, or the path of a folder.
+    pub fn canonical_name(&self, typed: &str) -> String {
+        let typed = typed.trim_start_matches("./");
+        let in_book = typed.strip_prefix(BOOK_STAGES).and_then(|name| name.strip_prefix('/'));
+        let name = in_book.map_or(typed.to_owned(), |name| StageCrate::in_book(name).package);
+        match name.strip_prefix(PACKAGE_PREFIX) {
+            Some(short) if self.find(&name).is_none() && self.is_listed(short) => short.to_owned(),
+            _ => name,
+        }
+    }
+
+    /// The crate of a stage: see [`StageCrate::find`].
+    pub fn stage_crate(&self, stage: &str) -> StageCrate {
+        StageCrate::find(&self.root, stage)
+    }
+
+    /// The solutions to the book's exercises, sorted by name.
+    ///
+    /// Fails if their index cannot be read.
+    pub fn solutions(&self) -> Result<Vec<Solution>, MakeError> {
+        solution::read_all(&self.root)
+    }
+
+    /// The solution with that name or file, unless a stage has the name. Fails as
+    /// [`solutions`](Workspace::solutions) does.
+    pub fn solution(&self, name: &str) -> Result<Option<Solution>, MakeError> {
+        if self.stages().contains(&name) {
+            return Ok(None);
+        }
+        let file = name.rsplit('/').next().unwrap_or(name);
+        let name = file.trim_end_matches(".rs").replace('_', "-");
+        Ok(self.solutions()?.into_iter().find(|solution| solution.name == name))
     }
 
     /// Its folder.
@@ -193,7 +257,7 @@ impl Workspace {
             own.previous.iter().chain(&own.references).map(String::as_str).collect();
         let (before, otherwise) = match named.last() {
             Some(last) => (
-                named.iter().copied().find(|name| self.stages().contains(name)),
+                named.iter().copied().find(|name| *name == STARTER || self.stages().contains(name)),
                 format!("faces {last} and no stage here does"),
             ),
             None if own.mistake.is_some() => {
@@ -223,6 +287,6 @@ impl Workspace {
     }
 
     fn has_folder(&self, definition: &Definition) -> bool {
-        self.root.join(&definition.name).join("Cargo.toml").is_file()
+        self.stage_crate(&definition.name).exists(&self.root)
     }
 }

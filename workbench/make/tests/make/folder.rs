@@ -90,6 +90,16 @@ impl Folder {
         self.line(&format!("{name} = {flags}"));
     }
 
+    /// The same for a stage of the book, which is compared with `previous`.
+    pub fn book_stage(&self, name: &str, flags: &str, previous: &str) {
+        let manifest = format!(
+            "[package]\nname = \"stage-{name}\"\n\n[package.metadata.stage]\nprevious = \"{previous}\"\n"
+        );
+        self.write(&format!("book/stages/{name}/Cargo.toml"), &manifest);
+        self.write(&format!("book/stages/{name}/src/lib.rs"), &format!("//! Our {name}.\n"));
+        self.line(&format!("{name} = {flags}"));
+    }
+
     /// Adds a line to the challenges.
     pub fn line(&self, line: &str) {
         let challenges = self.read("workbench/challenges.mk");
@@ -194,7 +204,7 @@ impl Made {
 
 /// This repository's folder.
 pub fn repository() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("the workspace's folder")
+    Path::new(env!("CARGO_WORKSPACE_DIR"))
 }
 
 #[track_caller]

@@ -30,6 +30,10 @@ fn the_projects_own_tests_do_not_wait_for_a_readers_stage() {
     folder.stage("mine", "$(echo)");
     folder.shell("make test").succeeds();
     let tests = folder.called("bin/cargo").expect("a call of cargo");
+    assert_contains(&tests, " --package echo --package second-stage --test all ");
+    assert!(!tests.contains("mine") && !tests.contains("--workspace"), "{tests}");
+    folder.shell("make test-all").succeeds();
+    let tests = folder.called("bin/cargo").expect("a call of cargo");
     assert!(tests.contains(" --workspace ") && tests.ends_with(" --exclude mine"), "{tests}");
     folder.shell("make test MODULE=mine").succeeds();
     let tests = "test --no-fail-fast --lib --test * --package mine";
@@ -41,10 +45,15 @@ fn a_failed_unit_test_fails_make_test_and_the_other_tests_are_run() {
     let folder = Folder::with_makefile();
     let cargo = "#!/bin/sh\necho \"$@\" >>\"$0.args\"\ncase $* in *opt-level*) exit 101;; esac\n";
     folder.program("bin/cargo", cargo);
-    folder.shell("make test").fails();
-    let calls = folder.called("bin/cargo").expect("calls of cargo");
-    for tests in ["--package workbench-world", "--tests", "--test book", "--doc"] {
-        assert_contains(&calls, &format!("test --no-fail-fast {tests} "));
+    for (goal, parts) in [
+        ("test", &["--package workbench --package echo", "--package workbench --lib"][..]),
+        ("test-all", &["--tests", "--test book", "--doc"]),
+    ] {
+        folder.shell(&format!("make {goal}")).fails();
+        let calls = folder.called("bin/cargo").expect("calls of cargo") + " ";
+        for tests in ["--package workbench-world"].iter().chain(parts) {
+            assert_contains(&calls, &format!("test --no-fail-fast {tests} "));
+        }
     }
 }
 

@@ -2,7 +2,8 @@
 
 use std::process::Command;
 
-use workbench_make::own_stage::{NewStage, remove};
+use workbench_make::own_stage::{NewStage, crate_name, remove};
+use workbench_make::workspace::StageCrate;
 
 use crate::folder::{Folder, assert_contains, repository};
 use crate::rehearsal::Rehearsal;
@@ -263,7 +264,7 @@ fn a_stage_that_cannot_be_copied_leaves_nothing_behind() {
     assert_eq!((folder.listing(), folder.read("workbench/challenges.mk")), before);
 }
 
-/// Every stage of this repository can be copied, and cargo takes the copies as members.
+/// Every stage and solution of this repository can be copied, and cargo takes the copies as members.
 #[test]
 fn every_stage_can_be_copied() {
     let whole = Folder::bare();
@@ -274,9 +275,16 @@ fn every_stage_can_be_copied() {
     }
     let listed = whole.workspace();
     let mut stages = listed.challenge_names();
-    stages.retain(|name| repository().join(name).is_dir());
-    for stage in &stages {
+    stages.retain(|name| listed.is_listed(name));
+    stages.retain(|name| {
+        repository().join(StageCrate::of_tutorial(repository(), name).folder).is_dir()
+    });
+    for stage in stages.iter().filter(|stage| !listed.stages().contains(stage)) {
         whole.copy(stage);
+    }
+    let solutions = listed.solutions().expect("an index");
+    stages.extend(solutions.iter().map(|solution| solution.name.as_str()));
+    for stage in &stages {
         whole.does(&format!("make new MODULE=copy-of-{stage} FROM={stage}"));
     }
     whole.does(&format!("make new MODULE=from-scratch WORKLOAD={}", stages[0]));
@@ -288,13 +296,14 @@ fn every_stage_can_be_copied() {
         .expect("cargo starts");
     let metadata = String::from_utf8_lossy(&cargo.stdout);
     assert_contains(&metadata, "\"name\":\"from-scratch\"");
+    let sources = whole.listing();
     for stage in &stages {
         assert_contains(&metadata, &format!("\"name\":\"copy-of-{stage}\""));
-        let sources = whole.listing();
         let is_source = |path: &&String| path.starts_with(&format!("copy-of-{stage}/"));
         for path in sources.iter().filter(is_source).filter(|path| path.ends_with(".rs")) {
-            let old = format!(" {}::Server", stage.replace('-', "_"));
-            assert!(!whole.read(path).contains(&old), "{path} still speaks of{old}");
+            let (source, own) = (whole.read(path), format!("use copy_of_{}::", crate_name(stage)));
+            let mut uses = source.lines().filter(|line| line.ends_with("::Server;"));
+            assert!(uses.all(|line| line.starts_with(&own)), "{path} uses another server");
         }
     }
     assert!(!stages.is_empty());

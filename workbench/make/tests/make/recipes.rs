@@ -27,16 +27,19 @@ fn each_goal_builds_only_what_it_needs() {
     let folder = Folder::new();
     folder.program("maelstrom/maelstrom", "");
     let workbench = || Build::programs(&["workbench"]);
-    let sweep = |stage| Build::simulation(stage, Profile::Sweep);
+    let dev = |stage| Build::simulation(stage, Profile::Dev);
     for (typed, builds) in [
         ("run MODULE=echo", vec![Build::programs(&["workbench", "echo"])]),
         ("run BIN=node.py WORKLOAD=echo", vec![workbench()]),
         ("run BENCH=maelstrom MODULE=echo", vec![Build::programs(&["echo"])]),
         ("run BENCH=maelstrom BIN=node.py WORKLOAD=echo", vec![]),
-        ("sweep MODULE=echo", vec![sweep("echo")]),
+        ("simulate MODULE=echo", vec![dev("echo")]),
+        ("shrink MODULE=echo", vec![dev("echo")]),
+        ("sweep MODULE=echo", vec![dev("echo")]),
+        ("sweep MODULE=echo SEEDS=10000", vec![Build::simulation("echo", Profile::Sweep)]),
         ("sweep MODULE=echo SEEDS=100000", vec![Build::simulation("echo", Profile::LongSweep)]),
         ("watch MODULE=echo", vec![workbench()]),
-        ("compare MODULE=second-stage", vec![workbench(), sweep("echo"), sweep("second-stage")]),
+        ("compare MODULE=second-stage", vec![workbench(), dev("echo"), dev("second-stage")]),
         ("new MODULE=mine FROM=echo", vec![]),
         ("diff MODULE=mine", vec![]),
         ("remove MODULE=mine", vec![]),

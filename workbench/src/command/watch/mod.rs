@@ -32,7 +32,7 @@ pub use self::round::{Took, not_valid};
 use super::browser;
 use super::exit::{print, usage_status};
 use super::runtime::block_on;
-use super::stage_program::StageProgram;
+use super::stage_program::{StageProgram, stage_crate};
 use crate::challenge::challenges_file;
 use crate::lab::Experiment;
 use crate::local_server::{HostName, LocalServer};
@@ -48,7 +48,7 @@ const STORE: &str = "target/watch";
 /// Builds and sweeps a stage after every save of its source, and shows a run on a local page
 #[derive(Args)]
 pub struct WatchArguments {
-    /// The stage: the name of its folder and of its package
+    /// The stage: the name of its folder
     stage: String,
 
     /// The challenge that it faces, to whose flags those after -- are added [default: those alone, or its own]
@@ -106,7 +106,7 @@ impl WatchArguments {
             open,
             flags,
         } = self;
-        if !Path::new(&stage).is_dir() {
+        if !stage_crate(&stage).folder.is_dir() {
             return Err(Error::Asked(format!(
                 "there is no folder {stage} here: go to the workspace that has it, since watch builds the package \
                  {stage} in a folder of that name"
@@ -166,8 +166,9 @@ impl Watch {
         server: LocalServer,
     ) -> Result<u8, Error> {
         let stage = &self.program.stage;
-        let folders = [stage, COMMON].into_iter().filter(|folder| Path::new(folder).is_dir());
-        let folders: Vec<&str> = folders.collect();
+        let folder = stage_crate(stage).folder.display().to_string();
+        let mut folders = vec![folder.as_str(), COMMON];
+        folders.retain(|folder| Path::new(folder).is_dir());
         let mut ctrl_c = CtrlC::of_process()?;
         let address = server.address();
         let (page, mut asked) = WatchPage::serve(self.lab.attach(server), self.begins_in_lab)?;

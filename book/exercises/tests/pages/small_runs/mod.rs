@@ -5,6 +5,7 @@ use std::time::Duration;
 use broadcast_3c::Server;
 use exercises::make::leave_out_set_up;
 use exercises::mutations;
+use exercises::servers;
 use workbench::Stage;
 use workbench::checker::Finding;
 use workbench::cluster::tasks::Program;
@@ -20,7 +21,6 @@ use workbench::simulation::sweep::judge_seed;
 use workbench::simulation::{JudgedRun, judge_run};
 use workbench::time::Time;
 
-use crate::runs::stage;
 use crate::{keep, make};
 
 /// What `make shrink` is told on the pages.
@@ -96,7 +96,7 @@ pub fn diagram_of_all(run: &JudgedRun) -> String {
 
 #[test]
 fn shrinking_finds_what_the_pages_show() {
-    let (_, run, printed) = shrunk(&stage("broadcast-3b"), SHRINK_3B);
+    let (_, run, printed) = shrunk(&servers::named("broadcast-3b"), SHRINK_3B);
     keep("shrink-3b.txt", &printed);
     keep("shrink-3b.svg", &diagram_of_all(&run));
     let (found, _, printed) = shrunk(&five_tries(), SHRINK_FIVE_TRIES);
@@ -108,7 +108,7 @@ fn shrinking_finds_what_the_pages_show() {
 /// The time of day, and how long building and sweeping took, are of one round on one machine.
 #[test]
 fn watching_says_how_many_runs_fail() {
-    let (program, options) = (stage("broadcast-3b"), Stage::named("broadcast-3c").flags);
+    let (program, options) = (servers::named("broadcast-3b"), Stage::named("broadcast-3c").flags);
     let options: Options = format!("{options} --draw").parse().expect("flags");
     let is_invalid = |seed: &u64| !judge_seed(&program, &options, *seed).is_valid();
     let failed: Vec<u64> = (1..=100).filter(is_invalid).collect();
@@ -144,7 +144,7 @@ fn a_partition_of_5_seconds_is_long_enough_for_five_tries_to_fail_and_4_are_not(
 fn scenarios_print_what_the_pages_show() {
     for (name, command, file) in SCENARIOS {
         let module = command.split_whitespace().find_map(|word| word.strip_prefix("MODULE="));
-        let run = run(stage(module.expect("a stage")), file);
+        let run = run(servers::named(module.expect("a stage")), file);
         keep(&format!("{name}.txt"), run.printed().trim_start_matches('\n'));
     }
 }
@@ -171,7 +171,7 @@ fn between_nodes(run: &JudgedRun) -> Vec<(String, i64, bool)> {
 /// The page shows part of the file as an example.
 #[test]
 fn a_message_is_duplicated_and_its_reply_late() {
-    let run = run(stage("broadcast-3c"), LATE_REPLY);
+    let run = run(servers::named("broadcast-3c"), LATE_REPLY);
     let servers = &run.recording.traffic.servers;
     assert_eq!(servers.received, servers.sent + 1);
     let message_window = run.whole_window();
@@ -185,7 +185,7 @@ fn a_message_is_duplicated_and_its_reply_late() {
 /// The answer to the page's question, and the times in the captions of the replay.
 #[test]
 fn a_lost_acknowledgement_costs_one_more_copy_in_each_direction() {
-    let run = run(stage("broadcast-3c"), LOST_ACKNOWLEDGEMENT);
+    let run = run(servers::named("broadcast-3c"), LOST_ACKNOWLEDGEMENT);
     let expected = [
         ("copy n0 -> n1", 0, true),
         ("ack n1 -> n0", 100, false),
@@ -206,7 +206,7 @@ fn a_lost_acknowledgement_costs_one_more_copy_in_each_direction() {
 
 #[test]
 fn without_partition_two_lost_copies_are_the_fewest_that_3b_fails_with() {
-    let findings = |file: &str| run(stage("broadcast-3b"), file).results.findings();
+    let findings = |file: &str| run(servers::named("broadcast-3b"), file).results.findings();
     assert_eq!(findings(LOST_COPIES), [Finding::LOST, Finding::INCOMPLETE]);
     for gone in ["n0", "n1"] {
         let is_kept = |line: &&str| !line.contains(&format!("{{ from = \"{gone}\""));

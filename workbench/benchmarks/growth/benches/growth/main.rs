@@ -8,18 +8,8 @@
 #![expect(clippy::print_stdout, reason = "a benchmark speaks to people")]
 
 mod alone;
-#[expect(clippy::enum_variant_names, reason = "the protocol has named them")]
-// The book has its own line width.
-#[rustfmt::skip]
-#[path = "../../../../../book/exercises/src/solutions"]
-mod solutions {
-    pub mod lossy_counter;
-    pub mod my_counter;
-    pub mod my_log_5a;
-    pub mod my_log_5b;
-    pub mod my_txn_6a;
-    pub mod my_txn_6c;
-}
+#[path = "../../../../../book/solutions/wrong/lossy_counter.rs"]
+mod lossy_counter;
 
 use std::process::Command;
 use std::{env, fs};
@@ -38,7 +28,6 @@ use workbench::simulation::simulate_run;
 use workbench::store::Store;
 
 use self::alone::Alone;
-use self::solutions::{lossy_counter, my_counter, my_log_5a, my_log_5b, my_txn_6a, my_txn_6c};
 
 #[global_allocator]
 static ALLOCATOR: workbench::Allocator = workbench::Allocator;
@@ -72,11 +61,11 @@ fn usual_runs() -> impl Iterator<Item = Usual> {
         alone("unique-ids", 1000),
         pair::<broadcast_3c::Server, broadcast_3b::Server>(challenge("broadcast-3c")),
         alone("g-set", 10),
-        pair::<my_counter::Server, lossy_counter::Server>(challenge("counter")),
+        pair::<stage_counter::Server, lossy_counter::Server>(challenge("counter")),
         alone("pn-counter", 100),
-        pair::<my_log_5b::Server, my_log_5a::Server>(challenge("kafka-5b")),
+        pair::<stage_kafka_5b::Server, stage_kafka_5a::Server>(challenge("kafka-5b")),
         alone("lin-kv", 50),
-        pair::<my_txn_6c::Server, my_txn_6a::Server>(challenge("txn-6c")),
+        pair::<stage_txn_6c::Server, stage_txn_6a::Server>(challenge("txn-6c")),
         alone("txn-list-append", 100),
     ];
     pairs.into_iter().flatten()

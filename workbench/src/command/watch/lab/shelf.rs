@@ -5,8 +5,11 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use workbench_make::own_stage::crate_name;
+use workbench_make::workspace::StageCrate;
 use world::arrange::Arrange;
 use world::error::Error;
+
+use crate::command::stage_program::stage_crate;
 
 /// How long a name may be.
 const MAX_NAME: usize = 60;
@@ -15,12 +18,15 @@ const MAX_NAME: usize = 60;
 #[derive(Debug)]
 pub struct Shelf {
     stage: String,
+    stage_crate: StageCrate,
     folder: PathBuf,
 }
 
 impl Shelf {
     pub fn of(stage: &str) -> Shelf {
-        Shelf { stage: stage.to_owned(), folder: Path::new(stage).join("experiments") }
+        let stage_crate = stage_crate(stage);
+        let folder = stage_crate.folder.join("experiments");
+        Shelf { stage: stage.to_owned(), stage_crate, folder }
     }
 
     /// The name of a file for what was typed: `Late copy` becomes `late-copy`.
@@ -56,7 +62,7 @@ impl Shelf {
     /// Fails, before anything is written, if one of the files exists with another content.
     pub fn save(&self, name: &str, scenario: &str, as_test: bool) -> Result<String, Error> {
         let (stage, path) = (&self.stage, self.path(name));
-        let test = Path::new(stage).join(format!("tests/experiment-{name}.rs"));
+        let test = self.stage_crate.folder.join(format!("tests/experiment-{name}.rs"));
         let mut files = vec![(&path, scenario.to_owned())];
         files.extend(as_test.then(|| (&test, self.test(name))));
         files.retain(|(path, text)| !fs::read_to_string(path).is_ok_and(|old| old == *text));
@@ -83,7 +89,7 @@ impl Shelf {
     }
 
     fn test(&self, name: &str) -> String {
-        let stage = crate_name(&self.stage);
+        let stage = crate_name(&self.stage_crate.package);
         format!(
             r#"//! An experiment from the lab.
 

@@ -1,0 +1,62 @@
+//! The servers of all stages and solutions, by name.
+
+use workbench::cluster::tasks::Program;
+
+use crate::solutions::{self, wrong};
+
+/// A name, and the server that has it.
+pub type Named = (&'static str, fn() -> Program);
+
+/// The stages, in the order of the book. A static: the servers of a constant would be compiled again
+/// by each crate that uses it.
+pub static STAGES: &[Named] = &[
+    ("echo", Program::of::<echo::Server>),
+    ("unique-ids", Program::of::<unique_ids::Server>),
+    ("broadcast-3a", Program::of::<broadcast_3a::Server>),
+    ("broadcast-3b", Program::of::<broadcast_3b::Server>),
+    ("broadcast-3c", Program::of::<broadcast_3c::Server>),
+    ("broadcast-3d", Program::of::<stage_broadcast_3d::Server>),
+    ("broadcast-3e", Program::of::<stage_broadcast_3e::Server>),
+    ("counter", Program::of::<stage_counter::Server>),
+    ("kafka-5a", Program::of::<stage_kafka_5a::Server>),
+    ("kafka-5b", Program::of::<stage_kafka_5b::Server>),
+    ("kafka-5c", Program::of::<stage_kafka_5c::Server>),
+    ("txn-6a", Program::of::<stage_txn_6a::Server>),
+    ("txn-6b", Program::of::<stage_txn_6b::Server>),
+    ("txn-6c", Program::of::<stage_txn_6c::Server>),
+    ("ids-restart", Program::of::<stage_ids_restart::Server>),
+    ("broadcast-restart", Program::of::<stage_broadcast_restart::Server>),
+];
+
+/// The solutions in `book/solutions`.
+pub static SOLUTIONS: &[Named] = &[
+    ("acknowledged", Program::of::<solutions::acknowledged::Server>),
+    ("anti-entropy", Program::of::<solutions::anti_entropy::Server>),
+    ("batches", Program::of::<solutions::batches::Server>),
+    ("bounded", Program::of::<solutions::bounded::Server>),
+    ("copied-log", Program::of::<solutions::copied_log::Server>),
+    ("counting-echo", Program::of::<solutions::counting_echo::Server>),
+    ("gossip-counter", Program::of::<solutions::gossip_counter::Server>),
+    ("neighbours", Program::of::<solutions::neighbours::Server>),
+    ("ordered", Program::of::<solutions::ordered::Server>),
+    ("patient", Program::of::<solutions::patient::Server>),
+    ("random-ids", Program::of::<solutions::random_ids::Server>),
+    ("remembering-log", Program::of::<solutions::remembering_log::Server>),
+    ("restarted-ids", Program::of::<solutions::restarted_ids::Server>),
+    ("slow-echo", Program::of::<solutions::slow_echo::Server>),
+    ("tree", Program::of::<solutions::tree::Server>),
+    ("leaderless-log", Program::of::<wrong::leaderless_log::Server>),
+    ("lossy-counter", Program::of::<wrong::lossy_counter::Server>),
+    ("lossy-log", Program::of::<wrong::lossy_log::Server>),
+    ("stale-counter", Program::of::<wrong::stale_counter::Server>),
+];
+
+/// The server of the stage or the solution of that name.
+///
+/// Panics if there is none: this is for tests.
+#[track_caller]
+pub fn named(name: &str) -> Program {
+    let found = STAGES.iter().chain(SOLUTIONS).find(|(known, _)| *known == name);
+    let (_, program) = found.unwrap_or_else(|| panic!("there is no stage or solution {name}"));
+    program()
+}

@@ -1,0 +1,143 @@
+//! Kafka-style logs in lin-kv: a node caches each log, and reads it only after a conflict.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use common::{ErrorCode, Handler, Mutex, Node, Result};
+use serde::de::{DeserializeOwned, IgnoredAny};
+use serde::{Deserialize, Serialize};
+
+/// The key-value service.
+const KV: &str = "lin-kv";
+/// How long to wait for a reply.
+const RPC_TIMEOUT: Duration = Duration::from_secs(1);
+
+pub struct Server {
+    node: Node,
+    /// The logs as this node last saw them.
+    logs: Mutex<BTreeMap<String, Vec<u64>>>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+pub enum Request {
+    Send { key: String, msg: u64 },
+    Poll { offsets: BTreeMap<String, usize> },
+    CommitOffsets { offsets: BTreeMap<String, usize> },
+    ListCommittedOffsets { keys: Vec<String> },
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+pub enum Response {
+    SendOk { offset: usize },
+    // For each key, pairs of offset and message.
+    PollOk { msgs: BTreeMap<String, Vec<(usize, u64)>> },
+    CommitOffsetsOk,
+    ListCommittedOffsetsOk { offsets: BTreeMap<String, usize> },
+}
+
+/// A request to the key-value service.
+#[derive(Serialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+enum KvRequest<'a> {
+    Read { key: &'a str },
+    Write { key: &'a str, value: usize },
+    Cas { key: &'a str, from: &'a [u64], to: &'a [u64], create_if_not_exists: bool },
+}
+
+/// The service's reply to a read.
+#[derive(Deserialize)]
+struct ReadOk<T> {
+    value: T,
+}
+
+impl Handler for Server {
+    type Request = Request;
+    type Response = Response;
+
+    fn init(node: Node) -> Self {
+        Server { node, logs: Mutex::default() }
+    }
+
+    async fn handle(&self, request: Request) -> Result<Response> {
+        match request {
+            Request::Send { key, msg } => {
+                Ok(Response::SendOk { offset: self.append(&key, msg).await? })
+            }
+            Request::Poll { offsets } => {
+                let mut msgs = BTreeMap::new();
+                for (key, offset) in offsets {
+                    let log = self.log(&key).await?;
+                    let new: Vec<_> = log.into_iter().enumerate().skip(offset).collect();
+                    if !new.is_empty() {
+                        msgs.insert(key, new);
+                    }
+                }
+                Ok(Response::PollOk { msgs })
+            }
+            Request::CommitOffsets { offsets } => {
+                for (key, value) in offsets {
+                    let write = KvRequest::Write { key: &committed_key(&key), value };
+                    self.call::<IgnoredAny>(write).await?;
+                }
+                Ok(Response::CommitOffsetsOk)
+            }
+            Request::ListCommittedOffsets { keys } => {
+                let mut offsets = BTreeMap::new();
+                for key in keys {
+                    if let Some(offset) = self.read(&committed_key(&key)).await? {
+                        offsets.insert(key, offset);
+                    }
+                }
+                Ok(Response::ListCommittedOffsetsOk { offsets })
+            }
+        }
+    }
+}
+
+/// The service's key for the committed offset of a log.
+fn committed_key(key: &str) -> String {
+    format!("committed-{key}")
+}
+
+impl Server {
+    async fn call<T: DeserializeOwned>(&self, request: KvRequest<'_>) -> Result<T> {
+        self.node.rpc(KV, &request, RPC_TIMEOUT).await
+    }
+
+    /// Reads a key from the service. `None` if it does not exist.
+    async fn read<T: DeserializeOwned>(&self, key: &str) -> Result<Option<T>> {
+        match self.call(KvRequest::Read { key }).await {
+            Ok(ReadOk { value }) => Ok(Some(value)),
+            Err(error) if error.code == ErrorCode::KeyDoesNotExist => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// The messages of a key. A message's offset is its index.
+    async fn log(&self, key: &str) -> Result<Vec<u64>> {
+        let log: Vec<u64> = self.read(key).await?.unwrap_or_default();
+        self.logs.lock().insert(key.to_owned(), log.clone());
+        Ok(log)
+    }
+
+    /// Appends to the cached log. If the log has changed since, reads it and retries.
+    async fn append(&self, key: &str, msg: u64) -> Result<usize> {
+        let mut from = self.logs.lock().get(key).cloned().unwrap_or_default();
+        loop {
+            let to = [from.as_slice(), &[msg]].concat();
+            let cas = KvRequest::Cas { key, from: &from, to: &to, create_if_not_exists: true };
+            match self.call::<IgnoredAny>(cas).await {
+                Err(error) if error.code == ErrorCode::PreconditionFailed => {
+                    from = self.log(key).await?;
+                }
+                result => {
+                    result?;
+                    self.logs.lock().insert(key.to_owned(), to);
+                    return Ok(from.len());
+                }
+            }
+        }
+    }
+}

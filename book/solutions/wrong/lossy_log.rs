@@ -1,0 +1,129 @@
+//! Wrong on purpose: this log loses messages. It reads a list, appends, and writes it back.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use common::{ErrorCode, Handler, Node, Result};
+use serde::de::{DeserializeOwned, IgnoredAny};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+/// The key-value service.
+const KV: &str = "lin-kv";
+/// How long to wait for a reply.
+const RPC_TIMEOUT: Duration = Duration::from_secs(1);
+
+pub struct Server {
+    node: Node,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+pub enum Request {
+    Send { key: String, msg: u64 },
+    Poll { offsets: BTreeMap<String, usize> },
+    CommitOffsets { offsets: BTreeMap<String, usize> },
+    ListCommittedOffsets { keys: Vec<String> },
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+pub enum Response {
+    SendOk { offset: usize },
+    // For each key, pairs of offset and message.
+    PollOk { msgs: BTreeMap<String, Vec<(usize, u64)>> },
+    CommitOffsetsOk,
+    ListCommittedOffsetsOk { offsets: BTreeMap<String, usize> },
+}
+
+/// A request to the key-value service.
+#[derive(Serialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+enum KvRequest<'a> {
+    Read { key: &'a str },
+    Write { key: &'a str, value: Value },
+}
+
+/// The service's reply to a read.
+#[derive(Deserialize)]
+struct ReadOk<T> {
+    value: T,
+}
+
+impl Handler for Server {
+    type Request = Request;
+    type Response = Response;
+
+    fn init(node: Node) -> Self {
+        Server { node }
+    }
+
+    async fn handle(&self, request: Request) -> Result<Response> {
+        match request {
+            Request::Send { key, msg } => {
+                Ok(Response::SendOk { offset: self.append(&key, msg).await? })
+            }
+            Request::Poll { offsets } => {
+                let mut msgs = BTreeMap::new();
+                for (key, offset) in offsets {
+                    let log = self.log(&key).await?;
+                    let new: Vec<_> = log.into_iter().enumerate().skip(offset).collect();
+                    if !new.is_empty() {
+                        msgs.insert(key, new);
+                    }
+                }
+                Ok(Response::PollOk { msgs })
+            }
+            Request::CommitOffsets { offsets } => {
+                for (key, offset) in offsets {
+                    let write =
+                        KvRequest::Write { key: &committed_key(&key), value: json!(offset) };
+                    self.call::<IgnoredAny>(write).await?;
+                }
+                Ok(Response::CommitOffsetsOk)
+            }
+            Request::ListCommittedOffsets { keys } => {
+                let mut offsets = BTreeMap::new();
+                for key in keys {
+                    if let Some(offset) = self.read(&committed_key(&key)).await? {
+                        offsets.insert(key, offset);
+                    }
+                }
+                Ok(Response::ListCommittedOffsetsOk { offsets })
+            }
+        }
+    }
+}
+
+/// The service's key for the committed offset of a log.
+fn committed_key(key: &str) -> String {
+    format!("committed-{key}")
+}
+
+impl Server {
+    async fn call<T: DeserializeOwned>(&self, request: KvRequest<'_>) -> Result<T> {
+        self.node.rpc(KV, &request, RPC_TIMEOUT).await
+    }
+
+    /// Reads a key from the service. `None` if it does not exist.
+    async fn read<T: DeserializeOwned>(&self, key: &str) -> Result<Option<T>> {
+        match self.call(KvRequest::Read { key }).await {
+            Ok(ReadOk { value }) => Ok(Some(value)),
+            Err(error) if error.code == ErrorCode::KeyDoesNotExist => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// The messages of a key. A message's offset is its index.
+    async fn log(&self, key: &str) -> Result<Vec<u64>> {
+        Ok(self.read(key).await?.unwrap_or_default())
+    }
+
+    /// Appends to a log. What others append in between is lost.
+    async fn append(&self, key: &str, msg: u64) -> Result<usize> {
+        let mut log = self.log(key).await?;
+        log.push(msg);
+        self.call::<IgnoredAny>(KvRequest::Write { key, value: json!(log) }).await?;
+        Ok(log.len() - 1)
+    }
+}

@@ -1,0 +1,109 @@
+//! Broadcast, part 3e: forwards along a tree, only in batches.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use common::{Handler, Mutex, Node, Result};
+use serde::{Deserialize, Serialize};
+use tokio::time::sleep;
+
+/// How long to wait for an acknowledgement.
+const RPC_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long a node collects values for a neighbour before it sends them as a batch.
+const BATCH_INTERVAL: Duration = Duration::from_millis(200);
+
+/// The values that a neighbour has not acknowledged.
+type Queue = Arc<Mutex<BTreeSet<i64>>>;
+
+pub struct Server {
+    messages: Mutex<BTreeSet<i64>>,
+    /// One queue for each neighbour in the tree.
+    queues: BTreeMap<String, Queue>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+pub enum Request {
+    Broadcast { message: i64 },
+    // Sent between nodes.
+    Gossip { messages: BTreeSet<i64> },
+    Read,
+    Topology { topology: BTreeMap<String, Vec<String>> },
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+pub enum Response {
+    BroadcastOk,
+    GossipOk,
+    ReadOk { messages: BTreeSet<i64> },
+    TopologyOk,
+}
+
+impl Handler for Server {
+    type Request = Request;
+    type Response = Response;
+
+    fn init(node: Node) -> Self {
+        let queue = |peer: String| {
+            let queue = Queue::default();
+            node.spawn(deliver(node.clone(), peer.clone(), queue.clone()));
+            (peer, queue)
+        };
+        let queues = neighbours(&node).into_iter().map(queue).collect();
+        Server { messages: Mutex::default(), queues }
+    }
+
+    async fn handle(&self, request: Request) -> Result<Response> {
+        self.handle_from("", request).await
+    }
+
+    async fn handle_from(&self, src: &str, request: Request) -> Result<Response> {
+        match request {
+            Request::Broadcast { message } => {
+                self.learn(BTreeSet::from([message]), src);
+                Ok(Response::BroadcastOk)
+            }
+            Request::Gossip { messages } => {
+                self.learn(messages, src);
+                Ok(Response::GossipOk)
+            }
+            Request::Read => Ok(Response::ReadOk { messages: self.messages.lock().clone() }),
+            Request::Topology { .. } => Ok(Response::TopologyOk),
+        }
+    }
+}
+
+impl Server {
+    /// Stores new values, and queues them for every neighbour except their sender.
+    fn learn(&self, messages: BTreeSet<i64>, from: &str) {
+        let mut known = self.messages.lock();
+        let new: BTreeSet<i64> =
+            messages.into_iter().filter(|message| known.insert(*message)).collect();
+        for (_, queue) in self.queues.iter().filter(|(peer, _)| *peer != from) {
+            queue.lock().extend(&new);
+        }
+    }
+}
+
+/// This node's neighbours in a star: the node with the lowest name is the root of all others.
+fn neighbours(node: &Node) -> Vec<String> {
+    let root = node.peers().iter().map(String::as_str).fold(node.id(), Ord::min);
+    if root == node.id() { node.peers().to_vec() } else { vec![root.to_owned()] }
+}
+
+/// Periodically sends `peer` the values that it has not acknowledged.
+async fn deliver(node: Node, peer: String, queue: Queue) {
+    loop {
+        sleep(BATCH_INTERVAL).await;
+        let messages = queue.lock().clone();
+        if messages.is_empty() {
+            continue;
+        }
+        let request = Request::Gossip { messages: messages.clone() };
+        if node.rpc::<Response>(&peer, &request, RPC_TIMEOUT).await.is_ok() {
+            queue.lock().retain(|message| !messages.contains(message));
+        }
+    }
+}

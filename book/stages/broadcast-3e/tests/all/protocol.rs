@@ -1,0 +1,49 @@
+//! The stage's protocol: lines in, lines out.
+
+use std::time::Duration;
+
+use stage_broadcast_3e::Server;
+use workbench::Transcript;
+
+/// A node that has answered `init`.
+fn start() -> Transcript {
+    Transcript::new::<Server>(1).send(
+        r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1","n2","n3"]}}"#,
+    )
+}
+
+#[test]
+fn a_new_value_is_queued_except_for_its_sender() {
+    let transcript = start()
+        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcast","msg_id":1,"message":7}}"#)
+        .send(r#"{"src":"n2","dest":"n1","body":{"type":"gossip","msg_id":5,"messages":[7,8]}}"#)
+        .send(r#"{"src":"n2","dest":"n1","body":{"type":"gossip","msg_id":6,"messages":[8]}}"#)
+        .send(r#"{"src":"c2","dest":"n1","body":{"type":"read","msg_id":2}}"#)
+        .advance(Duration::from_millis(200))
+        .finish();
+    insta::assert_snapshot!(transcript);
+}
+
+#[test]
+fn a_batch_is_retried_until_it_is_acknowledged() {
+    let transcript = start()
+        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcast","msg_id":1,"message":7}}"#)
+        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcast","msg_id":2,"message":8}}"#)
+        .advance(Duration::from_millis(200))
+        .send(r#"{"src":"n2","dest":"n1","body":{"type":"gossip_ok","in_reply_to":1}}"#)
+        .advance(Duration::from_millis(1200))
+        .send(r#"{"src":"n3","dest":"n1","body":{"type":"gossip_ok","in_reply_to":3}}"#)
+        .advance(Duration::from_secs(60))
+        .finish();
+    insta::assert_snapshot!(transcript);
+}
+
+#[test]
+fn invalid_requests_get_error_replies() {
+    let transcript = start()
+        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcats","msg_id":1,"message":7}}"#)
+        .send(r#"{"src":"n2","dest":"n1","body":{"type":"gossip","msg_id":2,"messages":7}}"#)
+        .send(r#"{"src":"c2","dest":"n1","body":{"type":"read","msg_id":3}}"#)
+        .finish();
+    insta::assert_snapshot!(transcript);
+}

@@ -1,0 +1,44 @@
+//! The stage's protocol: lines in, lines out.
+
+use std::time::Duration;
+
+use stage_broadcast_restart::Server;
+use workbench::Transcript;
+
+/// A node that has answered `init`.
+fn start() -> Transcript {
+    Transcript::new::<Server>(1).send(
+        r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1","n2","n3"]}}"#,
+    )
+}
+
+#[test]
+fn all_values_are_sent_to_every_peer_every_second() {
+    let transcript = start()
+        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcast","msg_id":1,"message":7}}"#)
+        .advance(Duration::from_secs(1))
+        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcast","msg_id":2,"message":8}}"#)
+        .advance(Duration::from_secs(2))
+        .finish();
+    insta::assert_snapshot!(transcript);
+}
+
+#[test]
+fn values_from_a_peer_are_merged() {
+    let transcript = start()
+        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcast","msg_id":1,"message":7}}"#)
+        .send(r#"{"src":"n2","dest":"n1","body":{"type":"gossip","messages":[5,7]}}"#)
+        .send(r#"{"src":"c2","dest":"n1","body":{"type":"read","msg_id":2}}"#)
+        .finish();
+    insta::assert_snapshot!(transcript);
+}
+
+#[test]
+fn invalid_requests_get_error_replies() {
+    let transcript = start()
+        .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcats","msg_id":1,"message":7}}"#)
+        .send(r#"{"src":"n2","dest":"n1","body":{"type":"gossip","msg_id":2,"messages":7}}"#)
+        .send(r#"{"src":"c2","dest":"n1","body":{"type":"read","msg_id":3}}"#)
+        .finish();
+    insta::assert_snapshot!(transcript);
+}

@@ -1,0 +1,52 @@
+//! Cluster-wide unique ids that survive restarts: a node counts its incarnations on its disk.
+
+use common::{Handler, Mutex, Node, Result};
+use serde::{Deserialize, Serialize};
+
+pub struct Server {
+    node: Node,
+    /// How often this node has started.
+    incarnation: u64,
+    count: Mutex<u64>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+pub enum Request {
+    Generate,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+pub enum Response {
+    GenerateOk { id: String },
+}
+
+impl Handler for Server {
+    type Request = Request;
+    type Response = Response;
+
+    fn init(node: Node) -> Self {
+        let incarnation = next_incarnation(&node).expect("a disk that works");
+        Server { node, incarnation, count: Mutex::new(0) }
+    }
+
+    async fn handle(&self, request: Request) -> Result<Response> {
+        match request {
+            Request::Generate => {
+                let mut count = self.count.lock();
+                *count += 1;
+                // No two nodes share a name, so no two ids are equal, even in a partition.
+                let id = format!("{}-{}-{}", self.node.id(), self.incarnation, *count);
+                Ok(Response::GenerateOk { id })
+            }
+        }
+    }
+}
+
+/// Increments the number on the disk, and syncs it before any id contains it.
+fn next_incarnation(node: &Node) -> Result<u64> {
+    let incarnation = node.disk().load()?.unwrap_or(0) + 1;
+    node.disk().save(&incarnation)?;
+    Ok(incarnation)
+}

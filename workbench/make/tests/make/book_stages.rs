@@ -1,0 +1,110 @@
+//! The stages in `book/stages`, and readers' stages that have the same names.
+
+use workbench_make::workspace::{FlagsFor, set_challenge};
+
+use crate::folder::{Folder, assert_contains};
+
+/// Adds two stages of the book: `counter`, and `better-counter` after it.
+fn with_counters(folder: Folder) -> Folder {
+    folder.book_stage("counter", "-w g-counter", "starter");
+    folder.line("counter_targets = --strict");
+    folder.book_stage("better-counter", "-w g-counter --rate 9", "counter");
+    folder
+}
+
+/// Gives the reader a stage called `counter`, whose manifest ends in `table`.
+fn own_counter(folder: &Folder, table: &str) {
+    folder.write("counter/Cargo.toml", &format!("[package]\nname = \"counter\"\n{table}"));
+    folder.write("counter/examples/simulate.rs", "");
+}
+
+fn flags(folder: &Folder, name: &str) -> String {
+    folder.workspace().flags(name, FlagsFor::Workbench { draws: false }).expect(name).join(" ")
+}
+
+#[test]
+fn goals_build_the_package_and_show_the_name() {
+    let folder = with_counters(Folder::new());
+    for typed in ["counter", "stage-counter", "book/stages/counter/", "./book/stages/counter"] {
+        assert_eq!(
+            folder.does(&format!("make run MODULE={typed}")),
+            "built/workbench test -w g-counter --strict --bin built/stage-counter \
+             --reproduce-with <make run MODULE=counter>"
+        );
+    }
+    for (goal, started) in [
+        ("sweep", "built/simulate-stage-better-counter sweep "),
+        ("lab", "watch better-counter --challenge better-counter "),
+        ("lab", " --simulate built/examples/simulate-stage-better-counter "),
+        ("compare", " built/simulate-stage-counter built/simulate-stage-better-counter "),
+    ] {
+        assert_contains(&folder.does(&format!("make {goal} MODULE=better-counter")), started);
+    }
+    assert_contains(&folder.does("make compare MODULE=counter"), " built/simulate-starter ");
+}
+
+#[test]
+fn make_lists_tests_and_diffs_them() {
+    let folder = with_counters(Folder::with_makefile());
+    assert_contains(&folder.shell("make").succeeds(), " second-stage counter better-counter\n");
+    folder.shell("make test MODULE=counter").succeeds();
+    assert!(folder.called("bin/cargo").expect("a call").ends_with(" --package stage-counter"));
+    let diff = folder.shell("make diff MODULE=better-counter").succeeds();
+    assert_contains(&diff, "-//! Our counter.\n+//! Our better-counter.\n");
+}
+
+#[test]
+fn a_copy_gets_the_challenge_and_is_compared_with_its_original() {
+    let folder = with_counters(Folder::new());
+    folder.write("book/stages/counter/src/main.rs", "use stage_counter::Server;\n");
+    folder.does("make new MODULE=mine FROM=counter");
+    assert_eq!(folder.read("mine/src/main.rs"), "use mine::Server;\n");
+    assert_eq!(flags(&folder, "mine"), "-w g-counter --strict");
+    assert_eq!(folder.workspace().stage_before("mine").unwrap(), "counter");
+}
+
+#[test]
+fn watch_does_not_change_the_challenge_of_one_of_ours() {
+    let folder = with_counters(Folder::new());
+    assert!(!set_challenge(&folder.path(""), "counter", "better-counter").unwrap());
+}
+
+#[test]
+fn a_readers_stage_with_the_same_name_wins_and_keeps_its_challenge() {
+    let table = |flags: &str| format!("[package.metadata.stage]\nflags = \"{flags}\"\n");
+    for (table, line, theirs) in [
+        (table("$(echo) --rate 3"), "", "-w echo --node-count 1 --rate 3"),
+        (table("$(counter) --rate 3"), "", "-w g-counter --strict --rate 3"),
+        (String::new(), "", "-w g-counter --strict"),
+        (String::new(), "counter = $(echo)", "-w echo --node-count 1"),
+    ] {
+        let folder = with_counters(Folder::new());
+        let challenges = folder.read("workbench/challenges.mk");
+        own_counter(&folder, &table);
+        if !line.is_empty() {
+            folder.line(line);
+        }
+        let run = folder.does("make run MODULE=counter");
+        assert_contains(&run, &format!(" test {theirs} --bin built/counter "));
+        assert_eq!(folder.workspace().own_stages(), ["counter"]);
+
+        folder.does("make remove MODULE=counter");
+        assert_eq!(folder.read("workbench/challenges.mk"), challenges, "our lines stay");
+        assert_contains(&folder.does("make run MODULE=counter"), " built/stage-counter ");
+    }
+}
+
+#[test]
+fn a_shadowed_stage_goes_by_the_name_of_its_package() {
+    let folder = with_counters(Folder::new());
+    own_counter(&folder, "[package.metadata.stage]\nflags = \"$(echo)\"\n");
+    for typed in ["stage-counter", "book/stages/counter"] {
+        let run = folder.does(&format!("make run MODULE={typed}"));
+        assert_contains(&run, " test -w g-counter --strict --bin built/stage-counter ");
+    }
+    assert_eq!(folder.workspace().stage_before("better-counter").unwrap(), "stage-counter");
+
+    folder.does("make new MODULE=mine FROM=stage-counter");
+    folder.does("make remove MODULE=counter");
+    assert_eq!(flags(&folder, "mine"), "-w g-counter --strict", "that name stays valid");
+}
