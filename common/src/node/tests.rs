@@ -7,7 +7,7 @@ use tokio::time::Instant;
 use super::*;
 use crate::Output;
 
-const LIMIT: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(1);
 
 fn node() -> (Node, UnboundedReceiver<Output>) {
     let (sender, outputs) = unbounded_channel();
@@ -30,7 +30,7 @@ async fn answered(body: Value) -> Result<Value> {
     let (node, _outputs) = node();
     let request = json!({"type": "ask"});
     let answer = async { node.resolve(&MessageId::Short(1), reply(body)) };
-    let (result, ()) = tokio::join!(biased; node.rpc("n3", &request, LIMIT), answer);
+    let (result, ()) = tokio::join!(biased; node.rpc("n3", &request, TIMEOUT), answer);
     assert_eq!(pending(&node), 0);
     result
 }
@@ -52,8 +52,8 @@ async fn a_reply_reaches_the_rpc_that_waits_for_it() {
     };
     let (first, second, ()) = tokio::join!(
         biased;
-        node.rpc::<Value>("n1", &request, LIMIT),
-        node.rpc::<Value>("n3", &request, LIMIT),
+        node.rpc::<Value>("n1", &request, TIMEOUT),
+        node.rpc::<Value>("n3", &request, TIMEOUT),
         answers,
     );
     assert_eq!(first.map(|reply| reply["in_reply_to"].clone()), Ok(json!(1)));
@@ -77,7 +77,7 @@ async fn a_reply_that_does_not_fit_may_still_have_taken_effect() {
     let (node, _outputs) = node();
     let answer = async { node.resolve(&MessageId::Short(1), reply(json!({"type": "ask_ok"}))) };
     let request = json!({"type": "ask"});
-    let (result, ()) = tokio::join!(biased; node.rpc::<Error>("n3", &request, LIMIT), answer);
+    let (result, ()) = tokio::join!(biased; node.rpc::<Error>("n3", &request, TIMEOUT), answer);
     let error = result.expect_err("a reply without a code");
     assert!(!error.code.is_definite());
     let text = r#"the reply of n3 does not fit (missing field `code`): {"type":"ask_ok"}"#;
@@ -91,8 +91,8 @@ async fn a_reply_that_does_not_fit_may_still_have_taken_effect() {
 async fn an_rpc_times_out_at_its_limit_and_a_late_reply_is_dropped() {
     let (node, _outputs) = node();
     let start = Instant::now();
-    let result = node.rpc::<Value>("n3", &json!({"type": "ask"}), LIMIT).await;
-    assert_eq!(start.elapsed(), LIMIT);
+    let result = node.rpc::<Value>("n3", &json!({"type": "ask"}), TIMEOUT).await;
+    assert_eq!(start.elapsed(), TIMEOUT);
     assert_eq!(result, Err(Error::new(ErrorCode::Timeout, "n3 did not answer within 1s")));
     assert_eq!(pending(&node), 0);
     node.resolve(&MessageId::Short(1), reply(json!({"type": "ask_ok"})));
@@ -103,7 +103,7 @@ async fn an_rpc_times_out_at_its_limit_and_a_late_reply_is_dropped() {
 async fn a_cancelled_rpc_leaves_nothing_behind() {
     let (node, _outputs) = node();
     let request = json!({"type": "ask"});
-    let mut rpc = Box::pin(node.rpc::<Value>("n3", &request, LIMIT));
+    let mut rpc = Box::pin(node.rpc::<Value>("n3", &request, TIMEOUT));
     tokio::select! {
         biased;
         _ = &mut rpc => panic!("there is no reply"),
@@ -117,7 +117,7 @@ async fn a_cancelled_rpc_leaves_nothing_behind() {
 #[tokio::test(start_paused = true)]
 async fn a_body_that_is_no_object_is_not_sent() {
     let (node, mut outputs) = node();
-    let result = node.rpc::<Value>("n3", &json!([1]), LIMIT).await;
+    let result = node.rpc::<Value>("n3", &json!([1]), TIMEOUT).await;
     assert_eq!(result.map_err(|error| error.code), Err(ErrorCode::MalformedRequest));
     assert_eq!(pending(&node), 0);
     node.send("n3", &7);
@@ -132,7 +132,7 @@ async fn no_task_runs_after_the_end() {
     drop(node.close());
     let logger = node.clone();
     node.spawn(async move { logger.log("too late") });
-    tokio::time::sleep(LIMIT).await;
+    tokio::time::sleep(TIMEOUT).await;
     assert!(outputs.try_recv().is_err());
 }
 
@@ -158,7 +158,18 @@ async fn a_reply_may_hold_floats_however_they_are_written() {
     let message = Message::parse(line.as_bytes()).expect("a message");
     let answer = async { node.resolve(&MessageId::Short(1), Reply { message, is_error: false }) };
     let request = json!({"type": "measure"});
-    let (reply, ()) = tokio::join!(biased; node.rpc::<Answer>("n3", &request, LIMIT), answer);
+    let (reply, ()) = tokio::join!(biased; node.rpc::<Answer>("n3", &request, TIMEOUT), answer);
     let Ok(Answer::Measured { metres }) = reply else { panic!("no reply") };
     assert_eq!(metres, [1.0, 2.5, 1.1, 100.0]);
+}
+
+#[tokio::test]
+async fn finished_tasks_are_not_kept() {
+    let (node, _outputs) = node();
+    for _ in 0..1000 {
+        node.spawn(async {});
+        tokio::task::yield_now().await;
+    }
+    let kept = node.close().expect("the tasks").len();
+    assert!(kept < 10, "{kept} are kept");
 }

@@ -28,7 +28,7 @@ pub mod workload;
 
 // Two files of `common`, and not the crate: this one takes longest to optimise, and cargo would do that again after
 // every change there.
-#[path = "../../../common/src/error_code.rs"]
+#[path = "../../../common/src/protocol/error_code.rs"]
 mod error_code;
-#[path = "../../../common/src/excerpt.rs"]
+#[path = "../../../common/src/protocol/excerpt.rs"]
 mod excerpt;

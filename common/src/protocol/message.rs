@@ -5,7 +5,6 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use memchr::memchr2_iter;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
@@ -41,8 +40,7 @@ impl Message {
     ///
     /// Fails with [`ErrorCode::MalformedRequest`] if the body does not serialise to a JSON object.
     pub fn new(src: &str, dest: &str, body: &impl Serialize) -> Result<Message> {
-        Outgoing { src, dest, body: Body { fields: body, msg_id: None, in_reply_to: None } }
-            .to_message()
+        Body { fields: body, msg_id: None, in_reply_to: None }.to_message(src, dest)
     }
 
     /// Reads one line, with or without its line end.
@@ -75,33 +73,6 @@ impl Message {
         })
     }
 
-    /// The `type` and `in_reply_to` of a body that begins with the one and ends with the other, as the replies of
-    /// these nodes do. What is between them is then parsed only once, by the RPC that waits for it.
-    pub(crate) fn ends_of_reply(&self) -> Option<(&str, i64)> {
-        let fields = self.body.get().strip_prefix(r#"{"type":""#)?.strip_suffix('}')?;
-        let colon = fields.bytes().rposition(|byte| !byte.is_ascii_digit())?;
-        let (fields, in_reply_to) = fields.split_at(colon + 1);
-        let fields = fields.strip_suffix(r#","in_reply_to":"#)?;
-        let end_of_kind = fields.bytes().position(|byte| matches!(byte, b'"' | b'\\'))?;
-        let (kind, rest) = fields.split_at(end_of_kind);
-        // More of the header may be between them, or hide behind an escape.
-        let may_be_more = |at: usize| match &rest.as_bytes()[at..] {
-            [b'"', name @ ..] => {
-                name.starts_with(b"type\"")
-                    || name.starts_with(b"msg_id\"")
-                    || name.starts_with(b"in_reply_to\"")
-            }
-            _ => true,
-        };
-        let has_more = rest != "\"" && memchr2_iter(b'"', b'\\', rest.as_bytes()).any(may_be_more);
-        (!has_more).then_some((kind, in_reply_to.parse().ok()?))
-    }
-
-    /// Whether the body has the field `in_reply_to`, or a text that looks like it.
-    pub(crate) fn may_be_a_reply(&self) -> bool {
-        self.body.get().contains("\"in_reply_to\"")
-    }
-
     /// The `msg_id` of a body whose header cannot be read, if that field alone is valid.
     pub(crate) fn usable_msg_id(&self) -> Option<MessageId> {
         let mut body: BTreeMap<String, &RawValue> = self.read_body().ok()?;
@@ -114,14 +85,7 @@ impl Message {
     }
 }
 
-/// A message to be sent, whose body is not serialised yet.
-pub struct Outgoing<'a, B> {
-    pub src: &'a str,
-    pub dest: &'a str,
-    pub body: Body<'a, B>,
-}
-
-/// The fields of a body, then the ids.
+/// An outgoing body: the server's fields, then the ids.
 #[derive(Serialize)]
 pub struct Body<'a, B> {
     #[serde(flatten)]
@@ -134,43 +98,11 @@ pub struct Body<'a, B> {
     pub in_reply_to: Option<&'a MessageId>,
 }
 
-impl<B: Serialize> Outgoing<'_, B> {
-    /// Appends the message as a line, with its newline, to `lines`. Fails as [`Message::new`] does;
-    /// then, and if the body panics, nothing is appended.
-    pub fn write_line(&self, lines: &mut Vec<u8>) -> Result<()> {
-        let mut line = Line { complete: lines.len(), lines };
-        line.write(br#"{"src":"#, self.src)?;
-        line.write(br#","dest":"#, self.dest)?;
-        line.write(br#","body":"#, &self.body)?;
-        line.lines.extend_from_slice(b"}\n");
-        line.complete = line.lines.len();
-        Ok(())
-    }
-
-    /// The message itself. Fails as [`Message::new`] does.
-    pub fn to_message(&self) -> Result<Message> {
-        let body = serde_json::value::to_raw_value(&self.body).map_err(not_an_object)?;
-        Ok(Message { src: self.src.to_string(), dest: self.dest.to_string(), body })
-    }
-}
-
-/// A line that is being written. If dropped before it is complete, it is removed.
-struct Line<'a> {
-    lines: &'a mut Vec<u8>,
-    complete: usize,
-}
-
-impl Line<'_> {
-    /// Appends `before` as it is, and then the value.
-    fn write(&mut self, before: &[u8], value: &(impl Serialize + ?Sized)) -> Result<()> {
-        self.lines.extend_from_slice(before);
-        serde_json::to_writer(&mut *self.lines, value).map_err(not_an_object)
-    }
-}
-
-impl Drop for Line<'_> {
-    fn drop(&mut self) {
-        self.lines.truncate(self.complete);
+impl<B: Serialize> Body<'_, B> {
+    /// A message with this body. Fails as [`Message::new`] does.
+    pub fn to_message(&self, src: &str, dest: &str) -> Result<Message> {
+        let body = serde_json::value::to_raw_value(self).map_err(not_an_object)?;
+        Ok(Message { src: src.to_owned(), dest: dest.to_owned(), body })
     }
 }
 
@@ -182,7 +114,7 @@ fn not_an_object(error: serde_json::Error) -> Error {
 /// The text of a line that may be a message. Fails, saying why, if it cannot be one.
 ///
 /// A file that was saved with a byte-order mark has it before its first line.
-pub fn text(line: &[u8]) -> Result<&str, &'static str> {
+fn text(line: &[u8]) -> Result<&str, &'static str> {
     const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
     let line = line.strip_prefix(BYTE_ORDER_MARK).unwrap_or(line).trim_ascii();
     // Serde would also take `["n1","n2",{}]` for a message.
@@ -196,32 +128,8 @@ pub fn text(line: &[u8]) -> Result<&str, &'static str> {
 
 /// What serde says is wrong, without the line and column: every message is one line, and columns in a
 /// body are not columns in the line. It may quote the message, so it is truncated like a quote.
-pub fn describe(error: &serde_json::Error) -> String {
+fn describe(error: &serde_json::Error) -> String {
     let location = format!(" at line {} column {}", error.line(), error.column());
     let description = error.to_string();
     excerpt(description.strip_suffix(&location).unwrap_or(&description))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_the_bodys_own_first_and_last_field_are_the_ends_of_a_reply() {
-        for (body, ends) in [
-            (r#"{"type":"read_ok","in_reply_to":7}"#, Some(("read_ok", 7))),
-            (r#"{"type":"error","text":"ü","in_reply_to":12}"#, Some(("error", 12))),
-            (r#"{"type":"err\u006fr","in_reply_to":7}"#, None),
-            (r#"{"type":"echo","echo":{"a":1,"in_reply_to":7}}"#, None),
-            (r#"{"type":"echo","a,\"in_reply_to":7}"#, None),
-            (r#"{"type":"echo","msg_id":7}"#, None),
-            (r#"{"type":"read_ok","msg_id":"x","in_reply_to":7}"#, None),
-            (r#"{"type":"read_ok","in_reply_to":6,"in_reply_to":7}"#, None),
-            (r#"{"type":"read_ok","in_reply_to":1.7}"#, None),
-            (r#"{"type":"read_ok","in_reply_to":99999999999999999999}"#, None),
-        ] {
-            let line = format!(r#"{{"src":"n1","dest":"n2","body":{body}}}"#);
-            assert_eq!(Message::parse(line.as_bytes()).unwrap().ends_of_reply(), ends, "{body}");
-        }
-    }
 }

@@ -8,12 +8,14 @@ use std::sync::Arc;
 
 use tokio::io::AsyncRead;
 use tokio::net::unix::pipe;
+use tokio::sync::Notify;
 use tokio::task::coop;
 
-use crate::outbox::{Outbox, OutputBuffer};
-use crate::serve::{Init, NodeState};
-use crate::server;
-use crate::{Handler, Host, LONGEST_LINE, Lines, excerpt_of};
+use super::dyn_handler::{self, Init};
+use super::lines::{LONGEST_LINE, Lines};
+use super::node_state::NodeState;
+use crate::runtime::outbox::{Outbox, Output};
+use crate::{Handler, Host, Message, Mutex, excerpt_of};
 
 /// How many buffered bytes are written at once: 64 KiB, the capacity of a pipe on Linux.
 const BATCH: usize = 64 * 1024;
@@ -28,7 +30,7 @@ const BATCH: usize = 64 * 1024;
 /// Return its result from `main` at once: a thread may still be reading stdin, and ends only with
 /// the process.
 pub fn run<H: Handler>() -> ExitCode {
-    run_server(server::init_for_lines::<H>)
+    run_server(dyn_handler::init::<H>)
 }
 
 fn run_server(init: Init) -> ExitCode {
@@ -44,9 +46,8 @@ fn run_server(init: Init) -> ExitCode {
 
 fn run_until_end(init: Init) -> io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let buffer = Arc::new(OutputBuffer::default());
-    let state = NodeState::new(init, Outbox::lines(buffer.clone(), log), rand::random());
-    let node = Box::pin(async { serve_lines(state, buffer, stdin(), io::stdout().lock()).await });
+    let seed = rand::random();
+    let node = Box::pin(async { serve_lines(init, stdin(), io::stdout().lock(), log, seed).await });
     let ended = runtime.block_on(Host::of_process().run(node));
     // A thread that still reads stdin must not delay the exit.
     runtime.shutdown_background();
@@ -65,8 +66,8 @@ fn stdin() -> Box<dyn AsyncRead + Unpin> {
 
 /// Runs a node on any streams, until `input` ends: messages in and out, one a line.
 ///
-/// A line that is not a message, or is longer than [`LONGEST_LINE`], goes to `log`, with its
-/// beginning and its length, and the node goes on. Output is flushed whenever there is
+/// A line that is not a message, or is longer than 16 MiB, goes to `log`, with its
+/// beginning and its length, and the node continues. Output is flushed whenever there is
 /// nothing else to do at once. A slow reader cannot make a node buffer without bound: while `output`
 /// blocks, no input is read.
 ///
@@ -77,19 +78,24 @@ pub async fn serve_streams<H: Handler>(
     log: impl Fn(&str) + Send + Sync + 'static,
     seed: u64,
 ) -> io::Result<()> {
-    let buffer = Arc::new(OutputBuffer::default());
-    let state =
-        NodeState::new(server::init_for_lines::<H>, Outbox::lines(buffer.clone(), log), seed);
-    serve_lines(state, buffer, input, output).await
+    serve_lines(dyn_handler::init::<H>, input, output, log, seed).await
 }
 
 /// Feeds the lines of `input` to the node, and writes its messages to `output`.
 async fn serve_lines(
-    mut state: NodeState,
-    buffer: Arc<OutputBuffer>,
+    init: Init,
     input: impl AsyncRead + Unpin,
     mut output: impl Write,
+    log: impl Fn(&str) + Send + Sync + 'static,
+    seed: u64,
 ) -> io::Result<()> {
+    let buffer = Arc::new(OutputBuffer::default());
+    let unwritten = buffer.clone();
+    let outbox = Outbox::new(move |output| match output {
+        Output::Message(message) => unwritten.push(&message),
+        Output::Log(line) => log(&line),
+    });
+    let mut state = NodeState::new(init, outbox, seed);
     let mut lines = Lines::new(input);
     loop {
         tokio::select! {
@@ -99,7 +105,10 @@ async fn serve_lines(
                     let line = excerpt_of(line, length);
                     state.log(format!("this line is not a message (longer than 16 MiB): {line}"));
                 }
-                Ok(Some((line, _))) => state.receive_line(line).await,
+                Ok(Some((line, _))) => match Message::parse(line) {
+                    Ok(message) => state.receive(message).await,
+                    Err(error) => state.log(error.text),
+                },
                 Ok(None) => break,
                 Err(error) => {
                     state.log(format!("the input cannot be read: {error}"));
@@ -125,7 +134,23 @@ async fn serve_lines(
     }
 }
 
+/// Lines that wait to be written.
+#[derive(Default)]
+struct OutputBuffer {
+    lines: Mutex<Vec<u8>>,
+    /// Notified of every new line.
+    added: Notify,
+}
+
 impl OutputBuffer {
+    /// Appends a message, as one line.
+    fn push(&self, message: &Message) {
+        let mut lines = self.lines.lock();
+        serde_json::to_writer(&mut *lines, message).expect("two strings and a body of JSON");
+        lines.push(b'\n');
+        self.added.notify_one();
+    }
+
     /// Waits until there is something to write.
     async fn wait_nonempty(&self) {
         while self.lines.lock().is_empty() {

@@ -1,4 +1,4 @@
-//! The names that earlier versions had for what is here, for the stages that use them.
+//! Names from earlier releases. They keep old stages compiling; new code does not use them.
 
 use std::time::Duration;
 
@@ -6,16 +6,19 @@ use crate::Transcript;
 
 impl Transcript {
     /// The same as [`send`](Transcript::send).
+    #[doc(hidden)]
     pub fn tell(self, lines: &str) -> Transcript {
         self.send(lines)
     }
 
     /// The same as [`advance`](Transcript::advance).
+    #[doc(hidden)]
     pub fn wait(self, time: Duration) -> Transcript {
         self.advance(time)
     }
 
     /// The same as [`finish`](Transcript::finish).
+    #[doc(hidden)]
     pub fn end(self) -> String {
         self.finish()
     }

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Waker, ready};
 
+use super::disk_file::DiskFile;
 use crate::disk::InMemory;
-use crate::disk_file::DiskFile;
 use crate::{Disk, Mutex, Storage};
 
 tokio::task_local! {

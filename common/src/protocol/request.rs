@@ -1,0 +1,274 @@
+//! Deserialises a request into the handler's type, and says what is wrong if that fails.
+
+use std::fmt;
+use std::marker::PhantomData;
+
+use serde::de::value::MapDeserializer;
+use serde::de::{
+    self, Deserialize, DeserializeOwned, DeserializeSeed, Deserializer, IgnoredAny, MapAccess,
+    Visitor,
+};
+
+use super::body::{RequestFields, Text, forward_str};
+use crate::{Error, ErrorCode, Message, Result, excerpt};
+
+/// Reads the body of a request whose `type` is `kind`.
+///
+/// Fails with [`ErrorCode::NotSupported`] if `T` does not have that type, and otherwise with
+/// [`ErrorCode::MalformedRequest`], with serde's description.
+pub fn read<T: DeserializeOwned>(message: &Message, kind: &str) -> Result<T> {
+    let request = message.read_body().map(|Request(fields)| fields);
+    request.map_err(|why| describe_failure(kind, &why, probe::<T>(kind)))
+}
+
+fn describe_failure(kind: &str, why: &str, known: Option<&[&str]>) -> Error {
+    let kind = excerpt(kind);
+    let known = match known {
+        None => return Error::new(ErrorCode::MalformedRequest, format!("`{kind}`: {why}")),
+        Some([]) => "no request yet".to_owned(),
+        Some(known) => format!("`{}`", known.join("`, `")),
+    };
+    Error::new(ErrorCode::NotSupported, format!("unknown type `{kind}`; this node knows {known}"))
+}
+
+/// A `T` that is deserialised from a body without its ids. The ids are not the handler's business,
+/// and `#[serde(deny_unknown_fields)]` would reject them.
+struct Request<T>(T);
+
+impl<'de, T: Deserialize<'de>> Deserialize<'de> for Request<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Request<T>, D::Error> {
+        deserializer.deserialize_map(RequestVisitor(PhantomData))
+    }
+}
+
+struct RequestVisitor<T>(PhantomData<T>);
+
+impl<'de, T: Deserialize<'de>> Visitor<'de> for RequestVisitor<T> {
+    type Value = Request<T>;
+
+    fn expecting(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
+        formatter.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, body: A) -> Result<Request<T>, A::Error> {
+        T::deserialize(RequestFields(WithoutIds(body))).map(Request)
+    }
+}
+
+/// The fields of a body, except `msg_id` and `in_reply_to`.
+struct WithoutIds<A>(A);
+
+impl<'de, A: MapAccess<'de>> MapAccess<'de> for WithoutIds<A> {
+    type Error = A::Error;
+
+    fn next_key_seed<K: DeserializeSeed<'de>>(
+        &mut self,
+        seed: K,
+    ) -> Result<Option<K::Value>, A::Error> {
+        while let Some(Text(name)) = self.0.next_key()? {
+            if name != "msg_id" && name != "in_reply_to" {
+                return forward_str(&name, seed).map(Some);
+            }
+            self.0.next_value::<IgnoredAny>()?;
+        }
+        Ok(None)
+    }
+
+    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, A::Error> {
+        self.0.next_value_seed(seed)
+    }
+}
+
+/// The types that `T` knows, if `kind` is none of them.
+///
+/// Serde says only in prose which failed, the type or its fields. So deserialise again, from a body
+/// with nothing but the type, and with an error type that tells the two apart.
+fn probe<T: DeserializeOwned>(kind: &str) -> Option<&'static [&'static str]> {
+    let fields = MapDeserializer::<_, Probe>::new(std::iter::once(("type", kind)));
+    match T::deserialize(RequestFields(fields)) {
+        Err(Probe::UnknownType(known)) => Some(known),
+        Ok(_) | Err(Probe::Fields) => None,
+    }
+}
+
+/// Why the probe's body could not be read.
+#[derive(Debug)]
+enum Probe {
+    UnknownType(&'static [&'static str]),
+    Fields,
+}
+
+impl de::Error for Probe {
+    fn custom<T: fmt::Display>(_: T) -> Probe {
+        Probe::Fields
+    }
+
+    fn unknown_variant(_: &str, known: &'static [&'static str]) -> Probe {
+        Probe::UnknownType(known)
+    }
+}
+
+impl fmt::Display for Probe {
+    fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
+        write!(formatter, "{self:?}")
+    }
+}
+
+impl std::error::Error for Probe {}
+
+#[cfg(test)]
+mod tests {
+    use serde::Deserialize;
+    use serde_json::value::RawValue;
+    use serde_json::{Value, json};
+
+    use super::*;
+    use crate::MessageId;
+
+    /// Reads a body as a node does: its header, and then the handler's request.
+    fn read_body<T: DeserializeOwned>(body: &str) -> Result<(Option<MessageId>, T)> {
+        let line = format!(r#" {{"src":"c1","dest":"n1","body":{body},"id":7}}"#);
+        let message = Message::parse(line.as_bytes())?;
+        let header = message.header()?;
+        Ok((header.msg_id, read(&message, &header.kind)?))
+    }
+
+    #[test]
+    fn a_handler_sees_its_own_fields_and_not_the_ids() {
+        let body = r#"{"msg_id":3,"ech\u006f":[1],"type":"ec\u0068o","in_reply_to":null}"#;
+        let own = json!({"type": "echo", "echo": [1]});
+        assert_eq!(read_body::<Value>(body), Ok((Some(MessageId::Short(3)), own)));
+
+        #[derive(Deserialize, PartialEq, Debug)]
+        #[serde(tag = "type", rename_all = "snake_case", deny_unknown_fields)]
+        enum Strict {
+            Echo { echo: u8 },
+        }
+        let body = r#"{"type":"echo","msg_id":3,"echo":1}"#;
+        assert_eq!(read_body(body), Ok((Some(MessageId::Short(3)), Strict::Echo { echo: 1 })));
+        assert!(read_body::<Strict>(r#"{"type":"echo","echo":1,"more":1}"#).is_err());
+        assert_eq!(read_body(r#"{"echo":1,"type":"echo"}"#), Ok((None, Strict::Echo { echo: 1 })));
+    }
+
+    #[derive(Deserialize, PartialEq, Debug)]
+    #[serde(tag = "type", rename_all = "snake_case")]
+    enum Numbers {
+        Signed { n: i64 },
+        Unsigned { n: u64 },
+        Float { n: f64 },
+        Floats { n: Vec<f64> },
+        Mixed { n: (f64, u64, i64) },
+        Any { n: Value },
+    }
+
+    #[test]
+    fn a_server_that_knows_no_request_yet_says_so() {
+        #[derive(Deserialize, Debug)]
+        #[serde(tag = "type")]
+        enum NoRequest {}
+        let error = read_body::<NoRequest>(r#"{"type":"echo","msg_id":1}"#).unwrap_err();
+        assert_eq!(error.code, ErrorCode::NotSupported);
+        assert_eq!(error.text, "unknown type `echo`; this node knows no request yet");
+    }
+
+    /// Reads a body with the type first and with the type last.
+    fn read_numbers(kind: &str, n: &str) -> Numbers {
+        let read = |body: String| read_body::<Numbers>(&body).expect("a request").1;
+        let own = read(format!(r#"{{"type":"{kind}","n":{n},"msg_id":1}}"#));
+        assert_eq!(own, read(format!(r#"{{"n":{n},"type":"{kind}"}}"#)));
+        own
+    }
+
+    #[test]
+    fn a_field_of_any_type_of_number_can_be_read() {
+        assert_eq!(read_numbers("signed", "-9223372036854775808"), Numbers::Signed { n: i64::MIN });
+        assert_eq!(
+            read_numbers("unsigned", "18446744073709551615"),
+            Numbers::Unsigned { n: u64::MAX }
+        );
+        for (text, n) in [("3", 3.0), ("3.5", 3.5), ("1.10", 1.1), ("1E2", 100.0), ("1e-7", 1e-7)] {
+            assert_eq!(read_numbers("float", text), Numbers::Float { n });
+            let list = format!("[{text},-0.25]");
+            assert_eq!(read_numbers("floats", &list), Numbers::Floats { n: vec![n, -0.25] });
+        }
+        let mixed = format!("[0.5,{},{}]", u64::MAX, i64::MIN);
+        assert_eq!(read_numbers("mixed", &mixed), Numbers::Mixed { n: (0.5, u64::MAX, i64::MIN) });
+        let long = "123456789012345678901234567890";
+        assert_eq!(
+            read_numbers("float", long),
+            Numbers::Float { n: 123456789012345678901234567890.0 }
+        );
+    }
+
+    #[test]
+    fn a_value_keeps_integers_of_64_bits_and_floats() {
+        for text in ["-9223372036854775808", "18446744073709551615", "0.1", "[1,[2.5,5e-324]]"] {
+            let Numbers::Any { n } = read_numbers("any", text) else { panic!("another type") };
+            assert_eq!(n.to_string(), text);
+        }
+    }
+
+    #[test]
+    fn an_enum_without_a_tag_keeps_raw_values_as_they_were_written() {
+        #[derive(Deserialize, Debug)]
+        #[serde(rename_all = "snake_case")]
+        enum Exact {
+            Echo { echo: Box<RawValue> },
+            Read,
+            Add(Delta),
+        }
+        #[derive(Deserialize, Debug)]
+        struct Delta {
+            delta: i64,
+        }
+        let digits = "[123456789012345678901234567890, 1E2]";
+        for body in [
+            format!(r#"{{"type":"echo","more":1,"msg_id":1,"echo":{digits}}}"#),
+            format!(r#"{{"more":1,"echo":{digits},"msg_id":1,"type":"echo"}}"#),
+        ] {
+            let (id, request) = read_body::<Exact>(&body).expect("a request");
+            let Exact::Echo { echo } = request else { panic!("another type") };
+            assert_eq!((echo.get(), id), (digits, Some(MessageId::Short(1))));
+        }
+        let unit = read_body::<Exact>(r#"{"type":"read","more":1,"msg_id":2}"#);
+        assert!(matches!(unit, Ok((Some(MessageId::Short(2)), Exact::Read))), "{unit:?}");
+        let added = read_body::<Exact>(r#"{"delta":-3,"type":"add"}"#);
+        assert!(matches!(added, Ok((None, Exact::Add(Delta { delta: -3 })))), "{added:?}");
+
+        let rejection = |body: &str| {
+            let error = read_body::<Exact>(body).unwrap_err();
+            format!("{} {}", u32::from(error.code), error.text)
+        };
+        assert_eq!(
+            rejection(r#"{"type":"write"}"#),
+            "10 unknown type `write`; this node knows `echo`, `read`, `add`"
+        );
+        assert_eq!(rejection(r#"{"type":"echo"}"#), "12 `echo`: missing field `echo`");
+    }
+
+    #[test]
+    fn an_id_may_be_any_whole_number() {
+        for id in ["0", "-1", "-9223372036854775809", "340282366920938463463374607431768211456"] {
+            let body = format!(r#"{{"type":"echo","msg_id":{id}}}"#);
+            let (msg_id, _) = read_body::<Value>(&body).expect("a request");
+            assert_eq!(serde_json::to_string(&msg_id).unwrap(), id);
+        }
+    }
+
+    #[test]
+    fn a_body_with_an_invalid_header_is_not_a_request() {
+        for body in [
+            r#"{"echo":1}"#,
+            r#"{"type":1}"#,
+            r#"{"type":"echo","type":"echo"}"#,
+            r#"{"type":"echo","msg_id":1,"msg_id":1}"#,
+            r#"{"type":"echo","msg_id":1.0}"#,
+            r#"{"type":"echo","msg_id":"1"}"#,
+            r#"["echo"]"#,
+            r#""echo""#,
+        ] {
+            assert!(read_body::<Value>(body).is_err(), "{body}");
+        }
+        assert!(Message::parse(br#"["c1","n1",{"type":"echo"}]"#).is_err());
+    }
+}

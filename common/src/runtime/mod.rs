@@ -1,0 +1,6 @@
+//! What a [`Node`](crate::Node) relies on: a host with a disk, an outbox, and a guard against panics.
+
+pub mod catch_panic;
+mod disk_file;
+pub mod host;
+pub mod outbox;

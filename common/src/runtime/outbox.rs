@@ -1,0 +1,74 @@
+//! The only way out of a node: all its output passes through here, in order.
+
+use std::fmt::Display;
+use std::sync::Arc;
+
+use serde::Serialize;
+
+use crate::protocol::message::Body;
+use crate::{Error, ErrorCode, Message, MessageId, Result, excerpt};
+
+/// What a node writes: a message or a line of its log.
+#[derive(Clone, Debug)]
+pub enum Output {
+    /// A message for another node or a client; on stdio, a line on stdout.
+    Message(Message),
+    /// A line of the log; on stdio, a line on stderr.
+    Log(String),
+}
+
+/// Where a node's output goes: to stdout and stderr, or into a simulated network.
+#[derive(Clone)]
+pub struct Outbox(Arc<dyn Fn(Output) + Send + Sync>);
+
+impl Outbox {
+    /// Passes all output to `outbox`.
+    pub fn new(outbox: impl Fn(Output) + Send + Sync + 'static) -> Outbox {
+        Outbox(Arc::new(outbox))
+    }
+
+    /// Sends a message. Fails without sending anything if its body does not serialise to a JSON object.
+    pub fn send(&self, src: &str, dest: &str, body: &Body<impl Serialize>) -> Result<()> {
+        (self.0)(Output::Message(body.to_message(src, dest)?));
+        Ok(())
+    }
+
+    pub fn log(&self, line: impl Display) {
+        (self.0)(Output::Log(line.to_string()));
+    }
+
+    /// Replies to a request that has a `msg_id`; does nothing for one that has none.
+    ///
+    /// Fails with [`ErrorCode::Crash`] if the body does not serialise to a JSON object: the request
+    /// was valid, and may have taken effect.
+    pub fn reply(&self, request: &ReplyTo, body: &impl Serialize) -> Result<()> {
+        let Some(msg_id) = &request.msg_id else { return Ok(()) };
+        let body = Body { fields: body, msg_id: None, in_reply_to: Some(msg_id) };
+        let sent = self.send(&request.dest, &request.src, &body);
+        sent.map_err(|error| Error::new(ErrorCode::Crash, error.text))
+    }
+
+    /// Replies to a request with an error. If the request has no `msg_id`, logs the error instead.
+    pub fn reject(&self, request: &ReplyTo, error: &Error) {
+        if request.msg_id.is_none() {
+            let src = excerpt(&request.src);
+            self.log(format!("no usable msg_id, so {src} is not sent {error}"));
+        }
+        if let Err(error) = self.reply(request, error) {
+            self.log(format!("a reply was lost: {error}"));
+        }
+    }
+}
+
+/// The parts of a request that its reply needs.
+pub struct ReplyTo {
+    pub src: String,
+    dest: String,
+    msg_id: Option<MessageId>,
+}
+
+impl ReplyTo {
+    pub fn of(request: &Message, msg_id: Option<MessageId>) -> ReplyTo {
+        ReplyTo { src: request.src.clone(), dest: request.dest.clone(), msg_id }
+    }
+}

@@ -1,0 +1,60 @@
+//! A [`Handler`] behind a trait object, so that the node's loop does not depend on its types.
+//!
+//! Only the code in this file is compiled once per server; the loop is compiled once.
+
+use std::pin::Pin;
+use std::sync::Arc;
+
+use crate::protocol::request;
+use crate::runtime::catch_panic::{Panic, catch_panic_async};
+use crate::runtime::outbox::{Outbox, ReplyTo};
+use crate::{Error, ErrorCode, Handler, Header, Message, Node, Result};
+
+pub type BoxFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
+
+/// A [`Handler`] with its types erased.
+pub trait DynHandler: Send + Sync {
+    /// Deserialises a request, and returns a future that handles it and sends the reply.
+    ///
+    /// Fails as [`request::read`] does.
+    fn prepare(self: Arc<Self>, message: &Message, header: &Header) -> Result<BoxFuture>;
+}
+
+/// Creates a server, once `init` has told the node who it is.
+pub type Init = fn(Node, Outbox) -> Arc<dyn DynHandler>;
+
+/// The [`Init`] of a server of type `H`.
+pub fn init<H: Handler>(node: Node, outbox: Outbox) -> Arc<dyn DynHandler> {
+    Arc::new(Adapter { handler: H::init(node), outbox })
+}
+
+/// A handler, and the outbox for its replies.
+struct Adapter<H> {
+    handler: H,
+    outbox: Outbox,
+}
+
+impl<H: Handler> DynHandler for Adapter<H> {
+    fn prepare(self: Arc<Self>, message: &Message, header: &Header) -> Result<BoxFuture> {
+        let request = request::read(message, &header.kind)?;
+        let reply_to = ReplyTo::of(message, header.msg_id.clone());
+        Ok(Box::pin(async move {
+            let Adapter { handler, outbox } = &*self;
+            let handled = catch_panic_async(async {
+                let response = handler.handle_from(&reply_to.src, request).await?;
+                outbox.reply(&reply_to, &response)
+            });
+            let result = handled.await;
+            let result = result.unwrap_or_else(|panic| Err(panicked("handler", panic, outbox)));
+            if let Err(error) = result {
+                outbox.reject(&reply_to, &error);
+            }
+        }))
+    }
+}
+
+/// Logs a panic and turns it into an error.
+pub fn panicked(what: &str, panic: Panic, outbox: &Outbox) -> Error {
+    outbox.log(format!("the {what} {panic}"));
+    Error::new(ErrorCode::Crash, format!("the {what} panicked: {}", panic.message))
+}

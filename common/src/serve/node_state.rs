@@ -1,0 +1,175 @@
+//! A node from `init` to the end of its input: what it does with each message.
+
+use std::fmt::Display;
+use std::future::poll_fn;
+use std::sync::Arc;
+use std::task::Poll;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use tokio::task::JoinSet;
+
+use super::dyn_handler::{DynHandler, Init, panicked};
+use crate::node::Reply;
+use crate::runtime::catch_panic::catch_panic;
+use crate::runtime::outbox::{Outbox, ReplyTo};
+use crate::{Error, ErrorCode, Header, Message, MessageId, Node, Result, excerpt};
+
+/// How long handlers may keep running after the input has ended.
+const GRACE: Duration = Duration::from_secs(1);
+
+/// How many requests one node may handle at a time.
+const MAX_RUNNING: usize = 10_000;
+
+/// A node, before `init` and after.
+pub struct NodeState {
+    init: Init,
+    running: Option<Running>,
+    outbox: Outbox,
+    seed: u64,
+}
+
+impl NodeState {
+    pub fn new(init: Init, outbox: Outbox, seed: u64) -> NodeState {
+        NodeState { init, running: None, outbox, seed }
+    }
+
+    /// Handles one message as far as possible without waiting.
+    pub async fn receive(&mut self, message: Message) {
+        let header: Header = match message.header() {
+            Ok(header) => header,
+            Err(error) => return self.reject(&message, message.usable_msg_id(), error),
+        };
+        if let Some(msg_id) = header.in_reply_to {
+            let is_error = header.kind == "error";
+            // No RPC can be pending before `init`.
+            if let Some(running) = &self.running {
+                running.node.resolve(&msg_id, Reply { message, is_error });
+            }
+            return;
+        }
+        let result = match (&*header.kind, &mut self.running) {
+            ("init", _) => self.init(&message, &header),
+            (_, Some(running)) => running.handle(&message, &header).await,
+            (kind, None) => Err(not_initialised(kind)),
+        };
+        if let Err(error) = result {
+            self.reject(&message, header.msg_id, error);
+        }
+    }
+
+    /// Creates the server, unless an earlier `init` has, and replies.
+    fn init(&mut self, message: &Message, header: &Header) -> Result<()> {
+        if self.running.is_none() {
+            self.running = Some(Running::start(message, self.init, &self.outbox, self.seed)?);
+        }
+        self.outbox.reply(&ReplyTo::of(message, header.msg_id.clone()), &Initialised::InitOk)
+    }
+
+    /// Replies with an error. Without a `msg_id`, logs the error and the body instead.
+    fn reject(&self, message: &Message, msg_id: Option<MessageId>, mut error: Error) {
+        if msg_id.is_none() {
+            error.text += &format!(": {}", excerpt(message.body.get()));
+        }
+        self.outbox.reject(&ReplyTo::of(message, msg_id), &error);
+    }
+
+    /// Logs a line.
+    pub fn log(&self, line: impl Display) {
+        self.outbox.log(line);
+    }
+
+    /// Ends the node: its input has ended.
+    pub async fn finish(self) {
+        if let Some(running) = self.running {
+            running.finish().await;
+        }
+    }
+}
+
+fn not_initialised(kind: &str) -> Error {
+    let kind = excerpt(kind);
+    let text = format!("`{kind}` came before `init`: this node does not know who it is");
+    Error::new(ErrorCode::TemporarilyUnavailable, text)
+}
+
+/// The body of `init` (Maelstrom protocol, Initialization).
+#[derive(Deserialize)]
+struct Identity {
+    node_id: String,
+    node_ids: Vec<String>,
+}
+
+/// The reply to it.
+#[derive(Serialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+enum Initialised {
+    InitOk,
+}
+
+/// A node that knows who it is, and the requests that it is handling.
+struct Running {
+    server: Arc<dyn DynHandler>,
+    node: Node,
+    outbox: Outbox,
+    handling: JoinSet<()>,
+}
+
+impl Running {
+    fn start(message: &Message, init: Init, outbox: &Outbox, seed: u64) -> Result<Running> {
+        let Identity { node_id, node_ids } = message
+            .read_body()
+            .map_err(|why| Error::new(ErrorCode::MalformedRequest, format!("`init`: {why}")))?;
+        let node = Node::new(node_id, node_ids, outbox.clone(), seed);
+        let server = catch_panic(|| init(node.clone(), outbox.clone())).map_err(|panic| {
+            // It may have started tasks before it panicked.
+            node.close();
+            panicked("server's init", panic, outbox)
+        })?;
+        Ok(Running { server, node, outbox: outbox.clone(), handling: JoinSet::new() })
+    }
+
+    /// Handles a request. If it never waits, it is done before the next message is read; otherwise
+    /// it continues in a task.
+    async fn handle(&mut self, message: &Message, header: &Header<'_>) -> Result<()> {
+        let prepared = catch_panic(|| self.server.clone().prepare(message, header));
+        let mut handling = prepared.map_err(|panic| panicked("handler", panic, &self.outbox))??;
+        if self.is_full() {
+            let text = format!("{MAX_RUNNING} requests are being handled already");
+            return Err(Error::new(ErrorCode::TemporarilyUnavailable, text));
+        }
+        let first = poll_fn(|context| Poll::Ready(handling.as_mut().poll(context))).await;
+        if first.is_pending() {
+            let host = self.node.host().clone();
+            self.handling.spawn(async move { host.pausable(handling).await });
+        }
+        Ok(())
+    }
+
+    /// Whether [`MAX_RUNNING`] requests are being handled.
+    fn is_full(&mut self) -> bool {
+        // Remove those that are done.
+        while !self.handling.is_empty() && self.handling.try_join_next().is_some() {}
+        self.handling.len() >= MAX_RUNNING
+    }
+
+    async fn finish(mut self) {
+        let all_handled = async { while self.handling.join_next().await.is_some() {} };
+        if tokio::time::timeout(GRACE, all_handled).await.is_err() {
+            let left = self.handling.len();
+            self.outbox.log(format!("gave up {GRACE:?} after the last input; unanswered: {left}"));
+            self.handling.shutdown().await;
+        }
+        self.node.start_tasks().await;
+        if let Some(mut tasks) = self.node.close() {
+            tasks.shutdown().await;
+        }
+    }
+}
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        // Tasks own the node and the node owns its tasks: break the cycle.
+        self.node.close();
+    }
+}
