@@ -1,10 +1,10 @@
 # Builds, runs and compares the stages. `make` alone says how.
 #
-# The program in workbench/make knows the stages, the challenges and the variables. This file passes each goal on to it,
+# The program in workbench/crates/make knows the stages, the challenges and the variables. This file passes each goal on to it,
 # and keeps the help and the recipes that only call cargo. It has to work with the make 3.81 of macOS.
 
 CARGO ?= cargo
-make_program := sh workbench/make/start.sh
+make_program := sh workbench/crates/make/start.sh
 
 # The variables that were typed, except those of other programs. Make puts their values into the environment.
 typed_names := $(filter-out CARGO% RUST% INSTA_% PROPTEST_% MAKE% NO_COLOR,\
@@ -158,23 +158,23 @@ test-browser: book
 	$(CARGO) test --package browser-tests
 
 bench:
-	$(CARGO) bench --package common --bench message
-	$(CARGO) bench --package echo --bench node
+	$(CARGO) bench --package benchmark-node
 	$(CARGO) bench --profile dev --package workbench --bench simulation \
 		$(foreach setting,opt-level=2 codegen-units=1,--config profile.dev.package.workbench.$(setting))
 
 bench-sweeps:
 	@$(pass_on)
-	@sh workbench/benchmarks/run.sh $(FROM)
+	@sh workbench/benches/run.sh $(FROM)
 
 # libFuzzer needs compiler flags that stable Rust keeps for itself, hence RUSTC_BOOTSTRAP. What it
-# finds beyond the committed corpus stays in fuzz/found.
+# finds beyond the committed corpus stays in workbench/fuzz/found.
 fuzz:
 	@$(pass_on)
 	@$(CARGO) fuzz --version >/dev/null 2>&1 || \
 		{ echo 'there is no cargo-fuzz. `cargo install cargo-fuzz` installs it; it needs a C++ compiler' >&2; exit 1; }
-	$(foreach name,$(or $(FUZZ_TARGETS),wire node stdout),mkdir -p fuzz/found/$(name) && \
-		RUSTC_BOOTSTRAP=1 $(CARGO) fuzz run $(name) fuzz/found/$(name) fuzz/corpus/$(name) -- \
+	$(foreach name,$(or $(FUZZ_TARGETS),wire node stdout),mkdir -p workbench/fuzz/found/$(name) && \
+		RUSTC_BOOTSTRAP=1 $(CARGO) fuzz run --fuzz-dir workbench/fuzz $(name) \
+		workbench/fuzz/found/$(name) workbench/fuzz/corpus/$(name) -- \
 		-max_total_time=$(or $(FUZZ_SECONDS),60) &&) true
 
 # Fails if a single run is not valid.
@@ -182,7 +182,7 @@ soak:
 	@$(pass_on)
 	$(CARGO) test --package workbench --test processes -- --ignored
 	$(CARGO) test --package workbench --test all -- --ignored --nocapture --test-threads 1
-	$(CARGO) test --package exercises --test learners -- --ignored --nocapture --test-threads 1
+	$(CARGO) test --package book-runs --test learners -- --ignored --nocapture --test-threads 1
 	@$(MAKE) --no-print-directory sweep MODULE=$$($(make_program) --last-stage) WORKLOAD= SCENARIO= SEED= DRAW=no \
 		SEEDS=$(or $(SEEDS),100000) FLAGS="--loss 0.2 --duplicate 0.2 --latency 50 --latency-dist exponential"
 

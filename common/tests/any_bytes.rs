@@ -21,7 +21,7 @@ proptest! {
 #[test]
 fn the_properties_hold_on_the_corpus() {
     for (name, property) in [("wire", properties::wire as fn(&[u8])), ("node", properties::node)] {
-        let folder = format!("{}/fuzz/corpus/{name}", env!("CARGO_WORKSPACE_DIR"));
+        let folder = format!("{}/workbench/fuzz/corpus/{name}", env!("CARGO_WORKSPACE_DIR"));
         let files: Vec<_> = std::fs::read_dir(folder).expect("a corpus").collect();
         assert!(!files.is_empty(), "no corpus for {name}");
         for file in files {

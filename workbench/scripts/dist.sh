@@ -26,7 +26,7 @@ paths() {
 
 rm -rf "$folder"
 mkdir -p "$folder/licences"
-cp "$(paths executable)" LICENSE-* workbench/challenges.mk book/exercises/nodes/echo.py "$folder"
+cp "$(paths executable)" LICENSE-* workbench/challenges.mk book/nodes/echo.py "$folder"
 cp book/src/any-language.md "$folder/README.md"
 
 # The licences of the crates in the program, and of Rust's own library. Our crates have a path in brackets.

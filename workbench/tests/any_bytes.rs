@@ -18,7 +18,7 @@ proptest! {
 
 #[test]
 fn the_fuzz_corpus_passes() {
-    let folder = concat!(env!("CARGO_WORKSPACE_DIR"), "/fuzz/corpus/stdout");
+    let folder = concat!(env!("CARGO_WORKSPACE_DIR"), "/workbench/fuzz/corpus/stdout");
     let files: Vec<_> = std::fs::read_dir(folder).expect("a corpus").collect();
     assert!(!files.is_empty());
     for file in files {

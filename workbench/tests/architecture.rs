@@ -113,7 +113,7 @@ fn no_imports_run_in_a_circle() {
 
 #[test]
 fn every_workload_has_the_same_rooms() {
-    let modules = modules(&folder("world/src"), &[]);
+    let modules = modules(&folder("crates/world/src"), &[]);
     let workloads = modules.iter().filter(|(_, code)| code.contains("impl Workload for"));
     assert!(workloads.clone().count() > 5, "workloads are found");
     for (workload, _) in workloads {

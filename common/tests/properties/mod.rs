@@ -1,4 +1,4 @@
-//! Properties that hold for any bytes, used by the tests here and by the fuzz targets in `fuzz/`.
+//! Properties that hold for any bytes, used by the tests here and by the fuzz targets in `workbench/fuzz/`.
 //!
 //! Each one panics if it does not hold.
 

@@ -1,4 +1,4 @@
-//! What has to hold for any bytes: used by the tests here and by the fuzz targets in `fuzz/`.
+//! What has to hold for any bytes: used by the tests here and by the fuzz targets in `workbench/fuzz/`.
 
 use std::collections::BTreeMap;
 

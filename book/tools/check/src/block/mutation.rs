@@ -1,0 +1,39 @@
+//! `mutation NAME`: a small change to a stage, and the command that shows its effect.
+
+use std::collections::BTreeMap;
+
+use super::{diff, fenced, listing};
+use crate::page::Mark;
+use crate::repository::Repository;
+use entry::Mutation;
+
+/// Shared with the `build.rs` of `book/tools/runs`.
+#[path = "../../../runs/mutation.rs"]
+mod entry;
+
+/// The file of the mutations.
+const MUTATIONS: &str = "book/tools/runs/mutations.toml";
+
+/// What the mutation does, its diff and its command. Links reach it as `#mutation-NAME`.
+pub fn mutation(mark: &Mark, repository: &Repository) -> Result<String, String> {
+    let name = mark.words.join(" ");
+    let mutations: BTreeMap<String, Mutation> = toml::from_str(&repository.read(MUTATIONS)?)
+        .map_err(|error| format!("{MUTATIONS}: {error}"))?;
+    let Some(mutation @ Mutation { says, find, replace, run, .. }) = mutations.get(&name) else {
+        let names: Vec<_> = mutations.keys().map(String::as_str).collect();
+        return Err(format!("there is no mutation `{name}`. There are: {}", names.join(", ")));
+    };
+    // Both sides move left by the same amount, which keeps their nesting.
+    let lines: Vec<&str> = find.lines().chain(replace.lines()).collect();
+    let lines = listing::without_indent(&lines);
+    let (old, new) = lines.split_at(find.lines().count());
+    let text = |lines: &[String]| lines.iter().map(|line| format!("{line}\n")).collect::<String>();
+    let changes = diff::changes(&text(old), &text(new));
+    Ok(format!(
+        "<a id=\"mutation-{name}\"></a>{says} `{}` {}\n{}{}",
+        mutation.stage_crate(&repository.root).server().display(),
+        diff::count(&changes),
+        fenced("diff", &changes),
+        fenced("sh", &[run]),
+    ))
+}

@@ -1,0 +1,40 @@
+//! What the book shows, as tested code: the runs on its pages, mutations of the stages, and solutions
+//! to the exercises. `tests/pages` recreates what the pages show, and compares.
+
+#![warn(missing_docs)]
+
+pub mod film;
+pub mod intervals;
+pub mod make;
+pub mod mutations;
+pub mod servers;
+pub mod shapes;
+
+/// The solutions to the exercises.
+#[allow(missing_docs, reason = "they are written like stages")]
+#[path = "../../../solutions"]
+pub mod solutions {
+    pub mod acknowledged;
+    pub mod anti_entropy;
+    pub mod batches;
+    pub mod bounded;
+    pub mod copied_log;
+    pub mod counting_echo;
+    pub mod gossip_counter;
+    pub mod neighbours;
+    pub mod ordered;
+    pub mod patient;
+    pub mod random_ids;
+    pub mod remembering_log;
+    pub mod restarted_ids;
+    pub mod slow_echo;
+    pub mod tree;
+
+    /// The servers that are wrong on purpose.
+    pub mod wrong {
+        pub mod leaderless_log;
+        pub mod lossy_counter;
+        pub mod lossy_log;
+        pub mod stale_counter;
+    }
+}

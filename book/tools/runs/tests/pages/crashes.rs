@@ -1,0 +1,50 @@
+//! What the pages on crashes and pauses show.
+
+use book_runs::servers::{self, STAGES};
+use workbench::cluster::tasks::Program;
+use workbench::simulation::sweep::judge_seed;
+
+use crate::small_runs::{diagram_of_all, run, shrunk};
+use crate::{keep, make};
+
+/// The commands on these pages that are not those of a solution or a mutation.
+pub const COMMANDS: [&str; 2] = [SHRINK_IDS, CELL];
+
+const SHRINK_IDS: &str = "make shrink MODULE=unique-ids WORKLOAD=ids-restart SEED=1";
+
+/// One cell of the table of what breaks.
+const CELL: &str =
+    "make sweep MODULE=broadcast-3c SEEDS=10 DRAW=no FAULTS=kill FLAGS=\"--rate 10\"";
+
+const FAULTS: [&str; 5] = ["loss", "duplicate", "partition", "pause", "kill"];
+
+#[test]
+fn the_stages_forget_as_the_pages_show() {
+    keep("turn-ids-restart.txt", &shrunk(&servers::named("unique-ids"), SHRINK_IDS).2);
+    let run = run(servers::named("broadcast-3c"), include_str!("small_runs/forgotten.toml"));
+    keep("forgotten.svg", &diagram_of_all(&run));
+    keep("scenario-forgotten.txt", run.explanation().in_words(&[]).trim_start());
+}
+
+#[test]
+fn each_fault_breaks_the_stages_that_the_table_says() {
+    let mut table = format!("{:17}  {}\n", "", FAULTS.join("  "));
+    for (name, program) in STAGES {
+        table += &row(name, &program());
+    }
+    keep("what-breaks.txt", &table);
+}
+
+/// How many runs of a stage in its challenge fail with each fault.
+fn row(name: &str, program: &Program) -> String {
+    let cell = |fault: &str| {
+        let options = make(&CELL.replace("kill", fault)).options(name);
+        let failures = (1..=10).filter_map(|seed| judge_seed(program, &options, seed).failure);
+        let failed = match failures.count() {
+            0 => "·".to_owned(),
+            count => count.to_string(),
+        };
+        format!("{failed:>width$}", width = fault.len())
+    };
+    format!("{name:17}  {}\n", FAULTS.map(cell).join("  "))
+}

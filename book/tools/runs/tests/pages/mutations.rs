@@ -1,0 +1,44 @@
+//! The mutations: the workbench's output for each.
+
+use book_runs::mutations::ALL;
+
+use crate::{keep, make, shortened};
+
+fn run(names: impl Fn(&str) -> bool) {
+    for mutation in ALL.iter().filter(|mutation| names(mutation.name)) {
+        let make = make(mutation.run);
+        let printed = make.prints(&(mutation.program)(), mutation.stage);
+        keep(&format!("mutation-{}.txt", mutation.name), &shortened(&printed));
+    }
+}
+
+#[test]
+fn unique_ids_mutations_print_what_the_book_shows() {
+    run(|name| name.starts_with("ids-"));
+}
+
+#[test]
+fn mutations_of_logs_and_transactions_print_what_the_book_shows() {
+    run(is_log_or_txn);
+}
+
+#[test]
+fn mutations_that_restarts_break_print_what_the_book_shows() {
+    run(|name| name.starts_with("restart-"));
+}
+
+#[test]
+fn all_other_mutations_print_what_the_book_shows() {
+    run(|name| !name.starts_with("ids-") && !name.starts_with("restart-") && !is_log_or_txn(name));
+}
+
+fn is_log_or_txn(name: &str) -> bool {
+    name.starts_with("log-") || name.starts_with("txn-")
+}
+
+#[test]
+fn every_stage_has_at_least_two_mutations() {
+    for stage in ["echo", "unique-ids", "broadcast-3a", "broadcast-3b", "broadcast-3c"] {
+        assert!(ALL.iter().filter(|mutation| mutation.stage == stage).count() >= 2, "{stage}");
+    }
+}

@@ -1,0 +1,80 @@
+//! Where the crate of a stage is, and what cargo calls it.
+//!
+//! | stage | folder | package |
+//! |---|---|---|
+//! | the first five, and readers' own | `echo` | `echo` |
+//! | the later ones | `book/stages/counter` | `stage-counter` |
+//!
+//! Cargo rejects a workspace in which two packages have the same name. Without the prefix, adding a
+//! stage to the book would break the clone of every reader who has a stage of that name.
+
+use std::path::{Path, PathBuf};
+
+/// The folder of the later stages.
+pub(crate) const BOOK_STAGES: &str = "book/stages";
+
+/// The prefix of their packages.
+pub(crate) const PACKAGE_PREFIX: &str = "stage-";
+
+/// The server that answers only `init`. `make new` copies it, and it is the predecessor of the
+/// stages that start from scratch.
+pub(crate) const STARTER: &str = "starter";
+const STARTER_FOLDER: &str = "workbench/starter";
+
+/// The crate of a stage.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct StageCrate {
+    /// Its folder, relative to the workspace.
+    pub folder: PathBuf,
+    /// The name of its package, and of its node's program.
+    pub package: String,
+}
+
+impl StageCrate {
+    /// The crate of a stage in the workspace `root`, whether it exists or not. A folder at the top
+    /// level takes precedence. A stage of the book is also found by the name of its package.
+    pub fn find(root: &Path, stage: &str) -> StageCrate {
+        let top_level = StageCrate::top_level(stage);
+        let in_book = StageCrate::in_book(stage.strip_prefix(PACKAGE_PREFIX).unwrap_or(stage));
+        match stage {
+            _ if top_level.exists(root) => top_level,
+            _ if in_book.exists(root) => in_book,
+            STARTER => StageCrate { folder: STARTER_FOLDER.into(), ..top_level },
+            _ => top_level,
+        }
+    }
+
+    /// The crate of one of the tutorial's stages, even if a reader's stage has the same name.
+    pub fn of_tutorial(root: &Path, stage: &str) -> StageCrate {
+        let in_book = StageCrate::in_book(stage);
+        if in_book.exists(root) { in_book } else { StageCrate::top_level(stage) }
+    }
+
+    fn top_level(name: &str) -> StageCrate {
+        StageCrate { folder: name.into(), package: name.to_owned() }
+    }
+
+    pub(super) fn in_book(name: &str) -> StageCrate {
+        let folder = Path::new(BOOK_STAGES).join(name);
+        StageCrate { folder, package: format!("{PACKAGE_PREFIX}{name}") }
+    }
+
+    /// Whether a reader's stage has the name of a stage of the book.
+    pub(super) fn is_shadowed(root: &Path, name: &str) -> bool {
+        StageCrate::top_level(name).exists(root) && StageCrate::in_book(name).exists(root)
+    }
+
+    /// The file of its server.
+    pub fn server(&self) -> PathBuf {
+        self.folder.join("src/lib.rs")
+    }
+
+    pub(crate) fn manifest(&self) -> PathBuf {
+        self.folder.join("Cargo.toml")
+    }
+
+    pub(super) fn exists(&self, root: &Path) -> bool {
+        root.join(self.manifest()).is_file()
+    }
+}

@@ -1,0 +1,29 @@
+# Starts the program in this folder for the Makefile, and builds it first if its sources have changed.
+#
+# Not `cargo run`, which changes the environment of nodes, and fails while any stage's Cargo.toml is broken.
+set -eu
+
+# Two things keep cargo from building anything, this program too, and its errors don't say what to do.
+for folder_ in */examples/; do
+    [ -f "$folder_../Cargo.toml" ] || [ ! -d "$folder_../src" ] ||
+        echo "Cargo takes ${folder_%examples/} for a stage, because it has examples/ and src/: move it elsewhere." >&2
+done
+if grep -qs '^<<<<<<<' Cargo.lock; then
+    finish_=
+    [ ! -e "$(git rev-parse --git-path MERGE_HEAD)" ] || finish_=" && git commit --no-edit"
+    [ ! -e "$(git rev-parse --git-path rebase-merge)" ] || finish_=" && git rebase --continue"
+    echo "Cargo.lock has a conflict. Take the new one, to which cargo adds your stages again:" \
+        "git checkout FETCH_HEAD -- Cargo.lock$finish_" >&2
+    exit 1
+fi
+
+# Cargo's settings may move the program. This link leads to it. (The underscores keep the environment unchanged.)
+link_=${CARGO_TARGET_DIR:-target}/make/program
+if [ ! -x "$link_" ] || [ -n "$(find -L workbench/crates/make/src workbench/crates/make/Cargo.toml -newer "$link_")" ]; then
+    # Without quotes, for CARGO="cargo +nightly".
+    built_=$(${CARGO:-cargo} build --package workbench-make --profile make --message-format json-render-diagnostics)
+    mkdir -p "${link_%/*}"
+    ln -sf "$(printf '%s\n' "$built_" | sed -n 's/.*"executable":"\([^"]*\)".*/\1/p')" "$link_"
+    touch -c "$link_"
+fi
+exec "$link_" "$@"

@@ -1,0 +1,310 @@
+//! `make new` and `make remove`: stages of a reader's own.
+
+use std::process::Command;
+
+use workbench_make::own_stage::{NewStage, crate_name, remove};
+use workbench_make::workspace::StageCrate;
+
+use crate::folder::{Folder, assert_contains, repository};
+use crate::rehearsal::Rehearsal;
+
+/// Where the crate's name occurs in Rust, and where the same word means something else.
+const RUST: &str = "use echo::Server;
+use workbench::workload::echo::Check;
+
+/// An echo server.
+fn main() {
+    common::run::<echo::Server>();
+    send(\"echo\");
+}
+";
+
+const MANIFEST: &str = "[package]
+name = \"echo\"
+description = \"Sends every message back unchanged.\"
+
+[dependencies]
+common.workspace = true
+
+[[example]]
+name = \"simulate-echo\"
+path = \"examples/simulate.rs\"
+
+[[bench]]
+name = \"node\"
+harness = false
+
+[lints]
+workspace = true
+";
+
+/// What the manifest of a copy of `echo` has besides.
+const STAGE_TABLE: &str = "[package.metadata.stage]
+# Its challenge: the flags of echo. More flags may follow the bracket.
+flags = \"$(echo)\"
+# What `make diff` and `make compare` compare it with.
+previous = \"echo\"
+";
+
+/// A workspace with one stage, `echo`, that has all that a stage may have.
+fn with_echo() -> Folder {
+    let folder = Folder::bare();
+    folder.write("workbench/challenges.mk", "\n");
+    folder.stage("echo", "-w echo --node-count 1");
+    folder.write("Cargo.lock", "version = 4\n\n[[package]]\nname = \"serde_json\"\n");
+    folder.write("echo/Cargo.toml", MANIFEST);
+    for source in ["src/main.rs", "examples/simulate.rs", "tests/protocol.rs", "benches/node.rs"] {
+        folder.write(&format!("echo/{source}"), RUST);
+    }
+    folder.write("echo/src/snapshots/echo__tests__floats.snap", "---\n---\n1.0\n");
+    // An editor's, while the file is open.
+    std::fs::write(folder.path("echo/src/.lib.rs.swp"), [0xff]).expect("a file");
+    folder
+}
+
+#[test]
+fn new_and_remove_say_what_they_can_be_given() {
+    let folder = Folder::new();
+    let text = folder.refuses("make new MODULE=mine");
+    assert_contains(&text, "from scratch. Stages: echo second-stage. Challenges: echo ");
+    assert_contains(
+        &folder.refuses("make remove MODULE=echo"),
+        "there is no such stage of your own. There are none",
+    );
+    let stage = NewStage { name: "mine", from: Some("ehco"), challenge: "echo" };
+    let error = stage.create(&folder.workspace()).unwrap_err();
+    assert_eq!(error.to_string(), "there is no stage `ehco`. There are: echo, second-stage");
+}
+
+#[test]
+fn the_lock_file_is_updated_where_it_may_list_a_stage_that_is_gone() {
+    let folder = with_echo();
+    for (line, updates) in [
+        ("make new MODULE=mine FROM=echo", 0),
+        ("make remove MODULE=mine", 1),
+        ("make new MODULE=serde-json FROM=echo", 1),
+    ] {
+        let rehearsal = Rehearsal::default();
+        let _ = rehearsal.follow(&folder, line);
+        assert_eq!(rehearsal.lock_updates.take(), updates, "{line}");
+    }
+}
+
+#[test]
+fn a_new_stage_is_a_renamed_server_with_a_test_of_its_challenge() {
+    let folder = with_echo();
+    let text = folder.does("make new MODULE=my-stage FROM=echo");
+    assert_contains(&text, "make watch MODULE=my-stage");
+
+    let renamed = RUST
+        .replace("use echo::Server", "use my_stage::Server")
+        .replace("<echo::Server>", "<my_stage::Server>");
+    for source in ["src/main.rs", "examples/simulate.rs"] {
+        assert_eq!(folder.read(&format!("my-stage/{source}")), renamed);
+    }
+    let test = folder.read("my-stage/tests/challenge.rs");
+    assert_contains(&test, "use my_stage::Server;");
+    let manifest = MANIFEST
+        .replace("\"echo\"", "\"my-stage\"")
+        .replace("simulate-echo", "simulate-my-stage")
+        .replace("Sends every message back unchanged.", "A stage of your own, begun as echo.")
+        .replace("[[bench]]\nname = \"node\"\nharness = false\n\n", "")
+        .replace("[dependencies]", &format!("{STAGE_TABLE}\n[dependencies]"))
+        .replace("common.workspace = true\n", "common.workspace = true\ntokio.workspace = true\n");
+    assert_eq!(folder.read("my-stage/Cargo.toml"), manifest);
+    let files: Vec<String> = folder.listing();
+    let files: Vec<&str> = files.iter().filter_map(|path| path.strip_prefix("my-stage/")).collect();
+    let expected = [
+        "Cargo.toml",
+        "examples",
+        "examples/simulate.rs",
+        "src",
+        "src/lib.rs",
+        "src/main.rs",
+        "tests",
+        "tests/challenge.rs",
+    ];
+    assert_eq!(files, expected, "no test and no benchmark of echo");
+    let challenges = folder.read("workbench/challenges.mk");
+    assert!(
+        challenges.ends_with("\necho = -w echo --node-count 1\n"),
+        "it is tracked: {challenges}"
+    );
+}
+
+#[test]
+fn a_copy_may_face_another_challenge() {
+    let folder = with_echo();
+    let challenges = folder.read("workbench/challenges.mk") + "counter = -w g-counter\n";
+    folder.write("workbench/challenges.mk", &challenges);
+    let text = folder.does("make new MODULE=mine FROM=echo WORKLOAD=counter");
+    assert_contains(&text, "mine/ begins as a copy of echo. Next:");
+    assert_contains(&text, "whether it meets the challenge of counter.");
+    assert_contains(&text, "make diff MODULE=mine\n");
+    let manifest = folder.read("mine/Cargo.toml");
+    assert_contains(&manifest, "\nflags = \"$(counter)\"\n");
+    assert_contains(&manifest, "\nprevious = \"echo\"\n");
+}
+
+#[test]
+fn a_stage_from_scratch_is_the_starter_with_the_challenge_that_was_named() {
+    let folder = with_echo();
+    folder.copy("workbench/starter");
+    let challenges = folder.read("workbench/challenges.mk") + "counter = -w g-counter\n";
+    folder.write("workbench/challenges.mk", &challenges);
+    for (name, challenge, diff) in
+        [("my-echo", "echo", true), ("my-counter", "counter", false), ("more", "my-echo", true)]
+    {
+        let text = folder.does(&format!("make new MODULE='{name}' WORKLOAD='{challenge}'"));
+        assert_contains(&text, &format!("{name}/ answers `init`, and nothing else yet"));
+        assert_eq!(text.contains("make diff"), diff, "{text}");
+        let manifest = folder.read(&format!("{name}/Cargo.toml"));
+        assert_contains(&manifest, &format!("name = \"{name}\"\n"));
+        assert_contains(&manifest, "description = \"A stage of your own.\"");
+        assert_contains(&manifest, &format!("\nflags = \"$({challenge})\"\n\n[dependencies]"));
+        assert_contains(&manifest, &format!("name = \"simulate-{name}\"\n"));
+        assert_contains(&manifest, "\ntokio.workspace = true\n");
+        let server = folder.read(&format!("{name}/src/lib.rs"));
+        assert_eq!(server, folder.read("workbench/starter/src/lib.rs"));
+        assert_contains(
+            &folder.read(&format!("{name}/src/main.rs")),
+            &format!("use {}::Server;", name.replace('-', "_")),
+        );
+    }
+}
+
+#[test]
+fn a_new_stage_can_be_removed() {
+    let folder = with_echo();
+    let before = (folder.listing(), folder.read("workbench/challenges.mk"));
+    folder.does("make new MODULE=my-stage FROM=echo");
+    folder.write("my-stage/src/lib.rs", "//! A day's work.\n");
+    let text = folder.does("make remove MODULE=my-stage");
+    assert_eq!(
+        text,
+        "my-stage is removed. Until `make clean` it is in target/removed/my-stage-1.\n"
+    );
+    assert_eq!(folder.read("target/removed/my-stage-1/src/lib.rs"), "//! A day's work.\n");
+    let mut listing = folder.listing();
+    listing.retain(|path| !path.starts_with("target"));
+    assert_eq!((listing, folder.read("workbench/challenges.mk")), before);
+
+    // Older stages have a line in challenges.mk, which goes, too, also when the folder was deleted by hand.
+    folder.stage("my-stage", "$(echo)");
+    std::fs::remove_dir_all(folder.path("my-stage")).expect("a folder of ours");
+    folder.line("my-stage_targets = --strict \\\n    --max-failures 0");
+    assert_eq!(remove(&folder.workspace(), "my-stage").unwrap(), "my-stage is removed.\n");
+    assert_eq!(folder.read("workbench/challenges.mk"), before.1);
+}
+
+#[test]
+fn a_stage_with_flags_of_its_own_can_be_removed() {
+    let folder = with_echo();
+    let manifest = format!("{MANIFEST}\n[package.metadata.stage]\nflags = \"-w echo\"\n");
+    folder.write("mine/Cargo.toml", &manifest);
+    let text = folder.does("make remove MODULE=mine");
+    assert_eq!(text, "mine is removed. Until `make clean` it is in target/removed/mine-1.\n");
+}
+
+#[test]
+fn a_stage_that_others_need_is_not_removed() {
+    let folder = with_echo();
+    folder.does("make new MODULE=first FROM=echo");
+    folder.does("make new MODULE=second FROM=first");
+    let before = folder.listing();
+    for (name, why) in [
+        ("echo", "it belongs to the tutorial"),
+        ("third", "there is no stage of that name"),
+        ("first", "`second` began as it, so remove second first"),
+    ] {
+        let text = remove(&folder.workspace(), name).unwrap_err().to_string();
+        assert_contains(&text, &format!("`{name}` is not removed: {why}"));
+    }
+    assert_eq!(folder.listing(), before);
+}
+
+#[test]
+fn unusable_names_are_refused() {
+    let folder = with_echo();
+    folder.write("notes", "");
+    folder.stage("gone", "-w echo");
+    std::fs::remove_dir_all(folder.path("gone")).expect("a folder of ours");
+    let before = (folder.listing(), folder.read("workbench/challenges.mk"));
+    let letters = "use lower-case letters, digits and hyphens, and begin with a letter";
+    for (name, why) in [
+        ("echo", "a file or folder of that name exists already"),
+        ("notes", "a file or folder of that name exists already"),
+        ("My-stage", letters),
+        ("3d", letters),
+        ("my_stage", letters),
+        ("my stage", letters),
+        ("my/stage", letters),
+        ("", letters),
+        ("common", "the workspace needs that name itself"),
+        ("book", "the workspace needs that name itself"),
+        ("test", "cargo needs that name itself"),
+        ("makefile", "make needs that name itself"),
+        ("loop", "that is a keyword of Rust"),
+        ("serde-json", "a crate of that name is in use here"),
+    ] {
+        let text = folder.refuses(&format!("make new MODULE='{name}' FROM=echo"));
+        assert_contains(&text, &format!("a stage cannot be called `{name}`: {why}"));
+    }
+    let text = folder.refuses("make new MODULE=gone FROM=echo");
+    assert_contains(&text, "`gone` is a line of ");
+    assert_eq!((folder.listing(), folder.read("workbench/challenges.mk")), before);
+}
+
+#[test]
+fn a_stage_that_cannot_be_copied_leaves_nothing_behind() {
+    let folder = with_echo();
+    std::fs::write(folder.path("echo/examples/picture"), [0xff]).expect("a file");
+    let before = (folder.listing(), folder.read("workbench/challenges.mk"));
+    assert_contains(&folder.refuses("make new MODULE=my-stage FROM=echo"), "echo/examples/picture");
+    assert_eq!((folder.listing(), folder.read("workbench/challenges.mk")), before);
+}
+
+/// Every stage and solution of this repository can be copied, and cargo takes the copies as members.
+#[test]
+fn every_stage_can_be_copied() {
+    let whole = Folder::bare();
+    whole.copy("Cargo.toml");
+    // The other members are only read.
+    for path in ["common", "workbench", "book"] {
+        std::os::unix::fs::symlink(repository().join(path), whole.path(path)).expect("a link");
+    }
+    let listed = whole.workspace();
+    let mut stages = listed.challenge_names();
+    stages.retain(|name| listed.is_listed(name));
+    stages.retain(|name| {
+        repository().join(StageCrate::of_tutorial(repository(), name).folder).is_dir()
+    });
+    for stage in stages.iter().filter(|stage| !listed.stages().contains(stage)) {
+        whole.copy(stage);
+    }
+    let solutions = listed.solutions().expect("an index");
+    stages.extend(solutions.iter().map(|solution| solution.name.as_str()));
+    for stage in &stages {
+        whole.does(&format!("make new MODULE=copy-of-{stage} FROM={stage}"));
+    }
+    whole.does(&format!("make new MODULE=from-scratch WORKLOAD={}", stages[0]));
+    whole.write("another-project/examples/README", "Not a stage.");
+    let cargo = Command::new(env!("CARGO"))
+        .args(["metadata", "--offline", "--no-deps", "--format-version", "1"])
+        .current_dir(whole.path(""))
+        .output()
+        .expect("cargo starts");
+    let metadata = String::from_utf8_lossy(&cargo.stdout);
+    assert_contains(&metadata, "\"name\":\"from-scratch\"");
+    let sources = whole.listing();
+    for stage in &stages {
+        assert_contains(&metadata, &format!("\"name\":\"copy-of-{stage}\""));
+        let is_source = |path: &&String| path.starts_with(&format!("copy-of-{stage}/"));
+        for path in sources.iter().filter(is_source).filter(|path| path.ends_with(".rs")) {
+            let (source, own) = (whole.read(path), format!("use copy_of_{}::", crate_name(stage)));
+            let mut uses = source.lines().filter(|line| line.ends_with("::Server;"));
+            assert!(uses.all(|line| line.starts_with(&own)), "{path} uses another server");
+        }
+    }
+    assert!(!stages.is_empty());
+}

@@ -1,0 +1,80 @@
+//! `FROM=` with the solution to an exercise.
+
+use crate::folder::{Folder, assert_contains};
+
+const INDEX: &str = r#"
+two-words = { challenge = "second-stage", flags = "--topology line", previous = "echo" }
+lossy = { challenge = "echo", wrong = true }
+"#;
+
+fn with_solutions(folder: Folder) -> Folder {
+    folder.copy("workbench/starter");
+    folder.write("book/solutions/index.toml", INDEX);
+    folder.write("book/solutions/two_words.rs", "//! A solution.\n");
+    folder.write("book/solutions/wrong/lossy.rs", "//! A bug.\n");
+    folder
+}
+
+#[test]
+fn a_new_stage_gets_the_server_the_challenge_and_the_flags() {
+    for typed in ["two-words", "two_words", "two_words.rs", "book/solutions/two_words.rs"] {
+        let folder = with_solutions(Folder::new());
+        let text = folder.does(&format!("make new MODULE=mine FROM={typed}"));
+        assert_contains(&text, "mine/ begins as a copy of two-words. ");
+        assert_eq!(folder.read("mine/src/lib.rs"), "//! A solution.\n");
+        assert_contains(&folder.read("mine/src/main.rs"), "use mine::Server;");
+        let run = folder.does("make run MODULE=mine");
+        assert_contains(&run, " test -w broadcast --rate 10 --topology line ");
+        assert_eq!(folder.workspace().stage_before("mine").unwrap(), "echo");
+    }
+}
+
+#[test]
+fn under_another_challenge_it_does_not_get_the_flags() {
+    let folder = with_solutions(Folder::new());
+    folder.does("make new MODULE=mine FROM=two-words WORKLOAD=echo");
+    assert_contains(&folder.read("mine/Cargo.toml"), "\nflags = \"$(echo)\"\n");
+}
+
+#[test]
+fn a_wrong_solution_is_labelled() {
+    let folder = with_solutions(Folder::new());
+    assert_contains(&folder.does("make new MODULE=mine FROM=lossy"), "is wrong on purpose");
+    assert_eq!(folder.read("mine/src/lib.rs"), "//! A bug.\n");
+}
+
+#[test]
+fn a_readers_stage_with_the_same_name_wins() {
+    let folder = with_solutions(Folder::new());
+    folder.does("make new MODULE=lossy FROM=lossy");
+    folder.write("lossy/src/lib.rs", "//! Fixed.\n");
+    folder.does("make new MODULE=mine FROM=lossy");
+    assert_eq!(folder.read("mine/src/lib.rs"), "//! Fixed.\n");
+}
+
+#[test]
+fn diff_takes_a_solution_on_either_side() {
+    let folder = with_solutions(Folder::with_makefile());
+    for (variables, summary) in [
+        ("MODULE=echo FROM=lossy", "lossy -> echo: 1"),
+        ("MODULE=two-words", "echo -> two-words: 1"),
+    ] {
+        assert_contains(&folder.shell(&format!("make diff {variables}")).succeeds(), summary);
+    }
+}
+
+#[test]
+fn errors_lead_to_the_solutions() {
+    let folder = with_solutions(Folder::new());
+    for line in ["make run MODULE=lossy", "make compare MODULE=echo FROM=lossy"] {
+        assert_contains(&folder.refuses(line), "`make new MODULE=lossy FROM=lossy` makes a stage");
+    }
+    assert_contains(
+        &folder.refuses("make new MODULE=mine FROM=losy"),
+        "solutions: lossy two-words.",
+    );
+    folder.write("book/solutions/index.toml", "lossy = {}");
+    let text = folder.refuses("make new MODULE=mine FROM=lossy");
+    assert_contains(&text, "index.toml: `lossy` needs a `challenge`");
+    folder.does("make run MODULE=echo");
+}
