@@ -35,7 +35,7 @@ RUSTFLAGS="--cfg madsim" cargo build --release --manifest-path workbench/benches
 in_turns=target/benchmarks/release/in-turns
 set -- $earlier sweep=target/debug/examples/servers "long sweep=target/sweep/examples/servers"
 
-# As workbench/crates/make/src/training.rs does it, except that one program learns from all challenges.
+# As workbench/crates/make/src/pgo.rs does it, except that one program learns from all challenges.
 platform=$(dirname "$(rustc --print target-libdir)")
 PATH=$platform/bin:$PATH
 if command -v llvm-profdata >/dev/null; then

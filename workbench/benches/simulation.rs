@@ -17,17 +17,17 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use broadcast_3c::Server;
+use runner::cluster::tasks::Program;
 use serde_json::{Value as Json, json};
-use workbench::cluster::tasks::Program;
 use workbench::judge;
 use workbench::options::Options;
-use workbench::record::history::{History, Value};
-use workbench::record::journal::Journal;
-use workbench::record::recording::Recording;
-use workbench::record::value_set::ValueSet;
 use workbench::simulation::simulate_run;
 use workbench::simulation::sweep::{Next, Sweep};
-use workbench::time::Time;
+use world::record::history::{History, Value};
+use world::record::journal::Journal;
+use world::record::recording::Recording;
+use world::record::value_set::ValueSet;
+use world::time::Time;
 
 #[global_allocator]
 static ALLOCATOR: workbench::Allocator = workbench::Allocator;

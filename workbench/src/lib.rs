@@ -1,35 +1,99 @@
-//! A test bench for Maelstrom nodes: it starts a cluster, sends it requests, partitions its network,
-//! and judges its replies, as Maelstrom would.
+//! Tests Maelstrom nodes: starts a cluster, sends it requests, injects faults, and checks the history
+//! as [Maelstrom](https://github.com/jepsen-io/maelstrom) would.
 //!
-//! The stages need what is at the top: [`Stage`] and [`Transcript`] in their tests, [`simulate()`] in
-//! their examples. `ARCHITECTURE.md` has the map of the rest.
+//! This library runs Rust servers in a deterministic simulation, in virtual time: a run is a function
+//! of the server, the flags and the seed. For real processes in any language, use the `workbench`
+//! program.
+//!
+//! | to | use |
+//! |---|---|
+//! | test a server with many seeds, or in one scenario | [`Stage`], whose runs are [`Simulated`] |
+//! | check the outcome of a run | [`JudgedRun`], [`Results`], [`Verdict`], [`Finding`] |
+//! | test the messages of one node | [`Transcript`] |
+//! | get a command line for `test`, `sweep` and `shrink` | [`simulate()`], from an example's `main` |
+//!
+//! This server generates IDs from a counter, which is only correct on a single node:
+//!
+//! ```
+//! use common::{Handler, Mutex, Node, Result};
+//! use serde_json::{Value, json};
+//! use workbench::{Finding, Stage, Verdict};
+//!
+//! struct Server(Mutex<u64>);
+//!
+//! impl Handler for Server {
+//!     type Request = Value;
+//!     type Response = Value;
+//!
+//!     fn init(_node: Node) -> Self {
+//!         Server(Mutex::new(0))
+//!     }
+//!
+//!     async fn handle(&self, _request: Value) -> Result<Value> {
+//!         let mut count = self.0.lock();
+//!         *count += 1;
+//!         Ok(json!({"type": "generate_ok", "id": *count}))
+//!     }
+//! }
+//!
+//! let stage = Stage::with_flags("ids", "-w unique-ids --node-count 1");
+//! let run = stage.simulate::<Server>(&stage.flags, 1);
+//! assert_eq!(run.results.verdict, Verdict::Valid, "{run}");
+//!
+//! let run = stage.simulate::<Server>("-w unique-ids --node-count 3", 1);
+//! assert_eq!(run.results.findings(), [Finding("duplicated-ids")]);
+//! ```
+//!
+//! Everything else is hidden from this page. It keeps working from one release to the next, but it is
+//! for those who change the workbench: `ARCHITECTURE.md` is the map.
 
 #![warn(missing_docs)]
 
+#[doc(hidden)]
 pub mod challenge;
+#[doc(hidden)]
 pub mod command;
-pub mod conduct;
-pub mod finished;
+mod compat;
+#[doc(hidden)]
+pub mod http;
+#[doc(hidden)]
 pub mod lab;
-pub mod local_server;
+#[doc(hidden)]
 pub mod options;
+#[doc(hidden)]
 pub mod output;
-mod released;
+#[doc(hidden)]
 pub mod report;
+#[doc(hidden)]
+pub mod run;
+#[doc(hidden)]
 pub mod simulation;
+#[doc(hidden)]
 pub mod store;
 
-pub use checker::{Availability, Finding, Verdict};
+#[doc(inline)]
 pub use command::simulate::simulate;
+#[doc(inline)]
 pub use common::Transcript;
+#[doc(hidden)]
+pub use compat::{
+    bench, carried, checker, cluster, conduct, console, edn, elements, endpoint, error, event_loop,
+    explain, finished, heartbeat, history, interrupt, journal, json_key, judge, local_server,
+    names, net, network, partition, plan, random, record, service, simulate, spread, stage, sweep,
+    time, topology, workload,
+};
 /// A fast allocator, for programs that simulate: set it as their `#[global_allocator]`. A run of 25 nodes
 /// then takes less than three quarters of the time. It needs the feature `allocator`.
 #[cfg(feature = "allocator")]
 pub use mimalloc::MiMalloc as Allocator;
-pub use released::{
-    bench, carried, checker, cluster, console, elements, event_loop, explain, heartbeat, history,
-    interrupt, journal, judge, net, partition, plan, record, run, simulate, spread, stage, sweep,
-    topology, workload,
+#[doc(inline)]
+pub use simulation::{
+    JudgedRun,
+    stage::{Simulated, Stage},
 };
-pub use simulation::stage::{Simulated, Stage};
-pub use world::{edn, endpoint, error, json_key, names, network, random, service, time};
+#[doc(inline)]
+pub use world::{
+    checker::{Availability, Finding, Verdict},
+    record::{journal::MessageCounts, recording::Recording},
+    workload::Results,
+};

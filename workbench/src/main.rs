@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Parser;
-use workbench::cluster::reaper;
+use runner::cluster::reaper;
 use workbench::command::arguments::parse;
 use workbench::command::check::CheckArguments;
 use workbench::command::compare::CompareArguments;

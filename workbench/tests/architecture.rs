@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The rooms of a workload, from the top.
-const ROOMS: [&str; 5] = ["results", "words", "why", "check", "ask"];
+/// The modules of a workload that is a folder, from the top.
+const WORKLOAD_MODULES: [&str; 4] = ["results", "explain", "check", "client"];
 
 /// A module, by its path from its crate.
 type Module = Vec<String>;
@@ -52,7 +52,7 @@ fn imports(module: &[String], code: &str) -> Vec<Module> {
         let (start, ends) = statement.split_once('{').unwrap_or((statement, ""));
         ends.split([',', '}']).map(move |end| format!("{start}{}", end.trim()))
     });
-    let own = paths.filter(|path| !path.contains("released")).filter_map(|path| {
+    let own = paths.filter(|path| !path.contains("compat")).filter_map(|path| {
         let (from, rest) = match path.split_once("::")? {
             ("crate", rest) => (&[][..], rest),
             ("super", rest) => (&module[..module.len() - 1], rest),
@@ -76,12 +76,12 @@ fn arrows(modules: &BTreeMap<Module, String>) -> BTreeSet<(Module, Module)> {
 
 /// Panics if one of those modules of `parent` imports from one that comes before it.
 fn assert_downwards(modules: &BTreeMap<Module, String>, parent: &[String], order: &[&str]) {
-    let place = |module: &Module| match module.strip_prefix(parent)? {
+    let position = |module: &Module| match module.strip_prefix(parent)? {
         [name] => order.iter().position(|other| other == name),
         _ => None,
     };
     for (from, to) in arrows(modules) {
-        let is_upwards = place(&from).zip(place(&to)).is_some_and(|(from, to)| to < from);
+        let is_upwards = position(&from).zip(position(&to)).is_some_and(|(from, to)| to < from);
         assert!(!is_upwards, "{from:?} imports {to:?}, which is above it");
     }
 }
@@ -112,16 +112,50 @@ fn no_imports_run_in_a_circle() {
 }
 
 #[test]
-fn every_workload_has_the_same_rooms() {
+fn every_large_workload_has_the_same_modules() {
     let modules = modules(&folder("crates/world/src"), &[]);
     let workloads = modules.iter().filter(|(_, code)| code.contains("impl Workload for"));
-    assert!(workloads.clone().count() > 5, "workloads are found");
+    let is_folder = |module: &Module| folder("crates/world/src").join(module.join("/")).is_dir();
+    let workloads = workloads.filter(|(module, _)| is_folder(module));
+    assert!(workloads.clone().count() > 3, "workloads are found");
     for (workload, _) in workloads {
-        for room in ROOMS {
-            let module = [&workload[..], &[room.to_owned()]].concat();
-            assert!(modules.contains_key(&module), "{workload:?} has no {room}");
+        for name in WORKLOAD_MODULES {
+            let module = [&workload[..], &[name.to_owned()]].concat();
+            assert!(modules.contains_key(&module), "{workload:?} has no {name}");
         }
-        assert_downwards(&modules, workload, &ROOMS);
+        assert_downwards(&modules, workload, &WORKLOAD_MODULES);
+    }
+}
+
+/// The top-level paths that `compat` gives the workbench.
+fn old_paths() -> Vec<&'static str> {
+    let front_page = include_str!("../src/lib.rs");
+    let list = front_page.split("pub use compat::{").nth(1).and_then(|rest| rest.split('}').next());
+    let names = list.expect("a list").split(',').map(str::trim);
+    // `simulate` is also a function of today's API.
+    names.filter(|name| !["", "simulate"].contains(name)).collect()
+}
+
+#[test]
+fn only_the_compatibility_tests_import_old_paths() {
+    let old_paths = old_paths();
+    assert!(old_paths.len() > 10, "old paths are found");
+    for (name, own_crate) in [
+        ("src", "crate"),
+        ("tests", "workbench"),
+        ("benches", "workbench"),
+        ("../book/tools", "workbench"),
+        ("../book/stages", "workbench"),
+    ] {
+        for (module, code) in modules(&folder(name), &[]) {
+            if module.first().is_some_and(|top| top == "compat" || top == "released") {
+                continue;
+            }
+            for rest in code.split(&format!("use {own_crate}::")).skip(1) {
+                let top = rest.split([':', ';', ' ']).next().unwrap();
+                assert!(!old_paths.contains(&top), "{module:?} in {name} imports the old `{top}`");
+            }
+        }
     }
 }
 

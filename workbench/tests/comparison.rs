@@ -3,7 +3,7 @@
 use broadcast_3b as forwards;
 use broadcast_3c as retries;
 use common::Handler;
-use workbench::cluster::tasks::Program;
+use runner::cluster::tasks::Program;
 use workbench::options::Options;
 use workbench::output::seed_outcome::SeedOutcome;
 use workbench::simulation::comparison::{ComparedStage, Comparison};

@@ -7,19 +7,19 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 use common::{Handler, Mutex, Node, Result};
+use runner::cluster::tasks::Program;
 use serde_json::{Value, json};
 use tokio::select;
 use tokio::time::{interval, sleep};
-use workbench::cluster::tasks::Program;
-use workbench::record::history::Kind;
-use workbench::record::recording::Recording;
 use workbench::report::diagram::{busiest_window, diagram};
 use workbench::report::message_window::Window;
 use workbench::report::replay::trace::trace;
 use workbench::simulation::caveat::{Caveat, caveats};
 use workbench::simulation::{JudgedRun, judge_run};
-use workbench::time::Time;
-use workbench::workload::WorkloadKind::{
+use world::record::history::Kind;
+use world::record::recording::Recording;
+use world::time::Time;
+use world::workload::WorkloadKind::{
     self, Broadcast, Echo, GCounter, GSet, Kafka, LinKv, PnCounter, TxnListAppend, TxnRwRegister,
     UniqueIds,
 };
@@ -136,7 +136,7 @@ fn shown(run: &JudgedRun) -> String {
     let is_topology = |line: &&str| line.contains("\"topology\"");
     let journal: Vec<&str> = run.journal.lines().filter(|line| !is_topology(line)).collect();
     let message_window = run.window(Window { from: Time::from_millis(1), to: run.info.end });
-    let (window, _) = busiest_window(&message_window, &workbench::workload::Explanation::default());
+    let (window, _) = busiest_window(&message_window, &world::workload::Explanation::default());
     let picture = diagram(&run.window(window), &[]);
     format!("{}\n{}\n{picture}\n{}", journal.join("\n"), run.printed(), trace(&message_window))
 }

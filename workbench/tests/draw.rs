@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::time::Duration;
 
+use runner::cluster::tasks::Program;
 use workbench::Stage;
 use workbench::challenge::{challenges_file, flags_with_draw};
-use workbench::cluster::tasks::Program;
 use workbench::options::{Drawing, Options};
-use workbench::plan::scenario::ScenarioFile;
-use workbench::record::journal::Fate;
 use workbench::simulation::judge_run;
-use workbench::time::Time;
+use world::plan::scenario::ScenarioFile;
+use world::record::journal::Fate;
+use world::time::Time;
 
 fn options(challenge: &str, more: &str) -> Options {
     format!("{} {more}", Stage::named(challenge).flags).parse().unwrap()

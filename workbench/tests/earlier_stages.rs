@@ -6,10 +6,10 @@ use std::time::Duration;
 use broadcast_3b::Server as ForwardingServer;
 use broadcast_3c::Server;
 use common::{Header, Message, MessageId, Transcript};
-use workbench::checker::{Finding, Verdict};
 use workbench::history::Traffic;
 use workbench::spread::Spread;
 use workbench::stage::{Simulated, Stage};
+use world::checker::{Finding, Verdict};
 
 const INIT: &str = r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1","n2"]}}"#;
 
@@ -48,13 +48,13 @@ fn a_run_has_the_earlier_names_as_well() {
 
 #[test]
 fn a_sweep_and_a_journal_are_where_they_were_at_first() {
+    use runner::cluster::tasks::Program;
     use workbench::carried::carried;
-    use workbench::cluster::tasks::Program;
     use workbench::journal::Line;
     use workbench::report::scene::{Scene, Window};
     use workbench::simulation::{Judged, judge_run};
     use workbench::sweep::{SeedOutcome, judge_seed};
-    use workbench::time::Time;
+    use world::time::Time;
 
     let (program, options) = (Program::of::<ForwardingServer>(), stage().flags.parse().unwrap());
     let SeedOutcome { verdict, values, .. } = judge_seed(&program, &options, 1);

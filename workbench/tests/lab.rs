@@ -1,13 +1,13 @@
 //! The lab without its page: experiments, their scenarios, and the answers to questions about them.
 
 use broadcast_3b::Server;
+use runner::cluster::tasks::Program;
 use serde_json::{Value as Json, json};
 use workbench::challenge::read_challenges;
-use workbench::cluster::tasks::Program;
 use workbench::lab::{Experiment, LabRun, Question};
-use workbench::plan::scenario::ScenarioFile;
 use workbench::report::replay::trace;
 use workbench::{Simulated, Stage};
+use world::plan::scenario::ScenarioFile;
 
 /// Three nodes, a broadcast at n0, and these steps, as the page sends them.
 fn experiment(steps: &[Json]) -> Experiment {

@@ -1,14 +1,14 @@
 //! Shrinking: what is left of a failing run, and that it still fails.
 
+use runner::cluster::tasks::Program;
 use serde_json::json;
 use workbench::Stage;
-use workbench::checker::{Finding, Verdict};
-use workbench::cluster::tasks::Program;
-use workbench::error::Error;
 use workbench::options::{Concurrency, Options};
-use workbench::plan::scenario::{Action, Step};
 use workbench::simulation::judge_run;
 use workbench::simulation::shrink::{FailureKind, MAX_RUNS, Shrunk, shrink, story};
+use world::checker::{Finding, Verdict};
+use world::error::Error;
+use world::plan::scenario::{Action, Step};
 
 use crate::known_bad::counters::{Gossiper, TellsOnce};
 use crate::known_bad::logs::leaders::{Leaders, SendsAgain};

@@ -1,8 +1,7 @@
 //! The stage's challenge in virtual time, with many seeds.
 
 use echo::Server;
-use workbench::record::journal::MessageCounts;
-use workbench::{Stage, Verdict};
+use workbench::{MessageCounts, Stage, Verdict};
 
 fn stage() -> Stage {
     Stage::named(env!("CARGO_PKG_NAME"))

@@ -15,17 +15,17 @@ use std::process::Command;
 use std::{env, fs};
 
 use common::Handler;
+use runner::cluster::tasks::Program;
 use rustix::time::{ClockId, clock_gettime};
 use workbench::Stage;
 use workbench::Verdict;
-use workbench::cluster::tasks::Program;
-use workbench::error::Error;
-use workbench::finished::{FinishedRun, KeptJournal};
 use workbench::options::Options;
-use workbench::record::journal::Journal;
-use workbench::report::draw::draw;
+use workbench::report::render::render;
+use workbench::run::{FinishedRun, KeptJournal};
 use workbench::simulation::simulate_run;
 use workbench::store::Store;
+use world::error::Error;
+use world::record::journal::Journal;
 
 use self::alone::Alone;
 
@@ -102,7 +102,7 @@ fn measure(Usual { name, mut options, program }: Usual, times: u32) -> Result<()
     let run = timed(|| FinishedRun::new(&options, 1, recording, None, KeptJournal::Stored(store)));
     let explanation = timed(|| run.explain())?;
     timed(|| run.write_record(store).and_then(|()| run.write_results(&explanation, store)))?;
-    timed(|| draw(&run, &explanation, store))?;
+    timed(|| render(&run, &explanation, store))?;
     let journal = store.bytes("journal.jsonl") as f64 / 1e6;
     println!("{journal:8.1}{:7}", memory());
     let is_valid = run.results.as_ref().is_some_and(|results| results.verdict == Verdict::Valid);

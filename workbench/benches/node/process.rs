@@ -8,6 +8,7 @@
 //! on both. Trust the ratios; the rates are this machine's, on this day.
 
 #![expect(clippy::print_stdout, reason = "a benchmark speaks to people")]
+#![expect(clippy::disallowed_types, reason = "it measures real time")]
 
 mod bare_loop;
 

@@ -6,8 +6,8 @@ use clap::Args;
 use runner::console::Console;
 use world::error::Error;
 
+use super::conclude::judge_again;
 use super::exit::print;
-use crate::conduct::judge_again;
 
 /// Judges a run again, from the files in its folder (Maelstrom: analyze)
 #[derive(Args)]

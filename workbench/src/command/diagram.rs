@@ -7,11 +7,11 @@ use clap::Args;
 use world::error::Error;
 use world::time::Time;
 
-use crate::finished::FinishedRun;
 use crate::output::run_info::RunInfo;
 use crate::output::whole_run::read_with_whole_journal;
 use crate::report::diagram::{busiest_window, diagram};
 use crate::report::message_window::{MessageWindow, Subject, Window};
+use crate::run::FinishedRun;
 use crate::store::Store;
 
 /// Draws part of a run as a space-time diagram: an SVG on stdout

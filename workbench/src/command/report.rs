@@ -8,8 +8,8 @@ use world::error::Error;
 
 use super::browser;
 use crate::report::REPORT;
-use crate::report::draw::render_report;
 use crate::report::index::INDEX;
+use crate::report::render::render_report;
 use crate::report::sweep::render_sweep;
 use crate::store::{Store, newest};
 

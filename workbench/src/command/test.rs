@@ -15,9 +15,9 @@ use world::numbers::whole;
 
 use super::exit::print;
 use super::prune::print_hint;
+use super::run_and_judge::run_and_judge;
 use super::runtime::block_on;
 use super::series::RunSeries;
-use crate::conduct::run_and_judge::run_and_judge;
 use crate::options::Options;
 use crate::store::Store;
 

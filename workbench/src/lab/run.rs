@@ -6,8 +6,8 @@ use std::io::{self, Cursor};
 use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
-use world::arrange::Arrange;
 use world::checker::Verdict;
+use world::compact::SortCompact;
 use world::error::Error;
 use world::record::history::{Event, Kind};
 use world::text::{joined, listed, truncate};
@@ -16,11 +16,11 @@ use world::time::Time;
 use super::experiment::{Experiment, Prepared};
 use super::limits::MAX_MESSAGES;
 use super::promise::promise;
-use crate::finished::FinishedRun;
 use crate::output::run_info::RunInfo;
 use crate::report::message_window::{MessageWindow, Window};
 use crate::report::page::verdict::VerdictWords;
 use crate::report::replay::trace::{in_order, trace};
+use crate::run::FinishedRun;
 use crate::simulation::caveat::compare;
 use crate::simulation::finish_run;
 
@@ -186,7 +186,7 @@ fn places(run: &FinishedRun, window: &MessageWindow) -> Result<Vec<usize>, Error
         let link = [message.src, message.dest];
         links.entry(link).or_default().extend((!message.duplicate).then_some(message.id));
     })?;
-    links.values_mut().for_each(|ids| ids.arrange());
+    links.values_mut().for_each(|ids| ids.sort_compact());
     let places = in_order(window).into_iter().map(|message| {
         let ids = links.get(&[message.src, message.dest]);
         let ids = ids.filter(|_| message.is_between_servers());

@@ -11,7 +11,7 @@ use world::record::outages::OutageKind;
 use world::time::Time;
 
 use super::Options;
-use super::draw::pick;
+use super::sample::pick;
 
 /// A fault that the nemesis can inject (`--nemesis`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -121,7 +121,7 @@ impl Options {
     }
 
     /// `, partitions, kills, 5% loss`
-    pub(super) fn faults_in_words(&self) -> String {
+    pub(super) fn describe_faults(&self) -> String {
         if self.faults.contains(&FaultChoice::Any) {
             return ", any faults".into();
         }

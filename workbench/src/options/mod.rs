@@ -1,12 +1,12 @@
 //! The flags of a run: Maelstrom's, and a few more.
 
-mod draw;
 mod effects;
 mod faults;
 mod maelstrom;
 mod mistyped;
 mod names;
 mod reproduce;
+mod sample;
 mod settings;
 
 use std::fmt;
@@ -15,15 +15,15 @@ use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
 
-pub use crate::released::{HELP_WIDTH, refuse};
+pub use crate::compat::{HELP_WIDTH, refuse};
 use clap::{Args, CommandFactory, Parser};
-pub use draw::Drawing;
 pub use faults::{Fault, FaultChoice};
 use maelstrom::MaelstromFlags;
 pub(crate) use mistyped::check_words;
 use names::Name;
 pub(crate) use reproduce::with_seed;
 use runner::run::RunSettings;
+pub use sample::Drawing;
 use serde::Serialize;
 use world::checker::{Availability, Targets};
 use world::error::Error;
@@ -288,14 +288,14 @@ impl Options {
             let steps = counted(scenario.steps.len(), "step");
             return format!("{workload} on {nodes}: a scenario of {steps}");
         }
-        let nemesis = self.faults_in_words();
+        let nemesis = self.describe_faults();
         format!(
             "{} on {}: {} s, {} per second{nemesis}{}",
             self.workload.name(),
             counted(self.nodes.count(), "node"),
             self.time_limit.as_secs_f64(),
             counted(self.rate, "operation"),
-            self.draw_in_words(),
+            self.describe_draw(),
         )
     }
 

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use clap::ValueEnum;
-use world::arrange::Arrange;
+use world::compact::SortCompact;
 use world::text::{counted, joined, plural};
 use world::workload::WorkloadKind;
 
@@ -59,7 +59,7 @@ impl RunGroups {
 
     fn fail(&mut self, outcome: &SeedOutcome) {
         let kind = outcome.failure.as_ref().or(outcome.findings.first());
-        let with = in_words(kind.map_or("no verdict", String::as_str));
+        let with = describe(kind.map_or("no verdict", String::as_str));
         let group = self.failed.entry(with.clone()).or_insert_with(|| FailedRuns {
             with,
             runs: 0,
@@ -72,7 +72,7 @@ impl RunGroups {
     fn pass(&mut self, outcome: &SeedOutcome) {
         let mut shapes: Vec<&str> =
             outcome.partitions.iter().map(|partition| partition.shape.name()).collect();
-        shapes.arrange();
+        shapes.sort_compact();
         shapes.dedup();
         let has_outages = outcome.kills + outcome.pauses > 0;
         let faults =
@@ -100,14 +100,14 @@ impl RunGroups {
     /// The runs that failed, the largest group first.
     pub fn failed(&self) -> Vec<&FailedRuns> {
         let mut groups: Vec<_> = self.failed.values().collect();
-        groups.arrange_by_key(|group| Reverse(group.runs));
+        groups.sort_compact_by_key(|group| Reverse(group.runs));
         groups
     }
 
     /// The runs that passed, the largest group first.
     pub fn passed(&self) -> Vec<&PassedRuns> {
         let mut groups: Vec<_> = self.passed.values().collect();
-        groups.arrange_by_key(|group| Reverse(group.runs));
+        groups.sort_compact_by_key(|group| Reverse(group.runs));
         groups
     }
 }
@@ -142,7 +142,7 @@ impl PassedRuns {
 }
 
 /// The name of a finding, or another failure, as what a run came with.
-fn in_words(failure: &str) -> String {
+fn describe(failure: &str) -> String {
     let mut own = WorkloadKind::value_variants().iter().flat_map(|kind| kind.findings_in_words());
     if let Some((_, words)) = own.find(|(name, _)| *name == failure) {
         return (*words).to_owned();

@@ -17,4 +17,4 @@ mod upgrade;
 mod upgrade_sweep;
 pub mod whole_run;
 
-pub use crate::released::{history_files as history, title};
+pub use crate::compat::{history_files as history, title};

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use workbench_make::Invocation;
 use world::checker::{Availability, Targets, Verdict};
 use world::error::Error;
-use world::json_file::{parse, read_text};
+use world::json::file::{parse, read_text};
 use world::names::NodeNames;
 use world::record::history::History;
 use world::record::invalid_output::InvalidOutput;

@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 use world::error::Error;
-use world::json_file::read_value;
+use world::json::file::read_value;
 use world::workload::Results;
-use world::workload::values::Outcome;
+use world::workload::set::Outcome;
 
 use super::upgrade;
 use crate::store::Store;

@@ -2,8 +2,8 @@
 
 use std::fmt::Display;
 
-use world::arrange::Arrange;
 use world::checker::{Availability, Failures, Verdict};
+use world::compact::SortCompact;
 use world::record::history::{Failure, with_reason};
 use world::record::invalid_output::{InvalidOutput, InvalidOutputOf};
 use world::record::journal::MessageCounts;
@@ -85,7 +85,7 @@ impl Summary {
         let counts = format!("{}: {ok} ok, {fail} fail, {info} info", total.count());
         self.line("Operations", counts);
         let mut reasons: Vec<_> = results.stats.failures.iter().collect();
-        reasons.arrange_by_key(|(_, failures)| std::cmp::Reverse(failures.count));
+        reasons.sort_compact_by_key(|(_, failures)| std::cmp::Reverse(failures.count));
         if !reasons.is_empty() {
             let reasons = reasons.into_iter().map(|(reason, Failures { count, text })| {
                 format!("{} ({count})", with_reason(reason, &cut(text, MAX_ERROR_CHARS)))

@@ -6,7 +6,7 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 use workbench_make::Invocation;
 use world::error::Error;
-use world::json_file::read_value;
+use world::json::file::read_value;
 use world::workload::WorkloadKind;
 
 pub use super::sweep_numbers::{Spread, SweepNumbers};

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use world::arrange::Arrange;
 use world::checker::at_points;
+use world::compact::SortCompact;
 use world::text::counted;
 
 /// The runs of a sweep, counted and measured.
@@ -71,7 +71,7 @@ impl Spread {
     /// The spread of `values`; none of no values.
     pub fn of(values: &[f64]) -> Option<Spread> {
         let mut values = values.to_vec();
-        values.arrange_by(f64::total_cmp);
+        values.sort_compact_by(f64::total_cmp);
         let [min, p50, p95, max] = at_points(&values, [0.0, 0.5, 0.95, 1.0])?;
         Some(Spread { min, p50, p95, max })
     }

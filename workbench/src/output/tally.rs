@@ -191,12 +191,12 @@ impl Tally {
     /// What the runs cost: messages per operation and, of values, how long they took.
     pub fn costs(&self) -> String {
         let mut rows = Rows::default();
-        if let Some(spread) = in_words(&self.msgs_per_op, 2, "") {
+        if let Some(spread) = describe(&self.msgs_per_op, 2, "") {
             rows.add("Messages", format!("per op: {spread}"));
         }
         // Without latency and partitions, nothing takes any time.
         let time = |times: &[f64]| {
-            in_words(times, 0, " ms").filter(|_| times.iter().any(|time| *time > 0.0))
+            describe(times, 0, " ms").filter(|_| times.iter().any(|time| *time > 0.0))
         };
         let mut label = "Stable latency";
         for (what, times) in [("p50", &self.median_latencies), ("max", &self.max_latencies)] {
@@ -213,7 +213,7 @@ impl Tally {
 }
 
 /// The median and, in brackets, the range: `12 ms (5 to 13 ms)`; none of no values.
-fn in_words(values: &[f64], digits: usize, unit: &str) -> Option<String> {
+fn describe(values: &[f64], digits: usize, unit: &str) -> Option<String> {
     let Spread { min, p50, max, .. } = Spread::of(values)?;
     let [min, p50, max] = [min, p50, max].map(|value| format!("{value:.digits$}"));
     let range = if min == max { String::new() } else { format!(" ({min} to {max}{unit})") };

@@ -8,11 +8,11 @@ use std::io::{self, BufRead};
 
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
-use world::arrange::Arrange;
 use world::checker::Availability;
+use world::compact::SortCompact;
 use world::error::Error;
-use world::fields::without_place;
-use world::json_file::{read_list, read_value};
+use world::json::fields::without_place;
+use world::json::file::{read_list, read_value};
 
 use crate::store::Store;
 
@@ -135,7 +135,7 @@ fn demanded(command: &str, results: &FirstResults) -> Option<String> {
 fn lines_by_node(lines: &BTreeMap<String, Json>, nodes: &[String]) -> Vec<Json> {
     let place = |name: &String| nodes.iter().position(|node| node == name).unwrap_or(nodes.len());
     let mut lines: Vec<_> = lines.iter().collect();
-    lines.arrange_by_key(|(name, _)| place(name));
+    lines.sort_compact_by_key(|(name, _)| place(name));
     let of_node = |(name, lines): (&String, &Json)| json!({"node": name, "count": lines["count"], "first": lines["first"]});
     lines.into_iter().map(of_node).collect()
 }

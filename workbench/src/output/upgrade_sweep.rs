@@ -3,7 +3,7 @@
 use std::io::{self, BufRead};
 
 use serde_json::{Value as Json, json};
-use world::json_file::read_lines;
+use world::json::file::read_lines;
 
 use super::seed_outcome::SeedOutcome;
 use super::tally::Tally;

@@ -1,7 +1,7 @@
 //! A stored run, read whole. Whatever is made of a stored run begins here, so that nothing is made of a damaged one.
 
 use world::error::Error;
-use world::json_file::expect;
+use world::json::file::expect;
 use world::record::history::History;
 use world::record::journal::count_messages;
 

@@ -11,8 +11,8 @@ use world::record::message::{MessageRef, read_messages};
 use world::record::values_in::values_in;
 use world::time::Time;
 
-use crate::finished::FinishedRun;
 use crate::output::run_info::RunInfo;
+use crate::run::FinishedRun;
 use crate::store::Store;
 
 /// A part of a run, from one moment to another.

@@ -1,22 +1,22 @@
 //! What a run tells people and other programs, a sweep, and the store as a whole.
 
 pub mod diagram;
-pub mod draw;
 pub mod index;
 pub mod message_window;
 pub mod operations;
 pub mod page;
 pub mod plots;
 mod policy;
+pub mod render;
 pub mod replay;
 pub mod sweep;
 mod ticks;
 pub mod traffic;
 mod verdict_sign;
 
-pub use crate::released::record::edn;
-pub use crate::released::report::{facts, history, illustrate, printed, summary, visible};
-pub use crate::released::{render, scene};
+pub use crate::compat::record::edn;
+pub use crate::compat::report::{draw, facts, history, illustrate, printed, summary, visible};
+pub use crate::compat::scene;
 
 /// The name of the page that shows a run.
 pub const REPORT: &str = "report.html";

@@ -9,7 +9,7 @@ use world::record::value_set::ValueSet;
 use world::text::prefix;
 use world::time::Time;
 
-pub use crate::released::{Operation, read_operations as read};
+pub use crate::compat::{Operation, read_operations as read};
 
 /// An operation of a client, or an act of the nemesis.
 #[derive(Debug, Clone, PartialEq, Eq)]

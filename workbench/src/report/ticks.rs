@@ -30,21 +30,21 @@ pub(crate) fn round_up(number: f64) -> f64 {
 pub fn ticks(most: f64) -> Vec<Tick> {
     let step = round_up(most / 6.0);
     let count = (most / step - 1e-9).ceil().max(1.0) as usize;
-    (0..=count).map(|place| tick(place, step)).collect()
+    (0..=count).map(|index| tick(index, step)).collect()
 }
 
 /// The same for what is counted: at whole numbers.
 pub fn whole_ticks(most: u64) -> Vec<Tick> {
     let step = round_up(most as f64 / 6.0).max(1.0);
     let count = (most as f64 / step).ceil().max(1.0) as usize;
-    (0..=count).map(|place| tick(place, step)).collect()
+    (0..=count).map(|index| tick(index, step)).collect()
 }
 
 /// Ticks from 0 up to the last one that is not more than `most`: about five of them.
 pub fn ticks_within(most: f64) -> Vec<Tick> {
     let step = round_up(most / 7.0);
     let count = (most / step + 1e-9) as usize;
-    (0..=count).map(|place| tick(place, step)).collect()
+    (0..=count).map(|index| tick(index, step)).collect()
 }
 
 /// Ticks from the first one that is not less than `from` up to the last one that is not more than `to`:
@@ -52,11 +52,11 @@ pub fn ticks_within(most: f64) -> Vec<Tick> {
 pub fn ticks_between(from: f64, to: f64) -> Vec<Tick> {
     let step = round_up((to - from) / 7.0);
     let places = (from / step - 1e-9).ceil() as usize..=(to / step + 1e-9) as usize;
-    places.map(|place| tick(place, step)).collect()
+    places.map(|index| tick(index, step)).collect()
 }
 
-fn tick(place: usize, step: f64) -> Tick {
-    let at = place as f64 * step;
+fn tick(index: usize, step: f64) -> Tick {
+    let at = index as f64 * step;
     let digits = if step >= 1.0 { 0 } else { (-step.log10() - 1e-9).ceil() as usize };
     Tick { at, label: format!("{at:.digits$}") }
 }

@@ -91,20 +91,20 @@ impl Traffic {
         }
         // What comes at the very end belongs to the last stretch, however little of another has begun.
         let last = self.stretches - 1;
-        let place = |at: Time| ((at.seconds() / self.stretch) as usize).min(last);
-        self.sent.add(place(message.sent));
+        let index = |at: Time| ((at.seconds() / self.stretch) as usize).min(last);
+        self.sent.add(index(message.sent));
         match message.fate {
             Fate::Delivered { at } => {
-                self.delivered.add(place(at));
+                self.delivered.add(index(at));
                 self.propagation(message, at);
             }
             Fate::Dropped { at, partition } => {
-                self.dropped.add(place(at));
+                self.dropped.add(index(at));
                 self.dropped_by.get_mut(partition).into_iter().for_each(|count| *count += 1);
             }
-            Fate::Lost { at } => self.dropped.add(place(at)),
+            Fate::Lost { at } => self.dropped.add(index(at)),
             Fate::Missed { at } => {
-                self.dropped.add(place(at));
+                self.dropped.add(index(at));
                 if let Some(value) = self.handed_over(message) {
                     self.propagation.issue(value, at);
                 }
@@ -116,11 +116,11 @@ impl Traffic {
     /// A moment from which on no more than `most` messages were sent up to the end of the stretch of time that `at` is
     /// in; `at` itself if that stretch alone has more.
     pub(super) fn shortly_before(&self, at: Time, most: u64) -> Time {
-        let place = ((at.seconds() / self.stretch) as usize).min(self.stretches - 1);
-        let counts = self.sent.counts.iter().enumerate().take(place + 1).rev();
-        let sums = counts.scan(0, |sum, (place, count)| {
+        let index = ((at.seconds() / self.stretch) as usize).min(self.stretches - 1);
+        let counts = self.sent.counts.iter().enumerate().take(index + 1).rev();
+        let sums = counts.scan(0, |sum, (index, count)| {
             *sum += count;
-            (*sum <= most).then_some(place)
+            (*sum <= most).then_some(index)
         });
         sums.last()
             .map_or(at, |first| Time::from_millis((first as f64 * self.stretch * 1e3) as i64))
@@ -155,11 +155,11 @@ pub(super) fn stretches(end: Time, stretch: f64) -> usize {
 }
 
 impl Series {
-    fn add(&mut self, place: usize) {
-        if self.counts.len() <= place {
-            self.counts.resize(place + 1, 0);
+    fn add(&mut self, index: usize) {
+        if self.counts.len() <= index {
+            self.counts.resize(index + 1, 0);
         }
-        self.counts[place] += 1;
+        self.counts[index] += 1;
         self.total += 1;
     }
 }

@@ -136,7 +136,7 @@ impl Write for ComparedJournal {
         if bytes.ends_with(b"\n") {
             let before = self.next_before()?;
             if before != self.line {
-                self.found.lock().get_or_insert([in_words(&before), in_words(&self.line)]);
+                self.found.lock().get_or_insert([describe(&before), describe(&self.line)]);
                 return Err(io::Error::other("this run differs"));
             }
             self.line.clear();
@@ -148,14 +148,14 @@ impl Write for ComparedJournal {
     fn flush(&mut self) -> io::Result<()> {
         let before = self.next_before()?;
         if !before.is_empty() {
-            self.found.lock().get_or_insert([in_words(&before), None]);
+            self.found.lock().get_or_insert([describe(&before), None]);
         }
         Ok(())
     }
 }
 
 /// `n0 -> n1 {"type":"broadcast","message":0}, sent at 0.103 s`; none if there is no line.
-fn in_words(line: &[u8]) -> Option<String> {
+fn describe(line: &[u8]) -> Option<String> {
     const MAX_BODY: usize = 60;
     let JournalLine { src, dest, sent, body, .. } = serde_json::from_slice(line).ok()?;
     let body = truncate(body.get(), MAX_BODY);

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::fmt::{Display, Write};
 
-use world::arrange::{Arrange, Gather};
 use world::checker::{Verdict, at_points};
+use world::compact::{CollectCompact, SortCompact};
 use world::error::Error;
 use world::text::{counted, truncate, wrap};
 
@@ -45,7 +45,7 @@ impl Comparison {
         let names = stages.each_ref().map(|stage| stage.name.clone());
         let [from, to] = stages.map(|stage| {
             let outcomes = stage.outcomes.into_iter();
-            outcomes.map(|outcome| (outcome.seed, outcome)).gather::<BTreeMap<_, _>>()
+            outcomes.map(|outcome| (outcome.seed, outcome)).collect_compact::<BTreeMap<_, _>>()
         });
         for (lacking, other, name) in [(&from, &to, &names[0]), (&to, &from, &names[1])] {
             if let Some(seed) = other.keys().find(|seed| !lacking.contains_key(seed)) {
@@ -119,7 +119,7 @@ impl Comparison {
 
     /// A cell for each of the two stages.
     fn each(&self, cell: impl Fn(&Runs) -> String) -> [String; 2] {
-        [0, 1].map(|place| cell(&Runs(self.pairs.iter().map(|pair| &pair[place]).collect())))
+        [0, 1].map(|index| cell(&Runs(self.pairs.iter().map(|pair| &pair[index]).collect())))
     }
 
     fn has_values(&self) -> bool {
@@ -168,8 +168,8 @@ impl Comparison {
         let mut text = format!("The verdicts differ with {count} of {all}{first}\n");
         for pair in different.into_iter().take(MAX_LISTED_SEEDS) {
             let seed = pair[0].seed;
-            let [from, to] = [0, 1].map(|place| {
-                format!("{} {}", truncate(&self.names[place], MAX_NAME_CHARS), ending(&pair[place]))
+            let [from, to] = [0, 1].map(|index| {
+                format!("{} {}", truncate(&self.names[index], MAX_NAME_CHARS), ending(&pair[index]))
             });
             text += &wrap("  ", "    ", &format!("seed {seed}: {from}, {to}"));
             for command in reproduce {
@@ -208,7 +208,7 @@ impl Runs<'_> {
     ) -> String {
         let judged = self.0.iter().filter(|run| run.verdict.is_some());
         let mut numbers: Vec<f64> = judged.filter_map(|run| number(run)).collect();
-        numbers.arrange_by(f64::total_cmp);
+        numbers.sort_compact_by(f64::total_cmp);
         let Some(points) = at_points(&numbers, [0.0, 0.5, 1.0]) else { return "-".into() };
         let [least, median, most] = points.map(words);
         let range = if least == most { "".into() } else { format!(" ({least} to {most})") };

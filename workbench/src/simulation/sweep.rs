@@ -10,19 +10,19 @@ use std::time::Duration;
 use common::Mutex;
 use runner::cluster::tasks::Program;
 use runner::virtual_time::{SimulatedRun, simulate};
-use world::arrange::Gather;
 use world::checker::{Target, Verdict};
+use world::compact::CollectCompact;
 use world::error::Error;
 use world::record::journal::Journal;
 use world::record::outages::{Outage, OutageKind, outages};
 use world::record::partitions::PartitionSpan;
 use world::record::recording::Recording;
 use world::time::Time;
-use world::workload::values::{Outcome, ValuesResults};
+use world::workload::set::{Outcome, ValuesResults};
 
-use crate::finished::check;
 use crate::options::Options;
 use crate::output::seed_outcome::{PartitionOutcome, SeedOutcome};
+use crate::run::check;
 use crate::simulation::shrink::FailureKind;
 
 impl SeedOutcome {
@@ -116,7 +116,7 @@ fn converged(
 /// How many acknowledged values some node lacked in its final read.
 fn incomplete(values: &ValuesResults) -> usize {
     let lacked = values.incomplete.iter().flat_map(|(_, lacked)| lacked);
-    lacked.gather::<BTreeSet<usize>>().len()
+    lacked.collect_compact::<BTreeSet<usize>>().len()
 }
 
 /// Simulates one seed and judges it.

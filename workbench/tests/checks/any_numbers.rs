@@ -7,8 +7,8 @@ use clap::ValueEnum;
 use proptest::prelude::*;
 use serde_json::{Value as Json, json};
 use workbench::output::summary::summary;
-use workbench::record::history::Value;
-use workbench::workload::WorkloadKind::{
+use world::record::history::Value;
+use world::workload::WorkloadKind::{
     self, Broadcast, Echo, GCounter, GSet, Kafka, LinKv, PnCounter, TxnListAppend, TxnRwRegister,
     UniqueIds,
 };

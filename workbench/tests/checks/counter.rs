@@ -1,14 +1,14 @@
 //! The rules of the counters and of the grow-only set.
 
 use serde_json::{Value as Json, json};
-use workbench::checker::Verdict::{self, Invalid, Unknown, Valid};
 use workbench::output::summary::summary;
-use workbench::record::history::{Failure, Value};
-use workbench::record::value_set::ValueSet;
-use workbench::time::Time;
-use workbench::workload::WorkloadKind::{GCounter, GSet, PnCounter};
-use workbench::workload::counter::CounterResults;
-use workbench::workload::{Results, WorkloadKind};
+use world::checker::Verdict::{self, Invalid, Unknown, Valid};
+use world::record::history::{Failure, Value};
+use world::record::value_set::ValueSet;
+use world::time::Time;
+use world::workload::WorkloadKind::{GCounter, GSet, PnCounter};
+use world::workload::counter::CounterResults;
+use world::workload::{Results, WorkloadKind};
 
 use crate::checks::run::Run;
 

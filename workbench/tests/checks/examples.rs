@@ -1,10 +1,10 @@
 //! Runs whose results, summaries and histories are shown.
 
 use serde_json::json;
-use workbench::checker::Availability;
-use workbench::record::history::{Failure, Value};
-use workbench::record::invalid_output::{InvalidLine, InvalidOutputOf};
-use workbench::time::Time;
+use world::checker::Availability;
+use world::record::history::{Failure, Value};
+use world::record::invalid_output::{InvalidLine, InvalidOutputOf};
+use world::time::Time;
 
 use crate::checks::run::Run;
 

@@ -2,17 +2,17 @@
 
 use insta::assert_snapshot;
 use serde_json::json;
-use workbench::checker::Verdict;
-use workbench::names::NodeNames;
-use workbench::network::partition::{Partition, PartitionShape};
 use workbench::output::summary::summary;
-use workbench::random;
-use workbench::record::history::Failure;
-use workbench::record::partitions::{PartitionRecord, PartitionSpan};
-use workbench::time::Time;
-use workbench::workload::Explanation;
-use workbench::workload::WorkloadKind::{self, Broadcast, Echo, GCounter, UniqueIds};
-use workbench::workload::values::MissingValue;
+use world::checker::Verdict;
+use world::names::NodeNames;
+use world::network::partition::{Partition, PartitionShape};
+use world::random;
+use world::record::history::Failure;
+use world::record::partitions::{PartitionRecord, PartitionSpan};
+use world::time::Time;
+use world::workload::Explanation;
+use world::workload::WorkloadKind::{self, Broadcast, Echo, GCounter, UniqueIds};
+use world::workload::set::MissingValue;
 
 use crate::checks::examples;
 use crate::checks::run::{Run, nodes};
@@ -237,7 +237,7 @@ fn a_node_that_had_a_value_forgot_it() {
 #[test]
 fn an_unacknowledged_value_can_be_lost() {
     let text = "no".to_owned();
-    let misfit = || Failure::Malformed {
+    let malformed = || Failure::Malformed {
         text: "broadcast_ok has no field \"took\"".to_owned(),
         kind: "broadcast_ok has no field".to_owned(),
         body: r#"{"type":"broadcast_ok","took":3}"#.to_owned(),
@@ -245,7 +245,7 @@ fn an_unacknowledged_value_can_be_lost() {
     for (failure, is_definite, got) in [
         (Failure::Timeout, false, "no answer in time"),
         (Failure::Reply { code: json!(11), text }, true, "error 11"),
-        (misfit(), false, "an answer that does not fit"),
+        (malformed(), false, "an answer that does not fit"),
     ] {
         let mut run = Run::new();
         let broadcast = run.broadcast(100, 0);

@@ -2,10 +2,10 @@
 
 use insta::assert_snapshot;
 use serde_json::{Value as Json, json};
-use workbench::output::history::{write_json, write_text};
 use workbench::output::reread::read_history;
-use workbench::record::history::{Failure, History, Value};
-use workbench::workload::WorkloadKind;
+use world::history_files::{write_json, write_text};
+use world::record::history::{Failure, History, Value};
+use world::workload::WorkloadKind;
 
 use crate::checks::examples;
 use crate::checks::run::{Run, nodes};

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use proptest::prelude::*;
 use serde_json::json;
-use workbench::checker::Verdict;
-use workbench::record::history::{Event, Failure, History, Kind, OperationId, Value};
-use workbench::record::value_set::ValueSet;
-use workbench::time::Time;
-use workbench::workload::values::{Element, Outcome};
+use world::checker::Verdict;
+use world::record::history::{Event, Failure, History, Kind, OperationId, Value};
+use world::record::value_set::ValueSet;
+use world::time::Time;
+use world::workload::set::{Element, Outcome};
 
 use crate::checks::run::Run;
 

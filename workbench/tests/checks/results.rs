@@ -2,9 +2,9 @@
 
 use insta::assert_snapshot;
 use serde_json::{Value as Json, json};
-use workbench::edn::Edn;
-use workbench::json_key::JsonValue;
-use workbench::workload::WorkloadKind::{Broadcast, Echo, UniqueIds};
+use world::edn::Edn;
+use world::json::value::JsonValue;
+use world::workload::WorkloadKind::{Broadcast, Echo, UniqueIds};
 
 use crate::checks::examples;
 use crate::checks::run::Run;

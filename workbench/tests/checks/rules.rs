@@ -1,13 +1,13 @@
 //! The rules of every check but set-full, one test a rule.
 
 use serde_json::{Value as Json, json};
-use workbench::checker::{Availability, Targets, Verdict};
-use workbench::json_key::JsonValue;
-use workbench::record::history::{Failure, Kind, Value};
-use workbench::record::journal::MessageCounts;
-use workbench::time::Time;
-use workbench::workload::values::OddReads;
-use workbench::workload::{EchoResults, UniqueIdsResults, WorkloadKind};
+use world::checker::{Availability, Targets, Verdict};
+use world::json::value::JsonValue;
+use world::record::history::{Failure, Kind, Value};
+use world::record::journal::MessageCounts;
+use world::time::Time;
+use world::workload::set::OddReads;
+use world::workload::{EchoResults, UniqueIdsResults, WorkloadKind};
 
 use crate::checks::run::Run;
 

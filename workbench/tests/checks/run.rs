@@ -3,15 +3,15 @@
 use std::ops::Range;
 
 use serde_json::{Value as Json, json};
-use workbench::checker::{Availability, Targets};
-use workbench::names::NodeNames;
-use workbench::record::history::{Failure, History, Kind, OperationId, Value};
-use workbench::record::invalid_output::InvalidOutput;
-use workbench::record::journal::{MessageCounts, TrafficByKind};
-use workbench::record::value_set::ValueSet;
-use workbench::time::Time;
-use workbench::workload::values::SetFullResults;
-use workbench::workload::{Input, Results, WorkloadKind, WorkloadOptions, check};
+use world::checker::{Availability, Targets};
+use world::names::NodeNames;
+use world::record::history::{Failure, History, Kind, OperationId, Value};
+use world::record::invalid_output::InvalidOutput;
+use world::record::journal::{MessageCounts, TrafficByKind};
+use world::record::value_set::ValueSet;
+use world::time::Time;
+use world::workload::set::SetFullResults;
+use world::workload::{Input, Results, WorkloadKind, WorkloadOptions, check};
 
 /// The nodes of a run made by hand: as many as any of them has.
 pub fn nodes() -> NodeNames {

@@ -1,8 +1,8 @@
 //! The rules of set-full, one test a rule.
 
-use workbench::checker::Verdict;
-use workbench::record::history::Failure;
-use workbench::workload::values::Outcome;
+use world::checker::Verdict;
+use world::record::history::Failure;
+use world::workload::set::Outcome;
 
 use crate::checks::run::Run;
 

@@ -4,11 +4,11 @@ use std::io;
 
 use insta::assert_snapshot;
 use serde_json::json;
-use workbench::checker::Verdict;
 use workbench::output::summary::summary;
-use workbench::record::history::{Failure, Value};
-use workbench::workload::WorkloadKind::{Broadcast, Echo, GCounter, LinKv, UniqueIds};
-use workbench::workload::{Tile, WorkloadKind};
+use world::checker::Verdict;
+use world::record::history::{Failure, Value};
+use world::workload::WorkloadKind::{Broadcast, Echo, GCounter, LinKv, UniqueIds};
+use world::workload::{Tile, WorkloadKind};
 
 use crate::checks::examples;
 use crate::checks::run::{Run, nodes};

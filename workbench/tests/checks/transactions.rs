@@ -1,11 +1,11 @@
 //! The results of transactions, in the shape of Elle's, and a cycle as people see it.
 
 use serde_json::{Value as Json, json};
-use workbench::checker::Verdict::{Unknown, Valid};
-use workbench::edn::Edn;
-use workbench::record::history::Failure;
-use workbench::workload::Results;
-use workbench::workload::WorkloadKind::{self, TxnListAppend, TxnRwRegister};
+use world::checker::Verdict::{Unknown, Valid};
+use world::edn::Edn;
+use world::record::history::Failure;
+use world::workload::Results;
+use world::workload::WorkloadKind::{self, TxnListAppend, TxnRwRegister};
 
 use crate::checks::run::{Run, nodes};
 

@@ -3,10 +3,10 @@
 use std::ops::Range;
 
 use serde_json::{Value as Json, json};
-use workbench::time::Time;
-use workbench::workload::WorkloadKind::GCounter;
-use workbench::workload::counter::WrongRead;
-use workbench::workload::explanation::Reason;
+use world::time::Time;
+use world::workload::WorkloadKind::GCounter;
+use world::workload::counter::WrongRead;
+use world::workload::explanation::Reason;
 
 use crate::checks::counter::{add, add_in_doubt, final_read};
 use crate::checks::run::{Run, nodes};

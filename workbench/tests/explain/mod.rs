@@ -6,10 +6,10 @@ mod simulated;
 mod truth;
 
 use common::Handler;
-use workbench::cluster::tasks::Program;
+use runner::cluster::tasks::Program;
 use workbench::options::Options;
 use workbench::simulation::{JudgedRun, judge_run};
-use workbench::workload::Explanation;
+use world::workload::Explanation;
 
 /// Simulates a broadcast among servers of that kind, and explains what was lost.
 fn simulate<H: Handler>(flags: &str, seed: u64) -> (JudgedRun, Explanation) {

@@ -2,10 +2,10 @@
 
 use broadcast_3b::Server as Forwarder;
 use insta::assert_snapshot;
-use workbench::checker::Verdict;
-use workbench::record::journal::Fate;
 use workbench::simulation::JudgedRun;
-use workbench::workload::values::{MissingValue, Outcome, Proof};
+use world::checker::Verdict;
+use world::record::journal::Fate;
+use world::workload::set::{MissingValue, Outcome, Proof};
 
 use crate::explain::servers::{DeafGossiper, Forgets};
 use crate::explain::simulate;

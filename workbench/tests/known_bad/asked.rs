@@ -4,11 +4,11 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use runner::cluster::tasks::Program;
 use workbench::challenge::{Challenge, read_challenges};
-use workbench::checker::Verdict;
-use workbench::cluster::tasks::Program;
 use workbench::options::Options;
-use workbench::workload::Results;
+use world::checker::Verdict;
+use world::workload::Results;
 
 use crate::known_bad::broadcast::{
     DropsEveryTenthValue, Flawless, NeverDeliversToOneNode, NeverRetries, RetriesInTheHandler,

@@ -1,10 +1,10 @@
 //! Whether Maelstrom's check sees what a node lacks depends on which node is read last, and so on the
 //! seed.
 
-use workbench::checker::Verdict::{Invalid, Valid};
-use workbench::cluster::tasks::Program;
+use runner::cluster::tasks::Program;
 use workbench::options::Options;
 use workbench::simulation::judge_run;
+use world::checker::Verdict::{Invalid, Valid};
 
 use crate::known_bad::broadcast::{NeverDeliversToOneNode, Server};
 use crate::known_bad::table::{INCOMPLETE, LOST};

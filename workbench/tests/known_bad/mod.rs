@@ -16,13 +16,13 @@ mod table;
 pub mod totals;
 pub mod transactions;
 
-use workbench::cluster::tasks::Program;
-use workbench::error::Error;
-use workbench::finished::check;
+use runner::cluster::tasks::Program;
 use workbench::options::Options;
-use workbench::record::journal::Journal;
+use workbench::run::check;
 use workbench::simulation::simulate_run;
-use workbench::workload::Results;
+use world::error::Error;
+use world::record::journal::Journal;
+use world::workload::Results;
 
 /// What the checks find in the run of that seed. As in a sweep, it has no journal.
 fn results(program: &Program, options: &Options, seed: u64) -> Result<Results, Error> {

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use common::{Handler, Message, Output, serve};
+use runner::cluster::tasks::{Outbox, Program};
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Value, json};
 use tokio::time::{sleep, timeout};
-use workbench::cluster::tasks::{Outbox, Program};
 
 /// Servers of type `H`, whose every message goes through `meddle`, which has the way out in its
 /// hand.

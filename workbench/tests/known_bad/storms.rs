@@ -4,11 +4,11 @@ use std::thread;
 use std::time::Duration;
 
 use common::{Handler, Node, Result};
-use workbench::cluster::tasks::Program;
-use workbench::error::Error;
+use runner::cluster::tasks::Program;
 use workbench::options::Options;
-use workbench::plan::scenario::ScenarioFile;
 use workbench::simulation::judge_run;
+use world::error::Error;
+use world::plan::scenario::ScenarioFile;
 
 use crate::known_bad::broadcast::{Request, Response};
 use crate::known_bad::logs::at_service::Cells;

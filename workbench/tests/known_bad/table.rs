@@ -3,17 +3,17 @@
 use std::fs;
 use std::io::Write;
 
-use workbench::checker::Finding;
-use workbench::checker::Verdict::{self, Invalid, Unknown, Valid};
-use workbench::cluster::tasks::Program;
+use runner::cluster::tasks::Program;
+use runner::console::Console;
 use workbench::conduct::{conclude, judge_again};
-use workbench::console::Console;
-use workbench::finished::{FinishedRun, KeptJournal};
 use workbench::options::Options;
 use workbench::report::REPORT;
+use workbench::run::{FinishedRun, KeptJournal};
 use workbench::simulation::shrink::{FailureKind, shrink};
 use workbench::simulation::{JudgedRun, judge_run};
 use workbench::store::Store;
+use world::checker::Finding;
+use world::checker::Verdict::{self, Invalid, Unknown, Valid};
 
 use self::Outcome::{Always, InMost, NoVerdict};
 use crate::known_bad::broadcast::{self, *};

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use common::{Handler, Node, Result};
+use runner::cluster::tasks::Program;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 use workbench::Verdict;
-use workbench::cluster::tasks::Program;
 use workbench::simulation::JudgedRun;
 
 use super::{run, server};

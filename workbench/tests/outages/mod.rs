@@ -5,10 +5,10 @@ mod statics;
 mod verdicts;
 pub mod wrong;
 
-use workbench::cluster::tasks::Program;
+use runner::cluster::tasks::Program;
 use workbench::options::Options;
-use workbench::plan::scenario::ScenarioFile;
 use workbench::simulation::{JudgedRun, judge_run};
+use world::plan::scenario::ScenarioFile;
 
 /// The run of `program` in that scenario.
 #[track_caller]

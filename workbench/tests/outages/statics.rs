@@ -8,9 +8,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime};
 
 use common::{Handler, Mutex, Node, Result};
+use runner::cluster::tasks::Program;
 use serde_json::{Value, json};
 use workbench::Verdict;
-use workbench::cluster::tasks::Program;
 use workbench::simulation::judge_run;
 use workbench::simulation::sweep::{Next, Sweep};
 

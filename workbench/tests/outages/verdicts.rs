@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use workbench::cluster::tasks::Program;
+use runner::cluster::tasks::Program;
 use workbench::options::Options;
 use workbench::report::diagram::{busiest_window, diagram};
 use workbench::report::plots::plots;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use broadcast_3b::{Request, Response, Server};
 use common::{Handler, Node, Result};
-use workbench::cluster::tasks::Program;
+use runner::cluster::tasks::Program;
 use workbench::report::operations::operations;
 use workbench::report::plots::{Plot, plots};
 use workbench::report::traffic::Traffic;

@@ -5,19 +5,19 @@ use std::fs;
 use broadcast_3b::Server;
 use clap::Parser;
 use common::{Handler, Node, Result};
+use runner::cluster::tasks::Program;
 use serde_json::{Value as Json, json};
-use workbench::cluster::tasks::Program;
 use workbench::command::diagram::DiagramArguments;
-use workbench::error::Error;
 use workbench::options::Options;
-use workbench::output::history::write_json;
-use workbench::record::journal::Fate;
 use workbench::report::diagram::{MAX_MESSAGES, busiest_window, diagram};
 use workbench::report::message_window::{Message, MessageWindow, Window};
 use workbench::simulation::{JudgedRun, judge_run};
-use workbench::time::Time;
-use workbench::workload::values::MissingValue;
-use workbench::workload::{DuplicatedId, Explanation, WrongEcho};
+use world::error::Error;
+use world::history_files::write_json;
+use world::record::journal::Fate;
+use world::time::Time;
+use world::workload::set::MissingValue;
+use world::workload::{DuplicatedId, Explanation, WrongEcho};
 
 fn simulate(flags: &str) -> JudgedRun {
     let flags = format!("-w broadcast --time-limit 5 --rate 10 {flags}");

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use runner::cluster::tasks::Program;
 use serde_json::Value as Json;
-use workbench::cluster::tasks::Program;
-use workbench::record::history::Kind;
 use workbench::report::message_window::Window;
 use workbench::report::replay::trace::trace;
 use workbench::simulation::{JudgedRun, judge_run};
-use workbench::time::Time;
+use world::record::history::Kind;
+use world::time::Time;
 
 use crate::known_bad::logs::leaders::{Leaders, SaysThatItTimedOut};
 

@@ -6,14 +6,14 @@ use std::fs;
 
 use broadcast_3b::Server;
 use insta::assert_snapshot;
+use runner::cluster::tasks::Program;
 use serde_json::{Map, Value as Json};
-use workbench::cluster::tasks::Program;
-use workbench::names::NodeNames;
-use workbench::record::journal::Fate;
 use workbench::report::message_window::{MessageWindow, Window};
 use workbench::report::replay::trace::trace;
 use workbench::simulation::{JudgedRun, judge_run};
-use workbench::time::Time;
+use world::names::NodeNames;
+use world::record::journal::Fate;
+use world::time::Time;
 
 use crate::command::workbench;
 

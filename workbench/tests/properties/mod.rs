@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use runner::cluster::NodeEvent;
+use runner::cluster::channel::channel;
+use runner::cluster::recent_lines::RecentLines;
+use runner::cluster::stdout::read_stdout;
 use serde::de::{Deserializer, IgnoredAny, MapAccess, Visitor};
 use serde_json::value::RawValue;
-use workbench::cluster::NodeEvent;
-use workbench::cluster::channel::channel;
-use workbench::cluster::recent_lines::RecentLines;
-use workbench::cluster::stdout::read_stdout;
 
 /// Whatever the bytes on a node's stdout, every line becomes, in order, a message or an invalid line,
 /// or both if a message can be made of it, and the last lines are kept for people.

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use workbench::options::Options;
-use workbench::plan::scenario::ScenarioFile;
+use world::plan::scenario::ScenarioFile;
 
 /// What is wrong with a scenario of that text.
 fn mistake(text: &str) -> String {

@@ -4,12 +4,12 @@ mod mistakes;
 mod written;
 
 use common::Handler;
+use runner::cluster::tasks::Program;
 use workbench::Stage;
-use workbench::cluster::tasks::Program;
 use workbench::options::Options;
-use workbench::plan::scenario::ScenarioFile;
 use workbench::simulation::{JudgedRun, judge_run};
-use workbench::time::Time;
+use world::plan::scenario::ScenarioFile;
+use world::time::Time;
 
 /// A run of `H` in the scenario of that text.
 fn run<H: Handler>(text: &str) -> JudgedRun {

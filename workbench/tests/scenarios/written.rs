@@ -5,14 +5,14 @@ use std::time::Duration;
 use clap::ValueEnum;
 use proptest::prelude::*;
 use serde_json::{Value as Json, json};
-use workbench::names::NodeNames;
-use workbench::network::faults::MessageFault;
-use workbench::network::partition::Partition;
 use workbench::options::Options;
-use workbench::plan::generator::Assignment;
-use workbench::plan::scenario::{Action, Scenario, ScenarioFile, Step};
-use workbench::time::Time;
-use workbench::workload::WorkloadKind;
+use world::names::NodeNames;
+use world::network::faults::MessageFault;
+use world::network::partition::Partition;
+use world::plan::generator::Assignment;
+use world::plan::scenario::{Action, Scenario, ScenarioFile, Step};
+use world::time::Time;
+use world::workload::WorkloadKind;
 
 const NODES: usize = 4;
 
@@ -81,9 +81,9 @@ fn scenario() -> impl Strategy<Value = Scenario> {
     })
 }
 
-fn place(src: usize, dest: usize, nth: u64) -> workbench::network::faults::MessagePlace {
-    use workbench::endpoint::Endpoint::Node;
-    workbench::network::faults::MessagePlace { src: Node(src), dest: Node(dest), nth }
+fn place(src: usize, dest: usize, nth: u64) -> world::network::faults::MessagePlace {
+    use world::endpoint::Endpoint::Node;
+    world::network::faults::MessagePlace { src: Node(src), dest: Node(dest), nth }
 }
 
 #[test]

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use common::{Message, Node, Output, Result, serve};
+use runner::cluster::tasks::Program;
 use serde_json::{Value as Json, json};
-use workbench::cluster::tasks::Program;
-use workbench::record::history::Kind;
 use workbench::simulation::JudgedRun;
+use world::record::history::Kind;
 
 use super::ids::{Linearizable, Recipe, Sequential, Server, Timestamp, ask, read};
 use super::{is_service, messages, run, run_of};

@@ -4,8 +4,8 @@ mod ids;
 mod messages;
 mod pictures;
 
+use runner::cluster::tasks::Program;
 use serde_json::{Map, Value as Json};
-use workbench::cluster::tasks::Program;
 use workbench::simulation::{JudgedRun, judge_run};
 
 use self::ids::{Recipe, Server};

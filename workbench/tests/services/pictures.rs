@@ -6,8 +6,8 @@ use workbench::report::diagram::{busiest_window, diagram};
 use workbench::report::message_window::Window;
 use workbench::report::replay::trace::trace;
 use workbench::simulation::JudgedRun;
-use workbench::time::Time;
-use workbench::workload::Explanation;
+use world::time::Time;
+use world::workload::Explanation;
 
 use super::ids::{Linearizable, Sequential};
 use super::run;

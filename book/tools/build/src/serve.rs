@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::SystemTime;
 
-use workbench::local_server::{HostName, LocalServer, WebAnswer};
+use workbench::http::{HostName, HttpResponse, LocalServer};
 
 use crate::files::files;
 use crate::{Error, build};
@@ -84,15 +84,15 @@ fn times(book: &Path) -> BTreeMap<PathBuf, SystemTime> {
 }
 
 /// A file of the book, or the book's version.
-fn answer(path: &str, pages: &Path, version: u64) -> WebAnswer {
+fn answer(path: &str, pages: &Path, version: u64) -> HttpResponse {
     if path == VERSION {
-        return WebAnswer { status: 200, kind: "text/plain", bytes: version.to_string().into() };
+        return HttpResponse { status: 200, kind: "text/plain", bytes: version.to_string().into() };
     }
-    file(path, pages).unwrap_or_else(|| WebAnswer::text(404, "The book has no such page."))
+    file(path, pages).unwrap_or_else(|| HttpResponse::text(404, "The book has no such page."))
 }
 
 /// A file of the book, if there is one. Names in the book need no percent-encoding.
-fn file(path: &str, pages: &Path) -> Option<WebAnswer> {
+fn file(path: &str, pages: &Path) -> Option<HttpResponse> {
     let relative = Path::new(path.trim_start_matches('/'));
     let is_inside = relative.components().all(|part| matches!(part, Component::Normal(_)));
     let mut path = is_inside.then(|| pages.join(relative))?;
@@ -105,7 +105,7 @@ fn file(path: &str, pages: &Path) -> Option<WebAnswer> {
     if kind.starts_with("text/html") {
         bytes.extend_from_slice(SCRIPT.as_bytes());
     }
-    Some(WebAnswer { status: 200, kind, bytes })
+    Some(HttpResponse { status: 200, kind, bytes })
 }
 
 /// The media type of a file, by its extension.

@@ -3,9 +3,9 @@
 
 use std::f64::consts::TAU;
 
-use workbench::record::journal::Fate;
 use workbench::report::message_window::{Message, MessageWindow};
-use workbench::time::Time;
+use world::record::journal::Fate;
+use world::time::Time;
 
 use crate::shapes::COLOURS;
 

@@ -1,6 +1,6 @@
 //! Stage 3e with other intervals between its batches. `build.rs` makes a module of each.
 
-use workbench::cluster::tasks::Program;
+use runner::cluster::tasks::Program;
 
 /// The stage with another `BATCH_INTERVAL`.
 pub struct Variant {

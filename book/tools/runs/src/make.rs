@@ -7,20 +7,20 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use common::Mutex;
-use workbench::cluster::tasks::Program;
-use workbench::judge::check;
+use runner::cluster::tasks::Program;
 use workbench::options::Options;
 use workbench::output::run_info::{RunInfo, RunOutcome};
 use workbench::output::tally::Tally;
-use workbench::record::journal::Journal;
 use workbench::report::message_window::{Message, MessageWindow, Window};
+use workbench::run::check;
 use workbench::simulation::comparison::{ComparedStage, Comparison};
 use workbench::simulation::shrink::shrink_briefly;
 use workbench::simulation::sweep::judge_seed;
 use workbench::simulation::{JudgedRun, judge_run, printed_without_verdict, simulate_run};
-use workbench::time::Time;
 use workbench_make::workspace::{FlagsFor, StageCrate};
 use workbench_make::{Goal, Invocation, Variable, Workspace, shell};
+use world::record::journal::Journal;
+use world::time::Time;
 
 /// A command such as `make simulate MODULE=broadcast-3b WORKLOAD=broadcast-3c SEED=1`.
 #[derive(Debug, Clone)]

@@ -1,7 +1,7 @@
 //! Small changes to stages that break a promise or cost something. `mutations.toml` lists
 //! them, and `build.rs` makes a module of each.
 
-use workbench::cluster::tasks::Program;
+use runner::cluster::tasks::Program;
 
 /// A stage with a change.
 pub struct Mutation {

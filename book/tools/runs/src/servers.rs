@@ -1,6 +1,6 @@
 //! The servers of all stages and solutions, by name.
 
-use workbench::cluster::tasks::Program;
+use runner::cluster::tasks::Program;
 
 use crate::solutions::{self, wrong};
 

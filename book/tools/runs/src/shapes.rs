@@ -3,9 +3,9 @@
 use std::f64::consts::TAU;
 use std::fmt::Write;
 
-use workbench::names::NodeNames;
-use workbench::network::partition::{Partition, PartitionShape};
-use workbench::random::generator;
+use world::names::NodeNames;
+use world::network::partition::{Partition, PartitionShape};
+use world::random::generator;
 
 const SHAPES: [PartitionShape; 4] = [
     PartitionShape::One,

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use crate::error::{MakeError, refuse};
+use crate::error::{MakeError, reject};
 
 /// The crates in which a simulation spends its time.
 const SIMULATOR: [&str; 3] = ["workbench-world", "workbench-runner", "common"];
@@ -95,7 +95,7 @@ impl Build {
                 Build::Programs(packages) => &packages.join(" and "),
                 Build::Simulation(stage, _) => stage,
             };
-            return refuse(&format!(
+            return reject(&format!(
                 "cargo has built no program of {packages}: a stage needs a src/main.rs"
             ));
         };

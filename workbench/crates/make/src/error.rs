@@ -50,7 +50,7 @@ impl fmt::Display for MakeError {
 
 impl std::error::Error for MakeError {}
 
-pub(crate) fn refuse<T>(why: &str) -> Result<T, MakeError> {
+pub(crate) fn reject<T>(why: &str) -> Result<T, MakeError> {
     Err(MakeError::Asked(why.to_owned()))
 }
 
@@ -67,7 +67,7 @@ pub(crate) fn one_of<'a>(
         None => format!("{variable}=: name a {noun}"),
     };
     match known {
-        [] => refuse(&format!("{wrong}. There are none.")),
-        _ => refuse(&format!("{wrong}. There are: {}.", known.join(" "))),
+        [] => reject(&format!("{wrong}. There are none.")),
+        _ => reject(&format!("{wrong}. There are: {}.", known.join(" "))),
     }
 }

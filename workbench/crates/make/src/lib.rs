@@ -6,21 +6,24 @@
 
 #![warn(missing_docs)]
 
+mod args;
 pub mod build;
+mod compat;
 mod error;
 mod goal;
 mod invocation;
 pub mod own_stage;
+mod pgo;
 pub mod recipe;
 pub mod shell;
-mod training;
-mod typed;
 pub mod workspace;
 
+pub use args::MakeArgs;
 pub use build::Build;
+#[doc(hidden)]
+pub use compat::*;
 pub use error::MakeError;
 pub use goal::{Goal, Variable};
 pub use invocation::Invocation;
-pub use training::Trainer;
-pub use typed::Typed;
+pub use pgo::Pgo;
 pub use workspace::Workspace;

@@ -16,7 +16,7 @@ use std::process::ExitCode;
 
 use workbench_make::build::{self, Profile};
 use workbench_make::recipe::{self, Builder, Context, LastStep};
-use workbench_make::{Build, Goal, MakeError, Trainer, Typed, Workspace};
+use workbench_make::{Build, Goal, MakeArgs, MakeError, Pgo, Workspace};
 
 fn main() -> ExitCode {
     let Err(error) = follow_arguments().and_then(finish) else { return ExitCode::SUCCESS };
@@ -48,7 +48,7 @@ fn follow_arguments() -> Result<LastStep, MakeError> {
             let [goals, names] =
                 [goals, names].map(|words| words.split_ascii_whitespace().collect());
             let environment = &|name: &str| Some(env::var_os(name)?.to_string_lossy().into_owned());
-            let (goal, typed) = (Goal::named(goal), Typed { goals, names, environment });
+            let (goal, typed) = (Goal::named(goal), MakeArgs { goals, names, environment });
             if let Some(note) = typed.note(goal) {
                 say(&note);
             }
@@ -91,9 +91,9 @@ impl Builder for Cargo {
 
     fn build_for_long_sweep(&self, stage: &str, flags: &[String]) -> Result<PathBuf, MakeError> {
         say("A sweep this long gets a faster program, which takes some minutes to build.");
-        if let Some(trainer) = Trainer::find() {
+        if let Some(pgo) = Pgo::find() {
             say("It is built twice, and learns from the first seeds in between.");
-            if let Some(folder) = trainer.build(stage, flags)? {
+            if let Some(folder) = pgo.build(stage, flags)? {
                 return Ok(folder);
             }
             say("It could not learn from them, so it is built without. Are RUSTFLAGS set?");

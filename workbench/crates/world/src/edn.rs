@@ -8,8 +8,8 @@ use serde::{Serialize, Serializer};
 use serde_json::value::RawValue;
 use serde_json::{Number, Value as Json};
 
-use crate::arrange::Gather;
-use crate::json_key::{JsonKey, JsonValue};
+use crate::compact::CollectCompact;
+use crate::json::value::{JsonKey, JsonValue};
 
 /// How far a line may go before it is broken up.
 const WIDTH: usize = 70;
@@ -93,8 +93,8 @@ impl Edn {
             Edn::Set(items) => lay_out_items(text, column, items, "#{", '}'),
             Edn::Map(entries) => {
                 text.push('{');
-                for (place, (key, value)) in entries.iter().enumerate() {
-                    if place > 0 {
+                for (index, (key, value)) in entries.iter().enumerate() {
+                    if index > 0 {
                         text.push(',');
                         break_line(text, column + 1);
                     }
@@ -141,8 +141,8 @@ fn json_key(key: &Edn) -> String {
 
 fn lay_out_items(text: &mut String, column: usize, items: &[Edn], open: &str, close: char) {
     text.push_str(open);
-    for (place, item) in items.iter().enumerate() {
-        if place > 0 {
+    for (index, item) in items.iter().enumerate() {
+        if index > 0 {
             break_line(text, column + open.len());
         }
         item.lay_out(text, column + open.len());
@@ -171,8 +171,8 @@ impl fmt::Display for Edn {
             Edn::Set(items) => write_items(f, items, "#{", '}'),
             Edn::Map(entries) => {
                 f.write_char('{')?;
-                for (place, (key, value)) in entries.iter().enumerate() {
-                    let comma = if place > 0 { ", " } else { "" };
+                for (index, (key, value)) in entries.iter().enumerate() {
+                    let comma = if index > 0 { ", " } else { "" };
                     write!(f, "{comma}{key} {value}")?;
                 }
                 f.write_char('}')
@@ -184,8 +184,8 @@ impl fmt::Display for Edn {
 
 fn write_items(f: &mut fmt::Formatter<'_>, items: &[Edn], open: &str, close: char) -> fmt::Result {
     f.write_str(open)?;
-    for (place, item) in items.iter().enumerate() {
-        let space = if place > 0 { " " } else { "" };
+    for (index, item) in items.iter().enumerate() {
+        let space = if index > 0 { " " } else { "" };
         write!(f, "{space}{item}")?;
     }
     f.write_char(close)
@@ -276,7 +276,7 @@ impl From<&Json> for Edn {
             Json::String(text) => Edn::String(text.clone()),
             Json::Array(items) => Edn::Vector(items.iter().map(Edn::from).collect()),
             Json::Object(entries) => {
-                let entries: BTreeMap<&String, &Json> = entries.iter().gather();
+                let entries: BTreeMap<&String, &Json> = entries.iter().collect_compact();
                 let entries = entries.into_iter();
                 Edn::Map(
                     entries.map(|(key, value)| (Edn::from(&**key), Edn::from(value))).collect(),
@@ -302,7 +302,7 @@ impl Serialize for Edn {
             Edn::List(items) | Edn::Vector(items) | Edn::Set(items) => items.serialize(serializer),
             Edn::Map(entries) => {
                 let entries = entries.iter().map(|(key, value)| (json_key(key), value));
-                entries.gather::<BTreeMap<_, _>>().serialize(serializer)
+                entries.collect_compact::<BTreeMap<_, _>>().serialize(serializer)
             }
             Edn::Tagged(_, value) => value.serialize(serializer),
         }

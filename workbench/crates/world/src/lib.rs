@@ -3,28 +3,28 @@
 
 #![warn(missing_docs)]
 
-pub mod arrange;
 pub mod checker;
+pub mod compact;
+mod compat;
 pub mod edn;
 pub mod encoding;
 pub mod endpoint;
 pub mod error;
-pub mod fields;
 pub mod history_files;
-pub mod json_file;
-pub mod json_key;
+pub mod json;
 pub mod names;
 pub mod network;
 pub mod numbers;
 pub mod plan;
 pub mod random;
 pub mod record;
-mod released;
 pub mod service;
 pub mod text;
 pub mod time;
-mod tokens;
 pub mod workload;
+
+#[doc(hidden)]
+pub use compat::{arrange, fields, json_file, json_key};
 
 // Two files of `common`, and not the crate: this one takes longest to optimise, and cargo would do that again after
 // every change there.

@@ -9,7 +9,7 @@ use clap::error::ErrorKind;
 use clap::{ArgMatches, Args, Command, Error, FromArgMatches};
 use serde::{Deserialize, Serialize, Serializer};
 
-use crate::arrange::{Arrange, Gather};
+use crate::compact::{CollectCompact, SortCompact};
 use crate::endpoint::Endpoint;
 use crate::service::Service;
 
@@ -39,7 +39,7 @@ impl NodeNames {
     }
 
     fn of(in_order: Vec<String>) -> NodeNames {
-        let places = in_order.iter().cloned().zip(0..).gather();
+        let places = in_order.iter().cloned().zip(0..).collect_compact();
         let are_numbered =
             (0..).zip(&in_order).all(|(place, name)| number_after('n', name) == Some(place));
         NodeNames(Arc::new(Names { in_order, places, are_numbered }))
@@ -124,7 +124,7 @@ impl TryFrom<Vec<String>> for NodeNames {
         let nodes = NodeNames::of(names);
         // Two names that differ in case alone would share a log on some file systems.
         let mut lower: Vec<String> = nodes.iter().map(str::to_ascii_lowercase).collect();
-        lower.arrange();
+        lower.sort_compact();
         lower.dedup();
         if lower.len() < count {
             return Err(

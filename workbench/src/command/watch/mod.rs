@@ -1,7 +1,7 @@
 //! `workbench watch`: after every save of a stage's source, builds it, sweeps, and shows a run.
 
 mod changes;
-mod course;
+mod curriculum;
 mod enter;
 mod lab;
 mod page;
@@ -23,19 +23,19 @@ use world::numbers::whole;
 use world::plan::scenario::ScenarioFile;
 
 use self::changes::FileChanges;
-use self::course::Course;
+use self::curriculum::Curriculum;
 use self::enter::on_enter;
 use self::lab::Lab;
 use self::page::WatchPage;
-use self::round::{Follower, Round, RoundKind, RoundOutcome};
+use self::round::{Observer, Round, RoundKind, RoundOutcome};
 pub use self::round::{Took, not_valid};
 use super::browser;
 use super::exit::{print, usage_status};
 use super::runtime::block_on;
 use super::stage_program::{StageProgram, stage_crate};
 use crate::challenge::challenges_file;
+use crate::http::{HostName, LocalServer};
 use crate::lab::Experiment;
-use crate::local_server::{HostName, LocalServer};
 use crate::options::Options;
 
 /// The folder that every stage of the tutorial is built from, besides its own.
@@ -119,9 +119,9 @@ impl WatchArguments {
             )));
         }
         let challenge = challenge.or_else(|| (!has_flags).then(|| stage.clone()));
-        let course = Course { stage: stage.clone(), challenge, flags, draws: draw };
-        let leg = course.leg()?;
-        let options = match Options::parse(leg.flags.iter().map(String::as_str)) {
+        let curriculum = Curriculum { stage: stage.clone(), challenge, flags, draws: draw };
+        let lesson = curriculum.lesson()?;
+        let options = match Options::parse(lesson.flags.iter().map(String::as_str)) {
             Ok(options) => options,
             Err(error) => return Ok(usage_status(&error)),
         };
@@ -144,7 +144,7 @@ impl WatchArguments {
             browser::open(format!("http://{}", server.address()));
         }
         let watch = Watch { program, seeds, first, store, lab, begins_in_lab };
-        block_on(watch.run(&options, course, server))
+        block_on(watch.run(&options, curriculum, server))
     }
 }
 
@@ -162,7 +162,7 @@ impl Watch {
     async fn run(
         &self,
         options: &Options,
-        mut course: Course,
+        mut curriculum: Curriculum,
         server: LocalServer,
     ) -> Result<u8, Error> {
         let stage = &self.program.stage;
@@ -192,21 +192,21 @@ impl Watch {
                 biased;
                 () = ctrl_c.pressed() => return Ok(0),
                 () = changes.next() => {}
-                Some(next) = asked.recv() => course.go_on_to(&next)?,
-                failed = self.round(&course, &page) => match failed? {},
+                Some(next) = asked.recv() => curriculum.go_on_to(&next)?,
+                failed = self.round(&curriculum, &page) => match failed? {},
             }
         }
     }
 
     /// Goes through a round and shows how it ended, in the terminal and on the page. Then waits forever.
-    async fn round(&self, course: &Course, page: &WatchPage) -> Result<Infallible, Error> {
+    async fn round(&self, curriculum: &Curriculum, page: &WatchPage) -> Result<Infallible, Error> {
         let Watch { program, seeds, first, store, lab, .. } = self;
         let progress = progress_bar(None, "{wide_msg}");
-        let outcome = match course.leg() {
-            Ok(leg) => {
-                page.begin(&program.stage, leg.challenge.as_deref());
-                let round = Round { program, leg: &leg, seeds: *seeds, first: *first, store };
-                round.run(&Audience { page, lab, progress: &progress }).await?
+        let outcome = match curriculum.lesson() {
+            Ok(lesson) => {
+                page.begin(&program.stage, lesson.challenge.as_deref());
+                let round = Round { program, lesson: &lesson, seeds: *seeds, first: *first, store };
+                round.run(&Observers { page, lab, progress: &progress }).await?
             }
             Err(error) => RoundOutcome::broken("There is nothing to run.", format!("{error}\n")),
         };
@@ -226,13 +226,13 @@ impl Watch {
 }
 
 /// Who follows a round: the page, its lab and the terminal.
-struct Audience<'a> {
+struct Observers<'a> {
     page: &'a WatchPage,
     lab: &'a Lab,
     progress: &'a ProgressBar,
 }
 
-impl Follower for Audience<'_> {
+impl Observer for Observers<'_> {
     fn doing(&self, what: &str) {
         self.page.doing(what);
         self.progress.set_message(format!("{what} …"));

@@ -11,7 +11,7 @@ use world::checker::Verdict;
 use world::error::Error;
 use world::text::{counted, wrap};
 
-use super::course::{Leg, NextChallenge};
+use super::curriculum::{Lesson, NextChallenge};
 use crate::command::child::Finished;
 use crate::command::stage_program::StageProgram;
 use crate::output::run_info::RunInfo;
@@ -26,7 +26,7 @@ pub struct Round<'a> {
     /// The stage.
     pub program: &'a StageProgram,
     /// The challenge that it faces.
-    pub leg: &'a Leg,
+    pub lesson: &'a Lesson,
     /// How many seeds are swept.
     pub seeds: u64,
     /// The first of them.
@@ -65,7 +65,7 @@ pub enum RoundKind {
 }
 
 /// Follows a round.
-pub trait Follower {
+pub trait Observer {
     /// The round does that now.
     fn doing(&self, what: &str);
 
@@ -90,36 +90,36 @@ impl Round<'_> {
     /// Goes through the round, and gives how it ended.
     ///
     /// Fails if a program cannot be started, or a file not be read or removed.
-    pub async fn run(&self, follower: &impl Follower) -> Result<RoundOutcome, Error> {
-        follower.doing(&format!("building {}", self.program.stage));
+    pub async fn run(&self, observer: &impl Observer) -> Result<RoundOutcome, Error> {
+        observer.doing(&format!("building {}", self.program.stage));
         let start = Instant::now();
         let Finished { status, stderr: warnings, .. } = self.program.build().await?;
         let building = start.elapsed();
         if !status.success() {
             return Ok(RoundOutcome::broken("It does not compile.", warnings));
         }
-        follower.built(&self.leg.flags).await;
+        observer.built(&self.lesson.flags).await;
         if self.store.exists() {
             fs::remove_dir_all(self.store).map_err(Error::path("remove", self.store))?;
         }
 
-        follower.doing(&format!("simulating seed {}", self.first));
+        observer.doing(&format!("simulating seed {}", self.first));
         let mut swept = Swept::default();
         let first = match self.sweep(&mut swept, 1, Until::Failure).await? {
             Ok(()) => swept.first_failing.clone(),
             Err(why) => return Ok(RoundOutcome::broken("The simulation did not end.", why)),
         };
         let headline = judged(self.first, first.as_ref(), building);
-        follower.judged(RoundKind::of(first.as_ref()), &headline);
+        observer.judged(RoundKind::of(first.as_ref()), &headline);
         let mut outcome = self.look_at(self.first, first.as_ref(), &warnings).await?;
         outcome.headline = headline;
         if first.as_ref().is_some_and(|first| first.is_endless) {
             // The others would be like it, and take as long.
             return Ok(outcome);
         }
-        follower.found(&outcome);
+        observer.found(&outcome);
 
-        follower.doing(&format!("sweeping {}", counted(self.seeds, "seed")));
+        observer.doing(&format!("sweeping {}", counted(self.seeds, "seed")));
         if let Err(why) = self.sweep(&mut swept, self.seeds, Until::Failure).await? {
             return Ok(RoundOutcome::broken("The sweep did not end.", why));
         }
@@ -127,17 +127,17 @@ impl Round<'_> {
             let took = Took { building, sweeping: swept.took };
             outcome.headline = format!("{} {took}", self.success());
             outcome.text += &swept.tally.costs();
-            let next = self.leg.next.as_ref().filter(|next| next.command.is_none());
+            let next = self.lesson.next.as_ref().filter(|next| next.command.is_none());
             outcome.next = next.map(|next| next.name.clone());
             return Ok(outcome);
         };
         if first.is_none() {
-            follower.doing(&format!("shrinking the run of seed {}", failing.seed));
+            observer.doing(&format!("shrinking the run of seed {}", failing.seed));
             outcome = self.look_at(failing.seed, Some(&failing), &warnings).await?;
             outcome.headline = judged(failing.seed, Some(&failing), building);
-            follower.judged(outcome.kind, &outcome.headline);
-            follower.found(&outcome);
-            follower.doing("sweeping the other seeds");
+            observer.judged(outcome.kind, &outcome.headline);
+            observer.found(&outcome);
+            observer.doing("sweeping the other seeds");
         }
         if let Err(why) = self.sweep(&mut swept, self.seeds, Until::End).await? {
             return Ok(RoundOutcome::broken("The sweep did not end.", why));
@@ -164,7 +164,7 @@ impl Round<'_> {
             return Ok(Ok(()));
         }
         let next = ["--seed".to_owned(), self.first.saturating_add(done).to_string()];
-        let flags = [&self.leg.flags[..], &next].concat();
+        let flags = [&self.lesson.flags[..], &next].concat();
         let ended = self.program.sweep(&flags, seeds - done, |outcome| {
             if !outcome.is_valid() && swept.first_failing.is_none() {
                 swept.first_failing = Some(outcome.clone());
@@ -190,7 +190,7 @@ impl Round<'_> {
             is_unknown || failing.is_endless || !failing.missed.is_empty()
         };
         let command = if failing.is_none_or(is_whole) { "test" } else { "shrink" };
-        let mut arguments = self.leg.flags.clone();
+        let mut arguments = self.lesson.flags.clone();
         let store = self.store.display().to_string();
         arguments.extend(["--seed".to_owned(), seed.to_string(), "--store".to_owned(), store]);
         let finished = self.program.run(command, &arguments).await?;
@@ -213,13 +213,13 @@ impl Round<'_> {
 
     /// What it means that all runs are valid.
     fn success(&self) -> String {
-        let Some(challenge) = &self.leg.challenge else {
+        let Some(challenge) = &self.lesson.challenge else {
             let runs = if self.seeds == 1 { "The run is valid" } else { "All runs are valid" };
             return format!("{runs}: {}.", counted(self.seeds, "seed"));
         };
         let (stage, seeds) = (&self.program.stage, counted(self.seeds, "seed"));
         let challenge = if challenge == stage { "its challenge" } else { challenge };
-        let next = match &self.leg.next {
+        let next = match &self.lesson.next {
             None => String::new(),
             Some(NextChallenge { name, command: None }) => format!(" Next: {name}."),
             Some(NextChallenge { name, command: Some(command) }) => {

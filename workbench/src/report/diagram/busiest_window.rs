@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use world::arrange::{Arrange, Gather};
+use world::compact::{CollectCompact, SortCompact};
 use world::endpoint::Endpoint;
 use world::names::NodeNames;
 use world::record::journal::Fate;
 use world::time::Time;
 use world::workload::explanation::{Explanation, Focus, FocusMessages};
-use world::workload::values::MissingValue;
+use world::workload::set::MissingValue;
 
 use super::MAX_MESSAGES;
 use super::selection::{DiagramMessage, Direction};
@@ -32,7 +32,7 @@ pub fn busiest_window(
     let messages = DiagramMessage::all(message_window);
     let mut messages: Vec<DiagramMessage> =
         messages.filter(|message| !message.is_set_up()).collect();
-    messages.arrange_by_key(|message| (message.sent, message.id));
+    messages.sort_compact_by_key(|message| (message.sent, message.id));
     let subject = subject(&messages, &message_window.info.nodes, explanation);
     if let Some(subject) = &subject {
         messages.retain(|message| subject.messages.contains(&message.id));
@@ -102,8 +102,10 @@ fn choose(
     is_meant: impl Fn(&DiagramMessage) -> bool,
 ) -> BTreeSet<u64> {
     let meant: Vec<&DiagramMessage> = messages.iter().filter(|message| is_meant(message)).collect();
-    let asked: BTreeSet<_> = meant.iter().filter_map(|message| message.question()).gather();
-    let answered: BTreeSet<_> = meant.iter().filter_map(|message| message.answered()).gather();
+    let asked: BTreeSet<_> =
+        meant.iter().filter_map(|message| message.question()).collect_compact();
+    let answered: BTreeSet<_> =
+        meant.iter().filter_map(|message| message.answered()).collect_compact();
     let belongs = |message: &&DiagramMessage| {
         message.answered().is_some_and(|question| asked.contains(&question))
             || message.question().is_some_and(|question| answered.contains(&question))

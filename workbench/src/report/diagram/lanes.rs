@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use world::arrange::{Arrange, Gather};
+use world::compact::{CollectCompact, SortCompact};
 use world::endpoint::Endpoint;
 use world::names::NodeNames;
 use world::record::partitions::PartitionRecord;
@@ -30,7 +30,7 @@ impl<'a> Lanes<'a> {
             partitions.iter().copied().filter(|partition| has_two_sides(partition)).collect();
         match partitions.iter().find_map(|partition| ring(partition, names, nodes)) {
             Some(ring) if sided.is_empty() => order = ring,
-            _ => order.arrange_by_key(|&node| (place(&names[node], &names[0], &sided), node)),
+            _ => order.sort_compact_by_key(|&node| (place(&names[node], &names[0], &sided), node)),
         }
         Lanes { names, nodes: order, services: services.iter().copied().collect() }
     }
@@ -72,7 +72,7 @@ impl<'a> Lanes<'a> {
 /// Whether the nodes fall into two sides that do not hear each other. A side is identified by the
 /// nodes it does not hear; no other shape has just two such sets, all of whose members are cut off.
 fn has_two_sides(partition: &PartitionRecord) -> bool {
-    let sets: BTreeSet<&Vec<String>> = partition.blocked.values().gather();
+    let sets: BTreeSet<&Vec<String>> = partition.blocked.values().collect_compact();
     let members = sets.iter().map(|set| set.len()).sum::<usize>();
     sets.len() == 2 && members == partition.blocked.len()
 }

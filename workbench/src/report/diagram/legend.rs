@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use world::arrange::Arrange;
+use world::compact::SortCompact;
 use world::endpoint::Endpoint;
 use world::record::outages::OutageKind;
 
@@ -56,7 +56,7 @@ pub fn signs(layout: &Layout) -> Vec<Sign> {
     );
     signs.extend(layout.moments.wide().next().map(|_| Sign::Wide));
     signs.extend(layout.outages().map(|(outage, ..)| Sign::Outage(outage.kind)));
-    signs.arrange();
+    signs.sort_compact();
     signs.dedup();
     signs
 }

@@ -19,8 +19,8 @@ mod text;
 pub use busiest_window::busiest_window;
 
 use super::message_window::MessageWindow;
-pub use crate::released::report::command;
-pub use crate::released::{MOST, telling};
+pub use crate::compat::report::command;
+pub use crate::compat::{MOST, telling};
 use layout::Layout;
 use selection::Selection;
 

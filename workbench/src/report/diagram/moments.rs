@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use world::arrange::Arrange;
+use world::compact::SortCompact;
 use world::endpoint::Endpoint;
 use world::record::journal::Fate;
 use world::time::Time;
@@ -156,7 +156,7 @@ impl Moment {
     /// cross the lanes of others, so they are side by side, one sender's after the other's.
     fn take_slots(&mut self, selection: &Selection, mut slots: Slots) {
         let mut order: Vec<usize> = self.starts.keys().copied().collect();
-        order.arrange_by_key(|&index| selection.messages[index].sender());
+        order.sort_compact_by_key(|&index| selection.messages[index].sender());
         // For each step, the slot after the last one, and whose that is.
         let mut side_by_side = BTreeMap::<usize, (usize, Endpoint)>::new();
         for index in order {

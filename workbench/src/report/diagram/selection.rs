@@ -4,10 +4,10 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::ops::Deref;
 
-use world::arrange::{Arrange, Gather};
+use world::compact::{CollectCompact, SortCompact};
 use world::endpoint::Endpoint;
-use world::fields::{Fields, string};
-use world::json_key::JsonValue;
+use world::json::fields::{Fields, string};
+use world::json::value::JsonValue;
 use world::record::values_in::values_in;
 use world::service::Service;
 use world::time::Time;
@@ -78,7 +78,7 @@ impl<'a> Selection<'a> {
     pub fn new(message_window: &'a MessageWindow, nodes: &[usize]) -> Selection<'a> {
         let all = 0..message_window.info.nodes.count();
         let asked: BTreeSet<usize> =
-            nodes.iter().copied().filter(|node| all.contains(node)).gather();
+            nodes.iter().copied().filter(|node| all.contains(node)).collect_compact();
         let nodes = if asked.is_empty() { all.collect() } else { asked };
         let is_shown = |end| match end {
             Endpoint::Node(node) => nodes.contains(&node),
@@ -89,7 +89,7 @@ impl<'a> Selection<'a> {
         let messages = DiagramMessage::all(message_window);
         let mut messages: Vec<DiagramMessage> =
             messages.filter(|message| shown(message) && !message.is_set_up()).collect();
-        messages.arrange_by_key(|message| (message.sent, message.id, message.duplicate));
+        messages.sort_compact_by_key(|message| (message.sent, message.id, message.duplicate));
         let mut window = message_window.window;
         let found = messages.len();
         if found > MAX_MESSAGES {

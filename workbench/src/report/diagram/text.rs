@@ -2,7 +2,7 @@
 
 use common::excerpt;
 use serde_json::value::RawValue;
-use world::fields::Fields;
+use world::json::fields::Fields;
 use world::record::journal::Fate;
 use world::text::{counted, cut};
 

@@ -158,8 +158,8 @@ impl IndexRow {
         }
     }
 
-    fn put(&mut self, place: usize, number: String, more: String) {
-        self.numbers[place] = Number { label: LABELS[place], number, more };
+    fn put(&mut self, index: usize, number: String, more: String) {
+        self.numbers[index] = Number { label: LABELS[index], number, more };
     }
 }
 

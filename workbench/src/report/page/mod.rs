@@ -13,7 +13,7 @@ use std::borrow::Cow;
 use std::io;
 
 use askama::Template;
-use world::arrange::Arrange;
+use world::compact::SortCompact;
 use world::record::outages::changes;
 use world::text::{escape_control, truncate};
 use world::workload::explanation::TextBox;
@@ -188,7 +188,7 @@ pub(super) fn player(
     captions.extend(
         changes(&info.outages).into_iter().map(|(at, text)| Caption { at, text: text + "." }),
     );
-    captions.arrange_by_key(|caption| caption.at);
+    captions.sort_compact_by_key(|caption| caption.at);
     // What goes wrong first is what one has come to see.
     let first = explanation.paragraphs(&info.partitions).next();
     let at = first.map(|paragraph| paragraph.at);

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use world::arrange::Arrange;
 use world::checker::{Exception, NetResults, quantile};
-use world::json_key::JsonValue;
+use world::compact::SortCompact;
+use world::json::value::JsonValue;
 use world::record::invalid_output::InvalidOutputOf;
 use world::record::journal::TrafficByKind;
 use world::record::outages::grouped;
 use world::text::{counted, truncate};
 use world::time::Time;
-use world::workload::values::SetFullResults;
+use world::workload::set::SetFullResults;
 use world::workload::{Results, Tile};
 
 use crate::output::run_info::RunInfo;
@@ -100,7 +100,7 @@ fn by_name(operations: &[ShownOperation]) -> Table {
         group.latencies.extend(operation.latency().map(|latency| latency.as_secs_f64() * 1000.0));
     }
     let rows = groups.into_iter().map(|(f, mut group)| {
-        group.latencies.arrange_by(f64::total_cmp);
+        group.latencies.sort_compact_by(f64::total_cmp);
         let outcome = |name: &str| group.outcomes.get(name).copied().unwrap_or(0).to_string();
         let latency = |point| {
             quantile(&group.latencies, point)

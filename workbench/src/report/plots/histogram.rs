@@ -45,15 +45,15 @@ pub fn plot(histogram: &Histogram) -> io::Result<Option<Plot>> {
     let first = (least / width + 1e-9).floor();
     // An axis that all but begins at zero does.
     let first = if first < BARS { 0.0 } else { first };
-    let place = |number: f64| ((number / width + 1e-9).floor() - first) as usize;
-    let mut bars = vec![(0_u64, 0_u64); place(most) + 1];
-    valid.iter().for_each(|&number| bars[place(number)].0 += 1);
-    failing.iter().for_each(|&number| bars[place(number)].1 += 1);
+    let index = |number: f64| ((number / width + 1e-9).floor() - first) as usize;
+    let mut bars = vec![(0_u64, 0_u64); index(most) + 1];
+    valid.iter().for_each(|&number| bars[index(number)].0 += 1);
+    failing.iter().for_each(|&number| bars[index(number)].1 += 1);
 
-    let edge = |place: usize| (first + place as f64) * width;
+    let edge = |index: usize| (first + index as f64) * width;
     let mut content = vec![];
-    for (place, &(valid, failing)) in bars.iter().enumerate() {
-        let (left, right) = (edge(place), edge(place + 1));
+    for (index, &(valid, failing)) in bars.iter().enumerate() {
+        let (left, right) = (edge(index), edge(index + 1));
         let [low, high] = [failing as f64, (failing + valid) as f64];
         if failing > 0 {
             content.push(Item::Bar(FAILING.colour, true, [(left, 0.0), (right, low)]));

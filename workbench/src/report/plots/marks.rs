@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use plotters::element::DynElement;
 use plotters::prelude::*;
-use world::arrange::Gather;
+use world::compact::CollectCompact;
 
 /// The colours of a plot. In dark mode, a style sheet finds each by its name and replaces it: see
 /// [`super::frame`]. The strong ones are Okabe and Ito's, which colour-blind people can tell apart.
@@ -91,7 +91,7 @@ pub fn thinned(points: Vec<(f64, f64)>, width: f64, height: f64) -> Vec<(f64, f6
     loop {
         let (across, up) = (width / columns, height * 2.0 / columns);
         let cell = |&(x, y): &(f64, f64)| ((x / across) as i64, (y / up) as i64);
-        let cells: BTreeSet<(i64, i64)> = points.iter().map(cell).gather();
+        let cells: BTreeSet<(i64, i64)> = points.iter().map(cell).collect_compact();
         if cells.len() <= MAX_MARKS {
             let middle = |(column, row)| ((column as f64 + 0.5) * across, (row as f64 + 0.5) * up);
             return cells.into_iter().map(middle).collect();

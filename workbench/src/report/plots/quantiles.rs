@@ -2,8 +2,8 @@
 
 use std::io;
 
-use world::arrange::Arrange;
 use world::checker::quantile;
+use world::compact::SortCompact;
 
 use super::Plot;
 use super::frame::{Across, Frame, Item};
@@ -38,7 +38,7 @@ pub fn plot(info: &RunInfo, operations: &[ShownOperation]) -> io::Result<Plot> {
         }
         stretches[place].push(latency.as_secs_f64() * 1000.0);
     }
-    stretches.iter_mut().for_each(|latencies| latencies.arrange_by(f64::total_cmp));
+    stretches.iter_mut().for_each(|latencies| latencies.sort_compact_by(f64::total_cmp));
 
     let longest = stretches.iter().filter_map(|latencies| latencies.last()).copied();
     let longest = longest.fold(0.0, f64::max);

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use serde::ser::{Serialize, Serializer};
 use serde_json::value::{RawValue, to_raw_value};
-use world::fields::Fields;
+use world::json::fields::Fields;
 
 /// The most bytes of a body that are kept, about as many as a read of 1000 values has.
 const MAX_TEXT_BYTES: usize = 4_000;

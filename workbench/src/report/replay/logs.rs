@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::value::RawValue;
 use world::endpoint::Endpoint;
-use world::fields::Fields;
+use world::json::fields::Fields;
 use world::record::journal::Fate;
 use world::text::cut;
 use world::workload::{OffsetContent, ShownOffset};
@@ -29,7 +29,7 @@ pub(super) fn logs(message_window: &MessageWindow, messages: &[&Message]) -> Tra
     let before = message_window.past.with_clients.iter().map(|message| (-1, message));
     let messages = before.chain((0..).zip(messages.iter().copied()));
     let (mut requests, mut known) = (BTreeMap::new(), BTreeSet::new());
-    for (place, message) in messages {
+    for (index, message) in messages {
         let Fate::Delivered { .. } = message.fate else { continue };
         let Ok(fields) = Fields::read(message.body.get()) else { continue };
         let (node, client) = match (message.src, message.dest) {
@@ -52,7 +52,7 @@ pub(super) fn logs(message_window: &MessageWindow, messages: &[&Message]) -> Tra
             };
             let content = content.map(|message| cut(&message, MAX_CONTENT_CHARS));
             if known.insert((log.clone(), by, offset, content.clone())) {
-                logs.entry(log).or_default().push((place, by, offset, content));
+                logs.entry(log).or_default().push((index, by, offset, content));
             }
         }
     }

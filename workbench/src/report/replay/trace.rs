@@ -36,7 +36,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 use serde_json::value::RawValue;
-use world::arrange::{Arrange, Gather};
+use world::compact::{CollectCompact, SortCompact};
 use world::endpoint::Endpoint;
 use world::names::NodeNames;
 use world::record::journal::Fate;
@@ -108,7 +108,7 @@ type Route = (i64, i64, usize);
 pub(crate) fn in_order(message_window: &MessageWindow) -> Vec<&Message> {
     let mut messages: Vec<&Message> = message_window.messages.iter().collect();
     // The journal of real processes may be out of order by a little. What is under way comes last.
-    messages.arrange_by_key(|message| message.fate.time().unwrap_or(Time::MAX));
+    messages.sort_compact_by_key(|message| message.fate.time().unwrap_or(Time::MAX));
     messages
 }
 
@@ -127,7 +127,7 @@ pub fn trace(message_window: &MessageWindow) -> String {
         Endpoint::Service(service) => Some(service),
         Endpoint::Node(_) | Endpoint::Client(_) => None,
     });
-    let services: BTreeSet<Service> = services.gather();
+    let services: BTreeSet<Service> = services.collect_compact();
     let number = |end| match end {
         Endpoint::Node(index) => index as i64,
         // No client has a number that large, though a node may send to one.
@@ -196,7 +196,7 @@ impl Trace<'_> {
         let mut copies = BTreeMap::<usize, Vec<i64>>::new();
         for (place, message) in (0..).zip(messages) {
             let Endpoint::Node(_) = message.dest else { continue };
-            let values_in: BTreeSet<usize> = values_in(&message.body).into_iter().gather();
+            let values_in: BTreeSet<usize> = values_in(&message.body).into_iter().collect_compact();
             if let Endpoint::Client(_) = message.src {
                 values.extend(&values_in);
             }

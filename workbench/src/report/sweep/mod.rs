@@ -11,17 +11,17 @@ use world::text::{counted, truncate};
 use world::workload::Tile;
 
 use self::runs::{FailingRun, SweepRuns};
-use super::draw::{MESSAGES, draw};
 use super::message_window::MessageWindow;
 use super::plots::{Plot, histogram};
 use super::policy::policy;
+use super::render::{MESSAGES, render};
 use super::replay::{self, trace};
 use super::verdict_sign::VerdictSign;
 use super::{REPORT, page};
-use crate::finished::FinishedRun;
+pub use crate::compat::tally::Tally;
 use crate::output::groups::{FailedRuns, PassedRuns};
 use crate::output::sweep_info::{Spread, SweepInfo};
-pub use crate::released::tally::Tally;
+use crate::run::FinishedRun;
 use crate::store::Store;
 
 /// The folder inside a sweep's that holds the failing run which the page replays, as any run is stored.
@@ -137,7 +137,7 @@ impl Example {
         let run = FinishedRun::read(&store)?;
         let (info, explanation) = (&run.info, run.explain()?);
         if !store.has(REPORT) {
-            draw(&run, &explanation, &store)?;
+            render(&run, &explanation, &store)?;
         }
         let trace = trace(&MessageWindow::open(&store, None, MESSAGES)?);
         let why = explanation.paragraphs(&info.partitions).next();

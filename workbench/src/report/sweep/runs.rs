@@ -2,7 +2,7 @@
 
 use std::io::{self, BufRead};
 
-use world::json_file::{expect, read_lines};
+use world::json::file::{expect, read_lines};
 use world::text::{counted, escape_control, truncate};
 
 use crate::output::groups::RunGroups;

@@ -1,7 +1,7 @@
 //! A run that may be made smaller: its flags, its seed and its scenario, and the ways to change them.
 
 use serde_json::Value as Json;
-use world::arrange::Arrange;
+use world::compact::SortCompact;
 use world::endpoint::Endpoint;
 use world::names::NodeNames;
 use world::network::faults::{MessageFault, MessageFaults, MessagePlace};
@@ -77,7 +77,7 @@ impl Case {
         let mut steps: Vec<Step> = spans.iter().flatten().cloned().collect();
         steps.extend(operations.iter().cloned());
         // At the same moment, the partition comes before the operation.
-        steps.arrange_by_key(|step| step.at);
+        steps.sort_compact_by_key(|step| step.at);
         self.with_steps(steps)
     }
 

@@ -95,10 +95,10 @@ mod tests {
         };
         let left = minimize((0..64).collect(), fails);
         assert!(fails(&left));
-        for place in 0..left.len() {
+        for index in 0..left.len() {
             let mut less = left.clone();
-            less.remove(place);
-            assert!(!fails(&less), "{left:?} without {place}");
+            less.remove(index);
+            assert!(!fails(&less), "{left:?} without {index}");
         }
     }
 }

@@ -12,8 +12,8 @@ use super::case::{Case, Span};
 use super::failure::FailureKind;
 use super::minimize::minimize;
 use super::{MAX_MESSAGES, MAX_RUNS};
-use crate::finished::check;
 use crate::options::Options;
+use crate::run::check;
 use crate::simulation::{SimulatedRun, simulate_plan};
 
 /// How an attempt ended.

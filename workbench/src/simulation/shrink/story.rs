@@ -4,10 +4,10 @@ use std::fmt::Write;
 
 use common::excerpt;
 use serde_json::value::RawValue;
-use world::arrange::Arrange;
+use world::compact::SortCompact;
 use world::endpoint::Endpoint;
-use world::fields::Fields;
-use world::json_key::JsonValue;
+use world::json::fields::Fields;
+use world::json::value::JsonValue;
 use world::names::NodeNames;
 use world::record::history::{Event, Failure, History, Kind};
 use world::record::journal::Fate;
@@ -62,10 +62,10 @@ pub fn story(message_window: &MessageWindow, history: &History) -> String {
             || has_few_slow && is_slow(message)
             || !matches!(message.fate, Fate::Delivered { .. })
     });
-    told.arrange_by_key(|message| message.id);
-    lines.extend(told.into_iter().map(|message| (message.sent, in_words(message, nodes))));
+    told.sort_compact_by_key(|message| message.id);
+    lines.extend(told.into_iter().map(|message| (message.sent, describe(message, nodes))));
     // What happens at one moment stays in the order in which it is above.
-    lines.arrange_by_key(|(time, _)| *time);
+    lines.sort_compact_by_key(|(time, _)| *time);
     let more = lines.len().saturating_sub(MAX_LINES);
     let mut text = String::new();
     for (time, line) in lines.into_iter().take(MAX_LINES) {
@@ -162,15 +162,15 @@ fn take_request<'a>(
         let is_named = |kind: &RawValue| kind.get().trim_matches('"') == invoked.f;
         fields.is_ok_and(|fields| fields.get("type").is_some_and(is_named))
     };
-    let place = requests.iter().position(|message| {
+    let index = requests.iter().position(|message| {
         let is_then = message.sent == invoked.time && message.dest == Endpoint::Node(node);
         is_then && is_it(message.body.get())
     });
-    place.map(|place| requests.remove(place).body.get())
+    index.map(|index| requests.remove(index).body.get())
 }
 
 /// `n0 -> n1 {"type":"broadcast","message":0}, dropped by partition`
-fn in_words(message: &Message, nodes: &NodeNames) -> String {
+fn describe(message: &Message, nodes: &NodeNames) -> String {
     const MAX_BODY: usize = 40;
     let [src, dest] = [message.src, message.dest].map(|end| nodes.of_endpoint(end));
     let fate = match message.fate {

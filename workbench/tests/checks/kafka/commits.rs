@@ -3,9 +3,9 @@
 use std::io;
 
 use serde_json::{Value as Json, json};
-use workbench::names::NodeNames;
-use workbench::record::history::Kind;
-use workbench::workload::WorkloadResults;
+use world::names::NodeNames;
+use world::record::history::Kind;
+use world::workload::WorkloadResults;
 
 use crate::checks::kafka::histories::Logs;
 

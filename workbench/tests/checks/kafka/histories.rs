@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use serde_json::{Value as Json, json};
-use workbench::names::NodeNames;
-use workbench::record::history::{Failure, History, Kind, OperationId, Value};
-use workbench::time::Time;
-use workbench::workload::kafka::{KafkaResults, check};
+use world::names::NodeNames;
+use world::record::history::{Failure, History, Kind, OperationId, Value};
+use world::time::Time;
+use world::workload::kafka::{KafkaResults, check};
 
 /// A history in the making, in which each event comes a millisecond after the one before.
 #[derive(Default)]

@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
 use serde_json::{Map, Value as Json, json};
-use workbench::names::NodeNames;
-use workbench::record::history::{History, Kind, OperationId};
-use workbench::workload::kafka::check;
+use world::names::NodeNames;
+use world::record::history::{History, Kind, OperationId};
+use world::workload::kafka::check;
 
 use crate::checks::kafka::histories::Logs;
 use crate::checks::kafka::reference;

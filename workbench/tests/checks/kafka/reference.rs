@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value as Json;
-use workbench::record::history::{History, Kind, Process, Value};
+use world::record::history::{History, Kind, Process, Value};
 
 /// An operation that has ended, as JSON.
 struct Operation {

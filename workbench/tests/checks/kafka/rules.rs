@@ -3,10 +3,10 @@
 use std::io;
 
 use serde_json::{Value as Json, json};
-use workbench::checker::Verdict;
-use workbench::names::NodeNames;
-use workbench::record::history::Kind;
-use workbench::workload::WorkloadResults;
+use world::checker::Verdict;
+use world::names::NodeNames;
+use world::record::history::Kind;
+use world::workload::WorkloadResults;
 
 use crate::checks::kafka::histories::Logs;
 

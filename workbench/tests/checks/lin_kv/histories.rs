@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use serde_json::{Value as Json, json};
-use workbench::checker::Verdict;
-use workbench::record::history::{Failure, History, Kind, OperationId, Value};
-use workbench::time::Time;
-use workbench::workload::WorkloadResults;
-use workbench::workload::lin_kv::check;
+use world::checker::Verdict;
+use world::record::history::{Failure, History, Kind, OperationId, Value};
+use world::time::Time;
+use world::workload::WorkloadResults;
+use world::workload::lin_kv::check;
 
 /// More steps than any of these histories takes.
 const MANY: u64 = 1_000_000;

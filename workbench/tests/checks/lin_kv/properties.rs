@@ -5,8 +5,8 @@ use std::cell::Cell;
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
 use serde_json::{Value as Json, json};
-use workbench::checker::Verdict;
-use workbench::record::history::{History, Kind, OperationId};
+use world::checker::Verdict;
+use world::record::history::{History, Kind, OperationId};
 
 use crate::checks::lin_kv::histories::{Register, verdict};
 use crate::checks::lin_kv::reference::is_linearizable;

@@ -1,7 +1,7 @@
 //! Linearizability by its definition, plain and slow: every order of all operations is tried.
 
 use serde_json::Value as Json;
-use workbench::record::history::{Event, History, Kind};
+use world::record::history::{Event, History, Kind};
 
 /// An operation that may have taken effect.
 struct Tried<'a> {

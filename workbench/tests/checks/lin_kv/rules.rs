@@ -1,10 +1,10 @@
 //! What is linearizable, and what is not.
 
 use serde_json::{Value as Json, json};
-use workbench::checker::Verdict::{self, Invalid, Unknown, Valid};
-use workbench::record::history::{History, Kind};
-use workbench::workload::WorkloadResults;
-use workbench::workload::lin_kv::check;
+use world::checker::Verdict::{self, Invalid, Unknown, Valid};
+use world::record::history::{History, Kind};
+use world::workload::WorkloadResults;
+use world::workload::lin_kv::check;
 
 use crate::checks::lin_kv::histories::{Register, verdict};
 use crate::checks::run::nodes;

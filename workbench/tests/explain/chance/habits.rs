@@ -2,7 +2,7 @@
 
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
-use workbench::workload::WorkloadKind;
+use world::workload::WorkloadKind;
 
 /// What the nodes of a run do. Numbers below one are chances.
 #[derive(Debug, Clone, Copy)]

@@ -13,10 +13,10 @@ mod values;
 use std::time::Duration;
 
 use common::{Error, ErrorCode, Handler, Node, Result, serve};
+use runner::cluster::tasks::Program;
 use serde_json::{Value as Json, json};
 use tokio::time::sleep;
-use workbench::cluster::tasks::Program;
-use workbench::workload::WorkloadKind;
+use world::workload::WorkloadKind;
 
 use self::counter::Counter;
 pub use self::habits::Habits;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use common::{Mutex, Node};
 use serde_json::{Value as Json, json};
-use workbench::workload::WorkloadKind;
+use world::workload::WorkloadKind;
 
 use super::habits::Notation;
 use super::{Habits, happens};

@@ -1,9 +1,9 @@
 //! Nodes that are wrong by chance, and what is said of them.
 
-use workbench::checker::Verdict;
 use workbench::options::Options;
 use workbench::simulation::judge_run;
-use workbench::workload::WorkloadKind::{
+use world::checker::Verdict;
+use world::workload::WorkloadKind::{
     self, Broadcast, Echo, GCounter, GSet, Kafka, LinKv, PnCounter, TxnListAppend, TxnRwRegister,
     UniqueIds,
 };

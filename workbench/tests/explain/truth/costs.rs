@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use runner::cluster::tasks::Program;
 use serde_json::Value as Json;
-use workbench::cluster::tasks::Program;
-use workbench::time::Time;
+use world::time::Time;
 
 use super::journal::{Answer, Facts, Message, Operation};
 use super::{Told, check, lines_but, scan};

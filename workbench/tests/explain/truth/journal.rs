@@ -1,9 +1,9 @@
 //! The journal and the history of a run, as plain lists of what happened.
 
 use serde_json::Value as Json;
-use workbench::record::history::{Kind, Process, Value};
 use workbench::simulation::JudgedRun;
-use workbench::time::Time;
+use world::record::history::{Kind, Process, Value};
+use world::time::Time;
 
 pub struct Facts {
     pub messages: Vec<Message>,

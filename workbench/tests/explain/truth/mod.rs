@@ -15,11 +15,11 @@ mod replies;
 mod transactions;
 mod values;
 
+use runner::cluster::tasks::Program;
 use serde_json::Value as Json;
-use workbench::cluster::tasks::Program;
 use workbench::options::Options;
 use workbench::simulation::{JudgedRun, judge_run};
-use workbench::workload::WorkloadKind;
+use world::workload::WorkloadKind;
 
 use self::journal::Facts;
 

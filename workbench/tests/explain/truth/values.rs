@@ -1,8 +1,8 @@
 //! The sentences about lost and incomplete values.
 
 use broadcast_3b::Server as Forwarder;
+use runner::cluster::tasks::Program;
 use serde_json::Value as Json;
-use workbench::cluster::tasks::Program;
 
 use super::journal::{Answer, Facts, Message, Operation};
 use super::{Told, check, lines_but, names, scan};

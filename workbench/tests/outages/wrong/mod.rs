@@ -6,7 +6,7 @@ pub mod values;
 
 use std::process::ExitCode;
 
-use workbench::cluster::tasks::Program;
+use runner::cluster::tasks::Program;
 
 /// A server, and what it faces.
 pub struct Case {

@@ -4,10 +4,10 @@ use std::any::Any;
 use std::time::Duration;
 
 use common::{ErrorCode, Handler, Node, Result, serve};
+use runner::cluster::tasks::Program;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use workbench::cluster::tasks::Program;
 
 /// How long a request to a node or a service may take.
 pub const RPC_LIMIT: Duration = Duration::from_secs(1);

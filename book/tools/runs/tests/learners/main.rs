@@ -13,9 +13,9 @@ mod transactions;
 
 use std::ops::RangeInclusive;
 
+use runner::cluster::tasks::Program;
 use tokio::time::Instant;
 use workbench::Stage;
-use workbench::cluster::tasks::Program;
 use workbench::options::Options;
 use workbench::output::seed_outcome::SeedOutcome;
 use workbench::simulation::judge_run;

@@ -2,10 +2,10 @@
 
 use book_runs::servers;
 use book_runs::shapes;
-use workbench::record::journal::Fate;
 use workbench::report::message_window::{Message, Window};
 use workbench::report::replay::trace;
-use workbench::time::Time;
+use world::record::journal::Fate;
+use world::time::Time;
 
 use crate::{keep, make};
 

@@ -1,7 +1,7 @@
 //! What the pages on crashes and pauses show.
 
 use book_runs::servers::{self, STAGES};
-use workbench::cluster::tasks::Program;
+use runner::cluster::tasks::Program;
 use workbench::simulation::sweep::judge_seed;
 
 use crate::small_runs::{diagram_of_all, run, shrunk};

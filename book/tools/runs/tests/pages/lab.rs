@@ -2,9 +2,9 @@
 
 use book_runs::mutations::txn_last_arrival;
 use book_runs::solutions::wrong::lossy_counter;
+use runner::cluster::tasks::Program;
 use serde_json::{Value as Json, json};
 use workbench::Stage;
-use workbench::cluster::tasks::Program;
 use workbench::lab::{Experiment, LabRun, Question};
 
 use crate::keep;

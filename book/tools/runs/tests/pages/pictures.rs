@@ -4,11 +4,11 @@ use std::ops::Range;
 
 use book_runs::servers;
 use book_runs::{film, mutations};
-use workbench::record::journal::Fate;
 use workbench::report::diagram::diagram;
 use workbench::report::message_window::{Message, MessageWindow};
 use workbench::report::replay::trace;
-use workbench::time::Time;
+use world::record::journal::Fate;
+use world::time::Time;
 
 use crate::{keep, make};
 

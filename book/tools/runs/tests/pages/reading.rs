@@ -1,13 +1,13 @@
 //! What "Reading a run" shows: parts of the files of one run.
 
 use book_runs::servers;
-use workbench::output::history::write_text;
-use workbench::record::journal::JournalLine;
 use workbench::report::diagram::diagram;
 use workbench::report::message_window::{MessageWindow, Window};
 use workbench::report::replay::trace;
 use workbench::simulation::JudgedRun;
-use workbench::time::Time;
+use world::history_files::write_text;
+use world::record::journal::JournalLine;
+use world::time::Time;
 
 use crate::{keep, make};
 

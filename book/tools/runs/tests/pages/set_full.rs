@@ -3,14 +3,14 @@
 use std::fmt::Write;
 
 use serde_json::{Value as Json, json};
-use workbench::checker::Targets;
-use workbench::names::NodeNames;
-use workbench::record::history::{Event, Failure, History, Kind, Value};
-use workbench::record::journal::TrafficByKind;
-use workbench::record::value_set::ValueSet;
-use workbench::time::Time;
-use workbench::workload::values::{Outcome, SetFullResults};
-use workbench::workload::{Input, WorkloadKind, check};
+use world::checker::Targets;
+use world::names::NodeNames;
+use world::record::history::{Event, Failure, History, Kind, Value};
+use world::record::journal::TrafficByKind;
+use world::record::value_set::ValueSet;
+use world::time::Time;
+use world::workload::set::{Outcome, SetFullResults};
+use world::workload::{Input, WorkloadKind, check};
 
 use crate::keep;
 

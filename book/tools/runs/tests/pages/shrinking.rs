@@ -1,9 +1,9 @@
 //! Every mutation whose run fails comes down to a handful of operations.
 
 use book_runs::mutations::ALL;
-use workbench::checker::Verdict;
 use workbench::simulation::shrink::shrink;
 use workbench::simulation::sweep::judge_seed;
+use world::checker::Verdict;
 
 use crate::make;
 

@@ -3,15 +3,15 @@
 
 use book_runs::mutations;
 use book_runs::servers;
+use runner::cluster::tasks::Program;
 use serde_json::Value as Json;
 use workbench::Stage;
-use workbench::cluster::tasks::Program;
 use workbench::options::Options;
-use workbench::record::partitions::PartitionRecord;
 use workbench::report::message_window::Window;
 use workbench::report::replay::trace;
 use workbench::simulation::{JudgedRun, judge_run};
-use workbench::time::Time;
+use world::record::partitions::PartitionRecord;
+use world::time::Time;
 
 use crate::keep;
 use crate::small_runs::{self, diagram_of_all, shrunk};

@@ -17,7 +17,7 @@ const KEYWORDS: &str = "abstract as async await become box break const continue 
     while yield";
 
 /// Why a new stage in `root` cannot be called `name`, if it cannot.
-pub fn refusal(name: &str, root: &Path) -> Option<&'static str> {
+pub fn rejection(name: &str, root: &Path) -> Option<&'static str> {
     let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     if !name.starts_with(|c: char| c.is_ascii_lowercase()) || !name.chars().all(is_plain) {
         return Some("use lower-case letters, digits and hyphens, and begin with a letter");

@@ -5,8 +5,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::manifest::Manifest;
-use super::name::{crate_name, refusal};
-use crate::error::{MakeError, refuse};
+use super::name::{crate_name, rejection};
+use crate::error::{MakeError, reject};
 use crate::workspace::{STARTER, Solution, StageCrate, Workspace, challenges_file};
 
 /// The folders that are copied. A stage's tests and benchmarks are about that stage, not about yours.
@@ -49,12 +49,12 @@ impl NewStage<'_> {
 
     fn check(&self, workspace: &Workspace, solution: Option<&Solution>) -> Result<(), MakeError> {
         let NewStage { name, from, challenge } = *self;
-        if let Some(why) = refusal(name, workspace.root()) {
-            return refuse(&format!("a stage cannot be called `{name}`: {why}"));
+        if let Some(why) = rejection(name, workspace.root()) {
+            return reject(&format!("a stage cannot be called `{name}`: {why}"));
         }
         let challenges = workspace.challenge_names();
         if challenges.contains(&name) {
-            return refuse(&format!(
+            return reject(&format!(
                 "`{name}` is a line of {} already: choose another name, such as my-{name}",
                 challenges_file(workspace.root()).display()
             ));
@@ -64,7 +64,7 @@ impl NewStage<'_> {
             [("stage", from, workspace.stages()), ("challenge", Some(challenge), challenges)]
         {
             if let Some(name) = name.filter(|name| !known.contains(name)) {
-                return refuse(&format!(
+                return reject(&format!(
                     "there is no {noun} `{name}`. There are: {}",
                     known.join(", ")
                 ));
@@ -139,7 +139,7 @@ impl NewStage<'_> {
         let faced = solution.filter(|solution| solution.challenge == self.challenge);
         let flags = faced.map_or("", |solution| &solution.flags);
         if !manifest.set_challenge(self.challenge, flags) {
-            return refuse(&format!(
+            return reject(&format!(
                 "{} cannot be copied: make it valid TOML, with `flags` in [package.metadata.stage]",
                 path.display()
             ));

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use crate::error::{MakeError, refuse};
+use crate::error::{MakeError, reject};
 use crate::workspace::{Workspace, remove_lines};
 
 /// Where removed stages go, in case that was a mistake. `make clean` empties it.
@@ -13,16 +13,16 @@ const REMOVED_STAGES: &str = "target/removed";
 ///
 /// Fails, and removes nothing, if there is no such stage, it belongs to the tutorial, or another one needs it.
 pub fn remove(workspace: &Workspace, name: &str) -> Result<String, MakeError> {
-    let refuse = |why: &str| refuse(&format!("`{name}` is not removed: {why}"));
+    let reject = |why: &str| reject(&format!("`{name}` is not removed: {why}"));
     if !workspace.challenge_names().contains(&name) {
-        return refuse("there is no stage of that name");
+        return reject("there is no stage of that name");
     }
     if workspace.is_listed(name) {
-        return refuse("it belongs to the tutorial");
+        return reject("it belongs to the tutorial");
     }
     for other in workspace.challenges()? {
         if other.name != name && other.began_as.as_deref() == Some(name) {
-            return refuse(&format!("`{0}` began as it, so remove {0} first", other.name));
+            return reject(&format!("`{0}` began as it, so remove {0} first", other.name));
         }
     }
     let kept = keep(workspace.root(), name)?;

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::build::Build;
-use crate::error::{MakeError, one_of, refuse};
+use crate::error::{MakeError, one_of, reject};
 use crate::goal::Variable::{self, Bench, Bin, Challenge, From, Stage};
 use crate::invocation::Invocation;
 use crate::workspace::{STARTER, Solution, Workspace};
@@ -56,7 +56,7 @@ impl Context<'_> {
             return Ok(STARTER);
         }
         if let Some(Solution { name, .. }) = self.solution_in(variable)? {
-            return refuse(&format!(
+            return reject(&format!(
                 "{typed}={name}: that is a solution, not a stage. \
                  `make new MODULE={name} FROM={name}` makes a stage of it"
             ));
@@ -99,7 +99,7 @@ impl Context<'_> {
             return Ok(NodeProgram::OfPackage(self.package(self.stage()?)));
         };
         if self.asked.get(Stage).is_some() {
-            return refuse("BIN= takes the place of MODULE=: set one of them");
+            return reject("BIN= takes the place of MODULE=: set one of them");
         }
         let folder =
             if self.typed_in.join(path).exists() { self.typed_in } else { self.workspace.root() };

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use super::context::{Context, NodeProgram};
 use crate::build::Build;
-use crate::error::{MakeError, refuse};
+use crate::error::{MakeError, reject};
 use crate::goal::Variable::{Draw, Faults, Maelstrom, Scenario, Seed};
 use crate::workspace::FlagsFor;
 
@@ -25,7 +25,7 @@ pub(super) fn run(make: &Context) -> Result<Command, MakeError> {
         (Faults, "give it FLAGS=\"--nemesis partition\""),
     ] {
         if make.asked.get(variable).is_some() && (variable != Draw || make.asked.draws()) {
-            return refuse(&format!(
+            return reject(&format!(
                 "{}= has no effect with BENCH=maelstrom: {why}",
                 variable.name()
             ));
@@ -35,7 +35,7 @@ pub(super) fn run(make: &Context) -> Result<Command, MakeError> {
     let mut command = Command::new(program(make)?);
     let mut own_flags = flags.iter().chain(make.more_flags).take_while(|word| *word != "--");
     if let Some(word) = own_flags.find(|word| word.starts_with(NOT_HYPHENS)) {
-        return refuse(&format!(
+        return reject(&format!(
             "Maelstrom would pass {word} to the node: begin flags with plain hyphens, as in --rate"
         ));
     }
@@ -68,7 +68,7 @@ fn program(make: &Context) -> Result<PathBuf, MakeError> {
         _ => is_in(root),
     };
     if !exists {
-        return refuse(&format!(
+        return reject(&format!(
             "there is no program {}. `make maelstrom` downloads it; it needs Java 11 or later, gnuplot and Graphviz. \
              If you have it elsewhere: MAELSTROM=/path/to/maelstrom",
             program.display()

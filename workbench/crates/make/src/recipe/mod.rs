@@ -10,7 +10,7 @@ use std::process::Command;
 
 pub use self::context::{Builder, Context};
 use crate::build::Profile;
-use crate::error::{MakeError, refuse};
+use crate::error::{MakeError, reject};
 use crate::goal::{Goal, Variable};
 use crate::invocation::Invocation;
 
@@ -77,7 +77,7 @@ fn report(make: &Context) -> Result<Command, MakeError> {
 /// Every program that stores runs can prune them, too, so this needs no build, and waits for none.
 fn prune(make: &Context) -> Result<Command, MakeError> {
     if !make.workspace.root().join("store").is_dir() {
-        return refuse("there is no store in store: no run has been stored here");
+        return reject("there is no store in store: no run has been stored here");
     }
     let mut command = match make.builder.last_built() {
         Some(program) => Command::new(program),

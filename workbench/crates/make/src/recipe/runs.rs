@@ -5,7 +5,7 @@ use std::process::Command;
 
 use super::context::{Context, NodeProgram};
 use crate::build::{Build, Profile, simulation_of};
-use crate::error::{MakeError, refuse};
+use crate::error::{MakeError, reject};
 use crate::goal::Goal;
 use crate::goal::Variable::{AllowedHost, Challenge, Port, Scenario, Seeds, Stage};
 use crate::invocation::Invocation;
@@ -121,10 +121,10 @@ pub(super) fn progress(make: &Context) -> Result<Command, MakeError> {
 fn what_happens(make: &Context) -> Result<Vec<String>, MakeError> {
     let Some(scenario) = make.asked.get(Scenario) else { return challenge_flags(make) };
     if make.asked.draws() {
-        return refuse("DRAW= has no effect with SCENARIO=: the scenario has its conditions");
+        return reject("DRAW= has no effect with SCENARIO=: the scenario has its conditions");
     }
     if make.asked.get(Challenge).is_some() {
-        return refuse("WORKLOAD= has no effect with SCENARIO=: the scenario names its workload");
+        return reject("WORKLOAD= has no effect with SCENARIO=: the scenario names its workload");
     }
     Ok(vec!["--scenario".to_owned(), scenario.to_owned()])
 }

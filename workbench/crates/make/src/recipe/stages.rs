@@ -1,7 +1,7 @@
 //! `make new` and `make remove`, which build nothing.
 
 use super::context::Context;
-use crate::error::{MakeError, one_of, refuse};
+use crate::error::{MakeError, one_of, reject};
 use crate::goal::Variable::{Challenge, From, Stage};
 use crate::own_stage::{self, NewStage, is_in_lock};
 
@@ -10,7 +10,7 @@ pub(super) fn new(make: &Context) -> Result<String, MakeError> {
     let named = asked.get(Challenge).map(|_| make.challenge()).transpose()?;
     let from = asked.get(From).map(|name| original(make, name)).transpose()?;
     let Some(challenge) = named.or(from) else {
-        return refuse(&format!(
+        return reject(&format!(
             "name a stage to copy with FROM=, or a challenge with WORKLOAD= to begin from scratch. \
              Stages: {}. Challenges: {}.",
             workspace.stages().join(" "),
@@ -34,7 +34,7 @@ fn original<'a>(make: &'a Context, name: &'a str) -> Result<&'a str, MakeError> 
     let names: Vec<&str> = solutions.iter().map(|solution| &*solution.name).collect();
     make.other_stage().or_else(|error| match names[..] {
         [] => Err(error),
-        _ => refuse(&format!("{error} And these solutions: {}.", names.join(" "))),
+        _ => reject(&format!("{error} And these solutions: {}.", names.join(" "))),
     })
 }
 

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use super::definition::Definition;
 use super::stage_crate::{PACKAGE_PREFIX, StageCrate};
-use crate::error::{MakeError, refuse};
+use crate::error::{MakeError, reject};
 
 /// What the name of a line ends in that adds targets to a challenge.
 pub(super) const TARGETS: &str = "_targets";
@@ -30,7 +30,7 @@ pub(super) fn read(root: &Path) -> Result<Vec<Definition>, MakeError> {
             continue;
         }
         let Some((left, value)) = line.split_once('=') else {
-            return refuse(&format!(
+            return reject(&format!(
                 "{}:{number}: `{line}` is not a challenge: write NAME = FLAGS",
                 path.display()
             ));

@@ -20,7 +20,7 @@ pub use self::solution::Solution;
 pub(crate) use self::stage_crate::STARTER;
 pub use self::stage_crate::StageCrate;
 use self::stage_crate::{BOOK_STAGES, PACKAGE_PREFIX};
-use crate::error::{MakeError, one_of, refuse};
+use crate::error::{MakeError, one_of, reject};
 
 /// The challenges and stages of a clone of the tutorial.
 #[derive(Debug)]
@@ -165,10 +165,10 @@ impl Workspace {
         depth: usize,
     ) -> Result<Vec<String>, MakeError> {
         let definition = match self.find(name) {
-            None => return refuse(&format!("there is no challenge `{name}`")),
-            Some(Definition { mistake: Some(why), .. }) => return refuse(why),
+            None => return reject(&format!("there is no challenge `{name}`")),
+            Some(Definition { mistake: Some(why), .. }) => return reject(why),
             Some(_) if depth > self.definitions.len() => {
-                return refuse(&format!(
+                return reject(&format!(
                     "the flags of {name} refer to themselves: name another challenge in their $(…)"
                 ));
             }
@@ -220,7 +220,7 @@ impl Workspace {
         };
         let mut named = references.iter().map(String::as_str).chain(name.strip_suffix(TARGETS));
         let Some(other) = named.find(|other| self.find(other).is_none()) else { return Ok(()) };
-        refuse(&format!(
+        reject(&format!(
             "{}:{line}: no line above is called `{other}`",
             challenges_file(&self.root).display()
         ))
@@ -251,7 +251,7 @@ impl Workspace {
     /// tutorial's stage before it.
     pub fn stage_before(&self, stage: &str) -> Result<&str, MakeError> {
         let Some(own) = self.find(stage) else {
-            return refuse(&format!("there is no stage `{stage}`"));
+            return reject(&format!("there is no stage `{stage}`"));
         };
         let named: Vec<&str> =
             own.previous.iter().chain(&own.references).map(String::as_str).collect();

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use toml::de::{DeTable, DeValue};
 
-use crate::error::{MakeError, refuse};
+use crate::error::{MakeError, reject};
 
 const FOLDER: &str = "book/solutions";
 
@@ -35,7 +35,7 @@ pub(super) fn read_all(root: &Path) -> Result<Vec<Solution>, MakeError> {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(vec![]),
         read => read.map_err(MakeError::path("read", &path))?,
     };
-    let invalid = |why: String| refuse(&format!("{}: {}", path.display(), why.trim_end()));
+    let invalid = |why: String| reject(&format!("{}: {}", path.display(), why.trim_end()));
     let index = match DeTable::parse(&text) {
         Ok(index) => index.into_inner(),
         Err(error) => return invalid(error.to_string()),

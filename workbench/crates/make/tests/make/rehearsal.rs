@@ -6,7 +6,7 @@ use std::process::Command;
 
 use workbench_make::build::Profile;
 use workbench_make::recipe::{self, Builder, Context, LastStep};
-use workbench_make::{Build, Goal, MakeError, Typed, Variable, shell};
+use workbench_make::{Build, Goal, MakeArgs, MakeError, Variable, shell};
 
 use crate::folder::Folder;
 
@@ -76,7 +76,7 @@ impl Folder {
 }
 
 /// Hands over what make would pass on of a line such as `SEED=1 make run MODULE=echo`, and its first goal.
-pub fn with_typed<T>(line: &str, action: impl FnOnce(&Typed, Goal) -> T) -> T {
+pub fn with_typed<T>(line: &str, action: impl FnOnce(&MakeArgs, Goal) -> T) -> T {
     let words = shell::words(line);
     let typed = words.iter().map(String::as_str).skip_while(|word| *word != "make").skip(1);
     let goals: Vec<&str> = typed.clone().filter(|word| !word.contains('=')).collect();
@@ -88,7 +88,7 @@ pub fn with_typed<T>(line: &str, action: impl FnOnce(&Typed, Goal) -> T) -> T {
             .find_map(|word| Some(word.strip_prefix(name)?.strip_prefix('=')?.to_owned()))
     };
     let goal = goals.first().map_or(Goal::Other, |name| Goal::named(name));
-    action(&Typed { goals, names, environment }, goal)
+    action(&MakeArgs { goals, names, environment }, goal)
 }
 
 /// A command in a line. A word with spaces is in angle brackets.

@@ -9,7 +9,7 @@ use tokio::sync::mpsc;
 use tokio::sync::mpsc::error::TrySendError;
 
 use super::Backlogged;
-use super::unread::Reader;
+use super::event_queue::Reader;
 
 /// How many messages may wait to be read by one node.
 pub const MAX_INBOX_MESSAGES: usize = 100_000;

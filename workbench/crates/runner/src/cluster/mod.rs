@@ -1,9 +1,10 @@
 //! The nodes of a run. Only this module knows how a node is hosted.
 
 pub mod channel;
+mod event_queue;
 mod inbox;
+mod incarnation;
 mod inspected;
-mod life;
 mod marks;
 mod node_log;
 pub mod own_process;
@@ -18,7 +19,6 @@ mod simulated_program;
 pub mod stdout;
 mod symbols;
 pub mod tasks;
-mod unread;
 pub mod watchdog;
 
 use common::Message;

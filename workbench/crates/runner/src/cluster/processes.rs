@@ -152,7 +152,7 @@ impl Processes {
         let process = &self.nodes[node];
         process.expect_kill();
         self.signal(node, Signal::KILL);
-        // Its next life must find its locks free. This leaves the exit status to the supervisor, and fails if that
+        // Its next incarnation must find its locks free. This leaves the exit status to the supervisor, and fails if that
         // has it already.
         let _ = waitid(WaitId::Pid(process.group), WaitIdOptions::EXITED | WaitIdOptions::NOWAIT);
         if let Some(reaper) = &mut self.reaper {

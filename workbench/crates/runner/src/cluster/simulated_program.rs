@@ -6,7 +6,7 @@ use std::sync::Arc;
 use common::{Handler, serve_polling};
 
 use super::inbox::{self, Inbox};
-use super::life::{Life, NodeFuture, Outbox, StartNode, Wiring};
+use super::incarnation::{Incarnation, NodeFuture, Outbox, StartNode, Wiring};
 use super::own_process;
 use super::server_type::ServerType;
 
@@ -19,7 +19,7 @@ pub struct Program {
     pub(crate) server: Option<Arc<ServerType>>,
     /// Whether this process, started again, becomes one of its nodes. That of a test does not.
     is_main: bool,
-    /// Whether each life of a node is a process.
+    /// Whether each incarnation of a node is a process.
     pub(crate) has_processes: bool,
 }
 
@@ -58,7 +58,7 @@ impl Program {
         own_process::live(&*self.start).map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS)
     }
 
-    /// The same program with a process for each life of a node, if it can have that.
+    /// The same program with a process for each incarnation of a node, if it can have that.
     pub(crate) fn in_processes(&self) -> Option<Program> {
         self.is_main.then(|| Program { has_processes: true, ..self.clone() })
     }
@@ -77,8 +77,8 @@ impl Program {
         Program { start, ..self.clone() }
     }
 
-    pub(super) fn begin_life(&self, wiring: &Wiring, restarts: u32, seed: u64) -> Life {
-        Life::begin(wiring, restarts, |around| match self.has_processes {
+    pub(super) fn begin_life(&self, wiring: &Wiring, restarts: u32, seed: u64) -> Incarnation {
+        Incarnation::begin(wiring, restarts, |around| match self.has_processes {
             true => {
                 let ((deliver, inbox), watchdog) = (inbox::channel(), wiring.watchdog.clone());
                 (

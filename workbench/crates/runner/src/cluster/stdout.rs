@@ -3,7 +3,7 @@
 use common::{Lines, Message, excerpt, excerpt_of};
 use serde_json::value::{RawValue, to_raw_value};
 use tokio::io::AsyncRead;
-use world::fields::{Fields, in_words, string};
+use world::json::fields::{Fields, in_words, string};
 
 use super::NodeEvent;
 use super::channel::Sender;

@@ -15,12 +15,12 @@ use world::names::NodeNames;
 use world::network::Envelope;
 use world::random;
 
+use super::event_queue::Reader;
 pub use super::inbox::Inbox;
-pub use super::life::Outbox;
-use super::life::{Life, Wiring};
+pub use super::incarnation::Outbox;
+use super::incarnation::{Incarnation, Wiring};
 use super::node_log::NodeLog;
 pub use super::simulated_program::Program;
-use super::unread::Reader;
 use super::{Backlogged, NodeEvent, RESTARTED, max_messages_at_once};
 use crate::cluster::watchdog::Watchdog;
 use crate::console::Console;
@@ -43,9 +43,9 @@ impl RefUnwindSafe for Tasks {}
 
 /// A node, and what it keeps over a restart.
 struct NodeTask {
-    life: Life,
+    incarnation: Incarnation,
     restarts: u32,
-    /// Gives each life a seed, and decides what a crash leaves on the disk.
+    /// Gives each incarnation a seed, and decides what a crash leaves on the disk.
     rng: StdRng,
     wiring: Wiring,
 }
@@ -75,8 +75,8 @@ impl Tasks {
             };
             // By its index, so that a seed gives the same run under other names.
             let mut rng = random::generator(seed, &format!("node n{index}"));
-            let life = program.begin_life(&wiring, 0, rng.random());
-            nodes.push(NodeTask { life, restarts: 0, rng, wiring });
+            let incarnation = program.begin_life(&wiring, 0, rng.random());
+            nodes.push(NodeTask { incarnation, restarts: 0, rng, wiring });
         }
         Ok(Tasks {
             program: program.clone(),
@@ -89,22 +89,22 @@ impl Tasks {
 
     /// The same as [`Cluster::kill`](super::Cluster::kill). Its disk loses power, too.
     pub fn kill(&mut self, node: usize) -> Option<&'static str> {
-        let NodeTask { life, rng, wiring, .. } = &mut self.nodes[node];
-        life.kill();
+        let NodeTask { incarnation, rng, wiring, .. } = &mut self.nodes[node];
+        incarnation.kill();
         wiring.disk.lock().crash(Instant::now(), rng)
     }
 
     /// The same as [`Cluster::restart`](super::Cluster::restart).
     pub fn restart(&mut self, node: usize) {
-        let NodeTask { life, restarts, rng, wiring } = &mut self.nodes[node];
+        let NodeTask { incarnation, restarts, rng, wiring } = &mut self.nodes[node];
         wiring.log.keep(RESTARTED);
         *restarts += 1;
-        *life = self.program.begin_life(wiring, *restarts, rng.random());
+        *incarnation = self.program.begin_life(wiring, *restarts, rng.random());
     }
 
     /// The same as [`Cluster::set_paused`](super::Cluster::set_paused).
     pub fn set_paused(&self, node: usize, is_paused: bool) {
-        self.nodes[node].life.set_paused(is_paused);
+        self.nodes[node].incarnation.set_paused(is_paused);
     }
 
     /// Waits for the next thing that a node does.
@@ -134,7 +134,7 @@ impl Tasks {
         let [mut src, mut dest] = self.spare_names.pop().unwrap_or_default();
         self.names.copy_name(envelope.src, &mut src);
         self.names.copy_name(envelope.dest, &mut dest);
-        self.nodes[node].life.deliver(Message { src, dest, body: envelope.body })
+        self.nodes[node].incarnation.deliver(Message { src, dest, body: envelope.body })
     }
 
     /// The last lines that a node logged, if it logged any.
@@ -145,7 +145,7 @@ impl Tasks {
 
     /// Ends every node.
     pub fn stop(self) {
-        self.nodes.iter().for_each(|node| node.life.stop());
+        self.nodes.iter().for_each(|node| node.incarnation.stop());
     }
 }
 

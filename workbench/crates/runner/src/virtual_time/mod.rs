@@ -25,9 +25,9 @@
 //! The technique is called deterministic simulation testing. See Zhou et al., "FoundationDB: A
 //! Distributed Unbundled Transactional Key Value Store" (SIGMOD 2021).
 
-mod examination;
 mod own_thread;
 mod stall;
+mod state_leak;
 mod statics;
 mod thread_time;
 

@@ -5,7 +5,7 @@ use world::error::Error;
 use world::plan::Plan;
 use world::text::wrap;
 
-use super::examination::evidence;
+use super::state_leak::evidence;
 use crate::cluster::tasks::Program;
 use crate::run::RunSettings;
 

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use crate::arrange::Arrange;
+use crate::compact::SortCompact;
 use crate::names::NodeNames;
 use crate::record::history::{Failure, History};
 
@@ -46,6 +46,6 @@ pub fn check(history: &History, nodes: &NodeNames) -> Vec<Exception> {
         }
     }
     let mut exceptions: Vec<Exception> = groups.into_values().collect();
-    exceptions.arrange_by_key(|exception| Reverse(exception.count));
+    exceptions.sort_compact_by_key(|exception| Reverse(exception.count));
     exceptions
 }

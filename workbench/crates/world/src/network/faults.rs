@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::arrange::Gather;
+use crate::compact::CollectCompact;
 use crate::endpoint::Endpoint;
 
 /// A message by its place on its link. Neither end is a client.
@@ -72,6 +72,6 @@ impl MessageFaults {
 
 impl FromIterator<(MessagePlace, MessageFault)> for MessageFaults {
     fn from_iter<I: IntoIterator<Item = (MessagePlace, MessageFault)>>(faults: I) -> MessageFaults {
-        MessageFaults(faults.into_iter().gather())
+        MessageFaults(faults.into_iter().collect_compact())
     }
 }

@@ -44,7 +44,7 @@ use rand::rngs::StdRng;
 use serde_json::value::RawValue;
 use tokio::time::Instant;
 
-use crate::arrange::Gather;
+use crate::compact::CollectCompact;
 use crate::endpoint::Endpoint;
 use crate::network::delays::{Delay, Departure};
 use crate::network::faults::{MessageFaults, MessagePlace};
@@ -134,7 +134,7 @@ impl Network {
     /// Delays the messages that are sent when these were, and keeps track of every latency of a single message.
     pub fn track_delays(&mut self, planned: &[Delay]) {
         let planned = planned.iter().map(|delay| (delay.departure, delay.latency));
-        self.planned_delays = Some(planned.gather());
+        self.planned_delays = Some(planned.collect_compact());
     }
 
     /// From then on, only messages that a scenario names take time.

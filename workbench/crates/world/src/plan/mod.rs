@@ -16,7 +16,7 @@ use self::generator::{Generator, ScheduledOperation};
 use self::nemesis::{Nemesis, NemesisAction};
 use self::node_faults::{NodeFault, NodeNemesis};
 use self::scenario::{Action, Scenario, Step};
-use crate::arrange::Arrange;
+use crate::compact::SortCompact;
 use crate::names::NodeNames;
 use crate::network::delays::Delay;
 use crate::network::faults::MessageFaults;
@@ -246,7 +246,7 @@ impl Plan {
             steps.push(Step { at: planned.time, action: planned.into() });
         }
         // At the same moment, faults come before the operation, as in a run.
-        steps.arrange_by_key(|step| step.at);
+        steps.sort_compact_by_key(|step| step.at);
         let faults = self.take_faults();
         let final_order = session.final_operations().map(|_| self.final_order());
         let (time_limit, final_time) = (Some(self.end), self.final_time);

@@ -74,10 +74,10 @@ mod tests {
     fn actions_alternate_and_the_first_is_due_at_once() {
         let acts: Vec<(Time, NemesisAction)> = nemesis().take(2000).collect();
         assert_eq!(acts[0].0, Time::ZERO);
-        for (place, pair) in acts.windows(2).enumerate() {
+        for (index, pair) in acts.windows(2).enumerate() {
             let gap = pair[1].0.since(pair[0].0);
             assert!(pair[0].0 <= pair[1].0 && gap < Duration::from_secs(20));
-            assert_eq!(matches!(pair[0].1, NemesisAction::Start(_)), place % 2 == 0);
+            assert_eq!(matches!(pair[0].1, NemesisAction::Start(_)), index % 2 == 0);
         }
         let mean = acts[1999].0.seconds() / 1999.0;
         assert!((9.5..10.5).contains(&mean), "a gap is {mean} s on average");

@@ -6,7 +6,7 @@ use serde_json::Value as Json;
 
 use crate::error_code::ErrorCode;
 use crate::excerpt::excerpt;
-use crate::json_key::JsonValue;
+use crate::json::value::JsonValue;
 use crate::record::value_set::ValueSet;
 use crate::time::Time;
 

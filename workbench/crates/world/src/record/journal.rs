@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use tokio::time::Instant;
 
-use crate::json_file::read_lines;
+use crate::json::file::read_lines;
 use crate::names::NodeNames;
 use crate::network::{Disposition, Envelope};
 use crate::time::Time;

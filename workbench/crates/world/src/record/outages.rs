@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-use crate::arrange::Arrange;
+use crate::compact::SortCompact;
 use crate::record::history::{History, Process, Value};
 use crate::text::joined;
 use crate::time::Time;
@@ -190,7 +190,7 @@ pub fn changes(outages: &[Outage]) -> Vec<(Time, String)> {
             |at: &Time| end == Verb::Start || kill_between(outages, node, *at, *at).is_none();
         changes.extend(until.filter(is_back).map(|until| (until, end, node.as_str())));
     }
-    changes.arrange_by_key(|(time, ..)| *time);
+    changes.sort_compact_by_key(|(time, ..)| *time);
     let groups = changes.chunk_by(|one, other| (one.0, one.1) == (other.0, other.1));
     let sentences = groups.map(|group| {
         let (time, verb, _) = group[0];

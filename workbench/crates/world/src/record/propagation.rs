@@ -57,8 +57,8 @@ impl Propagation {
     /// A message from another node or from a service is delivered to `node`.
     pub fn delivered(&mut self, body: &RawValue, node: usize, time: Time) {
         find_values(body, &mut self.carried);
-        for place in 0..self.carried.len() {
-            self.reached(self.carried[place], node, time);
+        for index in 0..self.carried.len() {
+            self.reached(self.carried[index], node, time);
         }
     }
 

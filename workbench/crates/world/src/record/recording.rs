@@ -2,6 +2,7 @@
 
 use std::sync::OnceLock;
 
+use crate::compat::recording::EarlierFields;
 use crate::network::delays::Delay;
 use crate::network::faults::MessageFaults;
 use crate::record::history::History;
@@ -9,7 +10,6 @@ use crate::record::invalid_output::InvalidOutput;
 use crate::record::journal::TrafficByKind;
 use crate::record::partitions::{PartitionRecord, PartitionSpan};
 use crate::record::propagation::Propagation;
-use crate::released::fields::EarlierFields;
 
 /// The record of a run.
 #[derive(Debug, Default)]

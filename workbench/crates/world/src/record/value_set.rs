@@ -4,8 +4,8 @@ use fixedbitset::FixedBitSet;
 use serde_json::Value as Json;
 use serde_json::value::RawValue;
 
-use crate::json_key::JsonValue;
-use crate::tokens::number_and_comma;
+use crate::json::tokens::number_and_comma;
+use crate::json::value::JsonValue;
 
 /// A set of values. Clients hand over 0, 1, 2, …, so the values that the workbench issued are bits.
 /// Whatever else a node returned is kept separately. A read of ten thousand values takes 1.2 KB.

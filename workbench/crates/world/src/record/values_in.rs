@@ -2,7 +2,7 @@
 
 use serde_json::value::RawValue;
 
-use crate::tokens::{number_and_comma, token_length};
+use crate::json::tokens::{number_and_comma, token_length};
 
 /// The non-negative whole numbers in `body`, each as often as it occurs.
 ///

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use super::Reply;
 use crate::error_code::ErrorCode;
 use crate::excerpt::excerpt;
-use crate::fields::{Fields, in_words, string};
-use crate::json_key::JsonValue;
+use crate::json::fields::{Fields, in_words, string};
+use crate::json::value::JsonValue;
 
 /// A request to a key-value service.
 #[derive(Debug, Clone)]

@@ -3,7 +3,7 @@
 
 use super::key_value::{KeyRequest, KeyStore};
 use super::{Reply, StateMachine};
-use crate::fields::Fields;
+use crate::json::fields::Fields;
 
 /// The store.
 #[derive(Debug, Default)]

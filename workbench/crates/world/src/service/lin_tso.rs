@@ -1,7 +1,7 @@
 //! `lin-tso`: timestamps 0, 1, 2, …, one for each request, whoever asks.
 
 use super::{Reply, StateMachine};
-use crate::fields::Fields;
+use crate::json::fields::Fields;
 
 /// The next timestamp.
 #[derive(Debug, Default)]

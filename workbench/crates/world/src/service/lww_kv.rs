@@ -9,7 +9,7 @@ use rand::rngs::StdRng;
 
 use super::key_value::{KeyRequest, KeyStore};
 use super::{Reply, StateMachine};
-use crate::fields::Fields;
+use crate::json::fields::Fields;
 use crate::random;
 
 /// The store.

@@ -20,10 +20,10 @@ use self::lin_kv::LinKv;
 use self::lin_tso::LinTso;
 use self::lww_kv::LwwKv;
 use self::seq_kv::SeqKv;
-use crate::arrange::Gather;
+use crate::compact::CollectCompact;
 use crate::error_code::ErrorCode;
-use crate::fields::Fields;
-use crate::json_key::JsonValue;
+use crate::json::fields::Fields;
+use crate::json::value::JsonValue;
 
 /// A service, which a node reaches under its name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -110,7 +110,7 @@ impl Services {
     /// The services at the beginning of a run. What is left to chance in them is drawn from `seed`.
     pub fn new(seed: u64) -> Services {
         let states = Service::ALL.into_iter().map(|service| (service, service.start(seed)));
-        Services { states: states.gather(), keys: 0, failed_comparisons: 0 }
+        Services { states: states.collect_compact(), keys: 0, failed_comparisons: 0 }
     }
 
     /// How many keys they hold.

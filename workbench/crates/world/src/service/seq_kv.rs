@@ -13,8 +13,8 @@ use rand::rngs::StdRng;
 
 use super::key_value::KeyRequest;
 use super::{Reply, StateMachine};
-use crate::fields::Fields;
-use crate::json_key::JsonValue;
+use crate::json::fields::Fields;
+use crate::json::value::JsonValue;
 use crate::random;
 
 /// How many states are kept. A sender that is further behind gets one of these: under Maelstrom its

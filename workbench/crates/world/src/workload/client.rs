@@ -6,9 +6,11 @@ use serde::Deserialize;
 use serde_json::Value as Json;
 
 use super::Request;
+#[doc(hidden)]
+pub use crate::compat::Misfit;
 use crate::excerpt::excerpt;
-use crate::fields::{Fields, is_whole_number, raw, string, value_in_words};
-use crate::json_key::{JsonValue, plain_string};
+use crate::json::fields::{Fields, is_whole_number, raw, string, value_in_words};
+use crate::json::value::{JsonValue, plain_string};
 use crate::record::history::{Failure, Kind, Value};
 
 /// The client of one process. After an operation of unknown outcome, a new one takes its place, which
@@ -18,7 +20,7 @@ pub trait Client {
     fn ask(&mut self, request: &Request) -> ClientStep;
 
     /// Goes on after a reply that is not an error. Fails if the reply does not fit.
-    fn reply(&mut self, request: &Request, reply: Fields) -> Result<ClientStep, Misfit>;
+    fn reply(&mut self, request: &Request, reply: Fields) -> Result<ClientStep, MalformedReply>;
 
     /// How an operation ends that was answered with an error, or not in time.
     fn after_failure(&mut self, _request: &Request, failure: &Failure) -> Kind {
@@ -43,7 +45,7 @@ pub trait Exchange {
     fn body(&self, request: &Request) -> Json;
 
     /// What the reply to an operation named `f` brings, or what is wrong with it.
-    fn accept(&self, f: &str, reply: Fields) -> Result<Value, Misfit>;
+    fn accept(&self, f: &str, reply: Fields) -> Result<Value, MalformedReply>;
 
     /// The same as [`Client::after_failure`], of an operation named `f`.
     fn after_failure(&self, _f: &str, failure: &Failure) -> Kind {
@@ -56,7 +58,7 @@ impl<T: Exchange> Client for T {
         ClientStep::Send(self.body(request))
     }
 
-    fn reply(&mut self, request: &Request, reply: Fields) -> Result<ClientStep, Misfit> {
+    fn reply(&mut self, request: &Request, reply: Fields) -> Result<ClientStep, MalformedReply> {
         self.accept(request.f, reply).map(ClientStep::Done)
     }
 
@@ -67,19 +69,19 @@ impl<T: Exchange> Client for T {
 
 /// What is wrong with an answer that does not fit the workload.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Misfit {
+pub struct MalformedReply {
     kind: String,
     found: String,
 }
 
-impl Misfit {
+impl MalformedReply {
     /// What should be, in a sentence, and what is instead, to be said after it.
-    pub(super) fn new(kind: impl Into<String>, found: impl Into<String>) -> Misfit {
-        Misfit { kind: kind.into(), found: found.into() }
+    pub(super) fn new(kind: impl Into<String>, found: impl Into<String>) -> MalformedReply {
+        MalformedReply { kind: kind.into(), found: found.into() }
     }
 }
 
-impl fmt::Display for Misfit {
+impl fmt::Display for MalformedReply {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}{}", self.kind, self.found)
     }
@@ -100,9 +102,9 @@ pub fn after_reply(
         let failure = Failure::Reply { code: code.unwrap_or_default(), text };
         return Err((client.after_failure(request, &failure), failure));
     }
-    client.reply(request, reply).map_err(|misfit| {
-        let (text, body) = (misfit.to_string(), excerpt(written));
-        (Kind::Info, Failure::Malformed { text, kind: misfit.kind, body })
+    client.reply(request, reply).map_err(|malformed| {
+        let (text, body) = (malformed.to_string(), excerpt(written));
+        (Kind::Info, Failure::Malformed { text, kind: malformed.kind, body })
     })
 }
 
@@ -111,35 +113,36 @@ pub(super) fn fields<'a, const N: usize>(
     mut reply: Fields<'a>,
     kind: &str,
     names: [&str; N],
-) -> Result<[&'a str; N], Misfit> {
+) -> Result<[&'a str; N], MalformedReply> {
     let found = reply.take_text("type");
     if found.and_then(string).is_none_or(|found| found != kind) {
         let found = found.map_or("none".into(), excerpt);
         let should = format!("its type should be \"{kind}\"");
-        return Err(Misfit::new(should, format!(" and is {found}")));
+        return Err(MalformedReply::new(should, format!(" and is {found}")));
     }
     // Maelstrom refuses `"msg_id":null`, which serde writes for an `Option` that is not skipped.
     if let Some(msg_id) = reply.take_text("msg_id").filter(|msg_id| !is_whole_number(msg_id)) {
         let should = "its \"msg_id\" should be a whole number or left out";
-        return Err(Misfit::new(should, format!(" and is {}", excerpt(msg_id))));
+        return Err(MalformedReply::new(should, format!(" and is {}", excerpt(msg_id))));
     }
     reply.take_text("in_reply_to");
     let mut values = [""; N];
     for (value, name) in values.iter_mut().zip(names) {
-        let missing = || Misfit::new(format!("the field \"{name}\" is missing from {kind}"), "");
+        let missing =
+            || MalformedReply::new(format!("the field \"{name}\" is missing from {kind}"), "");
         *value = reply.take_text(name).ok_or_else(missing)?;
     }
     match reply.iter().next() {
         Some((name, _)) => {
             let name = excerpt(name);
-            Err(Misfit::new(format!("{kind} has no field"), format!(" \"{name}\"")))
+            Err(MalformedReply::new(format!("{kind} has no field"), format!(" \"{name}\"")))
         }
         None => Ok(values),
     }
 }
 
 /// Reads the field `name` of a reply, which may be any JSON.
-pub(super) fn read(name: &str, value: &str) -> Result<Value, Misfit> {
+pub(super) fn read(name: &str, value: &str) -> Result<Value, MalformedReply> {
     if let Some(text) = plain_string(value) {
         return Ok(Value::Json(text.into()));
     }
@@ -148,15 +151,18 @@ pub(super) fn read(name: &str, value: &str) -> Result<Value, Misfit> {
 }
 
 /// What is wrong with a field that may be any JSON, and cannot be read nevertheless.
-pub(super) fn unreadable(name: &str, error: &serde_json::Error) -> Misfit {
-    Misfit::new(format!("\"{name}\" cannot be read"), format!(": {}", value_in_words(error)))
+pub(super) fn unreadable(name: &str, error: &serde_json::Error) -> MalformedReply {
+    MalformedReply::new(
+        format!("\"{name}\" cannot be read"),
+        format!(": {}", value_in_words(error)),
+    )
 }
 
 /// Reads a field of a reply as a `T`. `should` says what it should be: `"offset" should be a whole number`.
 pub(super) fn read_as<'a, T: Deserialize<'a>>(
     value: &'a str,
     should: impl Into<String>,
-) -> Result<T, Misfit> {
+) -> Result<T, MalformedReply> {
     serde_json::from_str(value).map_err(|error| {
         let found = match value.as_bytes().first() {
             // Something inside is wrong, and there may be much around it.
@@ -165,21 +171,24 @@ pub(super) fn read_as<'a, T: Deserialize<'a>>(
             Some(b'{') => " and is an object".to_owned(),
             _ => format!(" and is {}", excerpt(value)),
         };
-        Misfit::new(should, found)
+        MalformedReply::new(should, found)
     })
 }
 
 /// Whether `reply` is the answer of type `kind` that says that a node is ready; fails with what is
 /// wrong with it, in a sentence. Of `init_ok`, Maelstrom looks at the type alone; `topology_ok` must
 /// fit as every answer must.
-pub fn is_ready(kind: &str, reply: Fields) -> Result<(), Misfit> {
+pub fn is_ready(kind: &str, reply: Fields) -> Result<(), MalformedReply> {
     if kind == "init_ok" && reply.is("type", kind) {
         return Ok(());
     }
     if reply.is("type", "error") {
         let code = reply.get("code").map_or_else(String::new, |code| format!(" {code}"));
         let text = reply.text("text").and_then(string).unwrap_or_else(|| "no text".into());
-        return Err(Misfit::new(format!("it sent error{code}"), format!(": {}", excerpt(&*text))));
+        return Err(MalformedReply::new(
+            format!("it sent error{code}"),
+            format!(": {}", excerpt(&*text)),
+        ));
     }
     fields(reply, kind, []).map(|[]| ())
 }
@@ -231,7 +240,7 @@ mod tests {
     fn a_node_is_ready_when_its_answer_has_the_type_and_for_a_topology_nothing_else() {
         let is_ready = |kind: &str, fields: &str| {
             let reply = format!(r#"{{"type":"{kind}"{fields}}}"#);
-            is_ready(kind, Fields::read(&reply).unwrap()).map_err(|misfit| misfit.to_string())
+            is_ready(kind, Fields::read(&reply).unwrap()).map_err(|malformed| malformed.to_string())
         };
         let extra = r#","msg_id":1,"in_reply_to":1,"extra":1"#;
         assert_eq!(is_ready("init_ok", extra), Ok(()));

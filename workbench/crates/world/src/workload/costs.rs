@@ -8,11 +8,11 @@ use serde::Serialize;
 
 use super::explanation::{Focus, FocusMessages, Paragraph, Reason};
 use super::{ValueOperation, WorkloadResults};
-use crate::arrange::Arrange;
 use crate::checker::{NetResults, Target, rounded};
+use crate::compact::SortCompact;
 use crate::endpoint::Endpoint;
-use crate::fields::Fields;
-use crate::json_key::JsonValue;
+use crate::json::fields::Fields;
+use crate::json::value::JsonValue;
 use crate::names::NodeNames;
 use crate::record::message::{MessageRef, read_messages};
 use crate::record::partitions::PartitionRecord;
@@ -149,7 +149,7 @@ impl Reason for TooManyMessages {
         };
         let all: u64 = by_type.values().sum();
         let mut types: Vec<(&String, &u64)> = by_type.iter().collect();
-        types.arrange_by_key(|(_, count)| Reverse(**count));
+        types.sort_compact_by_key(|(_, count)| Reverse(**count));
         let types = types.into_iter().take(MAX_TYPES);
         let types = types.map(|(kind, count)| format!("{} {}", each(*count), cut(kind, ID)));
         let types = joined(types, "and");

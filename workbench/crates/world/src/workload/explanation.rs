@@ -6,8 +6,8 @@ use std::fmt;
 use std::ops::Range;
 
 use super::grid::Grid;
-use crate::arrange::{Arrange, Gather};
-use crate::json_key::JsonValue;
+use crate::compact::{CollectCompact, SortCompact};
+use crate::json::value::JsonValue;
 use crate::record::history::Failure;
 use crate::record::outages::{Outage, OutageKind};
 use crate::record::partitions::PartitionRecord;
@@ -178,7 +178,7 @@ impl Explanation {
         if !self.unexplained.is_empty() {
             let unexplained = self.unexplained.iter();
             let entries = unexplained.map(|(noun, count)| (noun.replace(' ', "-"), count));
-            json.insert("unexplained", JsonValue::of(&entries.gather::<BTreeMap<_, _>>()));
+            json.insert("unexplained", JsonValue::of(&entries.collect_compact::<BTreeMap<_, _>>()));
         }
         JsonValue::of(&json)
     }
@@ -210,7 +210,7 @@ impl Explanation {
     fn outages_of(&self, suspects: &[(String, Time)], at: Time) -> Vec<&Outage> {
         let begin = suspects.iter().map(|(_, time)| *time).fold(at, Time::min);
         let mut suspects: Vec<_> = suspects.iter().collect();
-        suspects.arrange_by(|one, other| other.cmp(one));
+        suspects.sort_compact_by(|one, other| other.cmp(one));
         suspects.dedup_by(|(one, _), (other, _)| one == other);
         let is_kill = |outage: &&Outage| outage.kind == OutageKind::Killed;
         let mut outages = vec![];
@@ -220,7 +220,7 @@ impl Explanation {
             outages.extend(before.clone().filter(is_kill).filter(|kill| kill.from >= begin));
             outages.extend(before.max_by_key(is_kill));
         }
-        outages.arrange_by_key(|outage| (outage.from, &outage.node));
+        outages.sort_compact_by_key(|outage| (outage.from, &outage.node));
         outages.dedup();
         outages
     }

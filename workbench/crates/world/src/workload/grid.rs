@@ -90,7 +90,7 @@ mod tests {
     fn of_row(columns: &[&str], texts: &[&str], odd: usize) -> String {
         let cells = texts.iter().enumerate();
         let cells =
-            cells.map(|(place, text)| GridCell { text: text.to_string(), is_odd: place == odd });
+            cells.map(|(index, text)| GridCell { text: text.to_string(), is_odd: index == odd });
         let columns = columns.iter().map(|column| column.to_string()).collect();
         let rows = vec![("n0".to_owned(), cells.collect())];
         Grid { corner: "offset".to_owned(), columns, rows }.to_string()

@@ -1,4 +1,4 @@
-//! The workloads: what clients ask, what must hold, and why it did not. Each has a folder of its own.
+//! The workloads: what clients ask, what must hold, and why it did not. A small one is a file, a large one a folder.
 
 pub mod broadcast;
 pub mod client;
@@ -15,17 +15,17 @@ pub mod results;
 mod results_edn;
 mod service_requests;
 pub mod session;
+pub mod set;
 pub mod shown_offset;
 mod txn;
 mod unique_ids;
-pub mod values;
 
 use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 
 use clap::ValueEnum;
-pub use client::{Client, ClientStep, Exchange, Misfit};
+pub use client::{Client, ClientStep, Exchange, MalformedReply};
 pub use echo::{EchoError, EchoResults, WrongEcho};
 pub use explanation::{Explanation, Paragraph};
 pub use options::{SessionOptions, WorkloadOptions};
@@ -33,13 +33,15 @@ pub use results::{Input, Results, WorkloadResults, check};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 pub use session::{FinalOperations, Request, Session};
+pub use set::ValueOperation;
 pub use shown_offset::{OffsetContent, ReadOffsets, ShownOffset};
 pub use unique_ids::{DuplicatedId, Issued, UniqueIdsResults};
-pub use values::ValueOperation;
 
+#[doc(hidden)]
+pub use crate::compat::{Misfit, values};
 use crate::edn::Edn;
-use crate::fields::Fields;
-use crate::json_key::JsonValue;
+use crate::json::fields::Fields;
+use crate::json::value::JsonValue;
 use crate::record::history::{Event, Value};
 use crate::record::jepsen;
 

@@ -6,7 +6,7 @@ use std::io::{self, BufRead, Cursor, Seek};
 use std::ops::Deref;
 use std::sync::Arc;
 
-use super::values::{ValueOperation, ValuesResults};
+use super::set::{ValueOperation, ValuesResults};
 use super::{Explanation, Tile, WorkloadKind, WorkloadOptions, costs};
 use crate::checker::{
     Availability, AvailabilityResults, Exception, Finding, NetResults, StatsResults, Target,

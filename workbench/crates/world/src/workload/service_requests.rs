@@ -6,8 +6,8 @@ use std::io::{self, BufRead};
 use serde_json::value::RawValue;
 
 use crate::endpoint::Endpoint;
-use crate::fields::Fields;
-use crate::json_key::JsonValue;
+use crate::json::fields::Fields;
+use crate::json::value::JsonValue;
 use crate::names::NodeNames;
 use crate::record::message::{MessageRef, read_messages};
 use crate::service::Service;
@@ -83,11 +83,11 @@ pub fn read(
             let Ok(body) = Fields::read(message.body.get()) else { return };
             // A service replies at once.
             let asked = (node, service, field(&body, "in_reply_to").to_string(), message.sent);
-            let Some((place, request)) = open.remove(&asked) else { return };
+            let Some((index, request)) = open.remove(&asked) else { return };
             let Ok(request) = Fields::read(request.get()) else { return };
             let told = message.delivered();
             let (done, value) = outcome(&request, &body, told.is_some());
-            let request = &mut requests[place];
+            let request = &mut requests[index];
             (request.told, request.done, request.value) = (told, done, value);
         }
         _ => {}

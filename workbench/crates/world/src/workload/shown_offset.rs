@@ -1,6 +1,6 @@
 //! What nodes tell clients of the logs that they keep, for pictures.
 
-use crate::fields::Fields;
+use crate::json::fields::Fields;
 
 /// Reads what a reply tells the client that had sent the request.
 pub type ReadOffsets = fn(request: &Fields, reply: &Fields) -> Vec<ShownOffset>;

@@ -1,7 +1,7 @@
 //! The lab's side of `make watch`: answers the page, and runs the saved experiments again after each build.
 
+mod experiment_store;
 mod reruns;
-mod shelf;
 
 use std::sync::Arc;
 
@@ -13,12 +13,12 @@ use tokio::sync::Semaphore;
 use world::error::Error;
 use world::plan::scenario::ScenarioFile;
 
+use self::experiment_store::ExperimentStore;
 use self::reruns::{Rerun, news};
-use self::shelf::Shelf;
 use crate::command::runtime::block_on;
 use crate::command::stage_program::StageProgram;
+use crate::http::{HttpResponse, LocalServer};
 use crate::lab::Experiment;
-use crate::local_server::{LocalServer, WebAnswer};
 use crate::options::Options;
 
 /// How many questions are answered at once. Each takes a process.
@@ -28,7 +28,7 @@ const AT_ONCE: usize = 4;
 #[derive(Debug)]
 pub struct Lab {
     program: StageProgram,
-    shelf: Shelf,
+    experiments: ExperimentStore,
     processes: Semaphore,
     state: Mutex<LabState>,
 }
@@ -60,9 +60,9 @@ struct SaveRequest {
 impl Lab {
     /// The lab of that stage. The page begins with `first`, if that is given.
     pub fn new(program: StageProgram, first: Option<Experiment>) -> Arc<Lab> {
-        let shelf = Shelf::of(&program.stage);
+        let experiments = ExperimentStore::of(&program.stage);
         let state = Mutex::new(LabState { first, ..LabState::default() });
-        Arc::new(Lab { program, shelf, processes: Semaphore::new(AT_ONCE), state })
+        Arc::new(Lab { program, experiments, processes: Semaphore::new(AT_ONCE), state })
     }
 
     /// Adds the lab's requests to a server. All are `POST`s, so only its own page can send them.
@@ -70,9 +70,11 @@ impl Lab {
         let route = |handle: fn(&Lab, &[u8]) -> Result<String, Error>| {
             let lab = self.clone();
             move |body: &[u8]| match handle(&lab, body) {
-                Ok(json) => WebAnswer { status: 200, kind: "application/json", bytes: json.into() },
-                Err(Error::Asked(why)) => WebAnswer::text(400, &why),
-                Err(error) => WebAnswer::text(500, &error.to_string()),
+                Ok(json) => {
+                    HttpResponse { status: 200, kind: "application/json", bytes: json.into() }
+                }
+                Err(Error::Asked(why)) => HttpResponse::text(400, &why),
+                Err(error) => HttpResponse::text(500, &error.to_string()),
             }
         };
         server
@@ -85,8 +87,8 @@ impl Lab {
     /// The stage has been built, and faces that challenge. Gives how its saved experiments end now, if it has any.
     pub async fn built(&self, challenge: &Options) -> Option<String> {
         let mut saved = vec![];
-        for name in self.shelf.names() {
-            saved.push(Rerun::of(&self.program, &self.shelf, name).await);
+        for name in self.experiments.names() {
+            saved.push(Rerun::of(&self.program, &self.experiments, name).await);
         }
         let mut state = self.state.lock();
         state.builds += 1;
@@ -113,9 +115,10 @@ impl Lab {
     /// Saves an experiment, and gives a sentence that says where.
     fn save(&self, body: &[u8]) -> Result<String, Error> {
         let SaveRequest { name, experiment, as_test } = parse(body)?;
-        let name = Shelf::name(&name)?;
-        let words = self.shelf.save(&name, &experiment.scenario()?, as_test)?;
-        let rerun = block_on(async { Ok(Rerun::of(&self.program, &self.shelf, name).await) })?;
+        let name = ExperimentStore::name(&name)?;
+        let words = self.experiments.save(&name, &experiment.scenario()?, as_test)?;
+        let rerun =
+            block_on(async { Ok(Rerun::of(&self.program, &self.experiments, name).await) })?;
         let mut state = self.state.lock();
         state.saved.retain(|other| other.name != rerun.name);
         state.saved.push(rerun);

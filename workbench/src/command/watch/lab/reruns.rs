@@ -6,7 +6,7 @@ use world::error::Error;
 use world::plan::scenario::ScenarioFile;
 use world::text::counted;
 
-use super::shelf::Shelf;
+use super::experiment_store::ExperimentStore;
 use crate::command::stage_program::StageProgram;
 use crate::lab::{Experiment, LabVerdict, Question};
 
@@ -21,8 +21,8 @@ pub struct Rerun {
 
 impl Rerun {
     /// Reads the experiment of that name, and runs it.
-    pub async fn of(program: &StageProgram, shelf: &Shelf, name: String) -> Rerun {
-        let read = ScenarioFile::open(&shelf.path(&name)).and_then(Experiment::read);
+    pub async fn of(program: &StageProgram, experiments: &ExperimentStore, name: String) -> Rerun {
+        let read = ScenarioFile::open(&experiments.path(&name)).and_then(Experiment::read);
         let experiment = read.as_ref().ok().cloned();
         let judged = async {
             let question = json!(Question::Judge(read?)).to_string();

@@ -10,8 +10,8 @@ use tokio::sync::mpsc;
 use world::error::Error;
 
 use super::round::{RoundKind, RoundOutcome};
+use crate::http::{HttpResponse, LocalServer};
 use crate::lab;
-use crate::local_server::{LocalServer, WebAnswer};
 use crate::report::page::THEME;
 use crate::report::replay;
 
@@ -71,7 +71,7 @@ impl WatchPage {
         let (served, button) = (page.clone(), page.clone());
         let go_on = move |_: &[u8]| {
             button.go_on();
-            WebAnswer::text(200, "")
+            HttpResponse::text(200, "")
         };
         server.on_post("/next", go_on).serve(move |path| served.answer(path))?;
         Ok((page, asks))
@@ -134,7 +134,7 @@ impl WatchPage {
         shown.doing = None;
     }
 
-    fn answer(&self, path: &str) -> WebAnswer {
+    fn answer(&self, path: &str) -> HttpResponse {
         let (kind, bytes) = match path {
             "/" => ("text/html; charset=utf-8", PAGE.into()),
             "/watch.css" => ("text/css; charset=utf-8", [THEME, STYLE].concat().into()),
@@ -143,9 +143,9 @@ impl WatchPage {
             "/lab.js" => ("text/javascript; charset=utf-8", lab::SCRIPT.into()),
             "/state" => ("application/json", self.state()),
             "/report" => ("text/html; charset=utf-8", self.shown.lock().report.clone()),
-            _ => return WebAnswer::text(404, "There is no such page."),
+            _ => return HttpResponse::text(404, "There is no such page."),
         };
-        WebAnswer { status: 200, kind, bytes }
+        HttpResponse { status: 200, kind, bytes }
     }
 
     fn state(&self) -> Vec<u8> {

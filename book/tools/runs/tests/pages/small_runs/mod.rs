@@ -6,20 +6,20 @@ use book_runs::make::leave_out_set_up;
 use book_runs::mutations;
 use book_runs::servers;
 use broadcast_3c::Server;
+use runner::cluster::tasks::Program;
 use workbench::Stage;
-use workbench::checker::Finding;
-use workbench::cluster::tasks::Program;
 use workbench::command::watch::{Took, not_valid};
 use workbench::options::Options;
-use workbench::plan::scenario::ScenarioFile;
-use workbench::record::journal::Fate;
 use workbench::report::diagram::diagram;
 use workbench::report::message_window::Message;
 use workbench::report::replay::trace;
 use workbench::simulation::shrink::{Shrunk, shrink};
 use workbench::simulation::sweep::judge_seed;
 use workbench::simulation::{JudgedRun, judge_run};
-use workbench::time::Time;
+use world::checker::Finding;
+use world::plan::scenario::ScenarioFile;
+use world::record::journal::Fate;
+use world::time::Time;
 
 use crate::{keep, make};
 

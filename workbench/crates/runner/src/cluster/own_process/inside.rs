@@ -13,16 +13,17 @@ use tokio::runtime::{Builder, Handle};
 use tokio::sync::Notify;
 use tokio::time::{Instant, advance};
 
-use super::turns::{self, Birth, Deed, Turn, packed, unpacked};
-use crate::cluster::life::StartNode;
+use super::turns::{self, NodeAction, Startup, Turn, packed, unpacked};
+use crate::cluster::incarnation::StartNode;
 
 /// Runs a node for the simulation at the other end of stdin, until one of them ends.
 pub fn live(start: &StartNode) -> io::Result<()> {
     end_with_the_simulation()?;
     let socket = UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?);
     let mut simulation = BufReader::new(socket.try_clone()?);
-    let Birth { restarts, seed, disk } = turns::read(&mut simulation)?;
-    let port = Arc::new(Port { deeds: Mutex::new(BufWriter::new(socket)), disk: Mutex::new(disk) });
+    let Startup { restarts, seed, disk } = turns::read(&mut simulation)?;
+    let port =
+        Arc::new(Port { actions: Mutex::new(BufWriter::new(socket)), disk: Mutex::new(disk) });
 
     // When all tasks wait, tokio would move the clock to the next timer. Waking the loop below keeps it from that.
     let all_wait = Arc::new(Notify::new());
@@ -45,8 +46,8 @@ pub fn live(start: &StartNode) -> io::Result<()> {
             }
             all_wait.notified().await;
             let has_tasks = Handle::current().metrics().num_alive_tasks() > 1;
-            port.tell(&Deed::Waits { has_tasks })?;
-            port.deeds.lock().flush()?;
+            port.tell(&NodeAction::Waits { has_tasks })?;
+            port.actions.lock().flush()?;
         }
         Ok(())
     })
@@ -66,21 +67,21 @@ fn end_with_the_simulation() -> io::Result<()> {
 
 /// The node's way to the network, its log and its disk.
 struct Port {
-    deeds: Mutex<BufWriter<UnixStream>>,
+    actions: Mutex<BufWriter<UnixStream>>,
     /// What was written last.
     disk: Mutex<Option<Vec<u8>>>,
 }
 
 impl Port {
-    fn tell(&self, deed: &Deed) -> io::Result<()> {
-        turns::write(&mut *self.deeds.lock(), deed)
+    fn tell(&self, action: &NodeAction) -> io::Result<()> {
+        turns::write(&mut *self.actions.lock(), action)
     }
 
     fn put(&self, output: Output) {
         // If nobody listens, the end of the turn fails, too.
         let _ = self.tell(&match output {
-            Output::Message(message) => Deed::Sent(packed(message)),
-            Output::Log(line) => Deed::Logged(line),
+            Output::Message(message) => NodeAction::Sent(packed(message)),
+            Output::Log(line) => NodeAction::Logged(line),
         });
     }
 }
@@ -92,11 +93,11 @@ impl Storage for Port {
 
     fn save(&self, bytes: Vec<u8>) -> io::Result<()> {
         *self.disk.lock() = Some(bytes.clone());
-        self.tell(&Deed::Saved(bytes))
+        self.tell(&NodeAction::Saved(bytes))
     }
 
     fn write(&self, bytes: Vec<u8>) -> io::Result<()> {
         *self.disk.lock() = Some(bytes.clone());
-        self.tell(&Deed::Wrote(bytes))
+        self.tell(&NodeAction::Wrote(bytes))
     }
 }

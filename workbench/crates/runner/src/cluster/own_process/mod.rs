@@ -18,9 +18,9 @@ use rustix::process::{Pid, Signal, kill_process_group};
 use tokio::time::{Instant, sleep};
 
 pub(super) use self::inside::live;
-use self::turns::{Birth, Deed, Turn, packed, unpacked};
+use self::turns::{NodeAction, Startup, Turn, packed, unpacked};
 use super::inbox::{Inbox, MAX_INBOX_MESSAGES};
-use super::life::Surroundings;
+use super::incarnation::NodeEnv;
 use super::process::describe;
 use super::reaper::this_program;
 use super::watchdog::Watchdog;
@@ -38,7 +38,7 @@ pub fn is_a_node() -> bool {
 }
 
 /// Starts the process of a node, and stands in for it until it ends. Dropping this kills it.
-pub(super) async fn stand_in(inbox: Inbox, around: Surroundings, seed: u64, watchdog: Watchdog) {
+pub(super) async fn stand_in(inbox: Inbox, around: NodeEnv, seed: u64, watchdog: Watchdog) {
     let last_words = match OwnProcess::start() {
         Ok(mut process) => {
             let _ = process.take_turns(inbox, &around, seed, &watchdog).await;
@@ -52,7 +52,7 @@ pub(super) async fn stand_in(inbox: Inbox, around: Surroundings, seed: u64, watc
 struct OwnProcess {
     child: Child,
     turns: BufWriter<UnixStream>,
-    deeds: BufReader<UnixStream>,
+    actions: BufReader<UnixStream>,
     has_ended: bool,
 }
 
@@ -60,27 +60,27 @@ impl OwnProcess {
     /// It gets a process group of its own, so that Ctrl-C reaches the simulation alone.
     fn start() -> io::Result<OwnProcess> {
         let (ours, theirs) = UnixStream::pair()?;
-        let (turns, deeds) = (BufWriter::new(ours.try_clone()?), BufReader::new(ours));
+        let (turns, actions) = (BufWriter::new(ours.try_clone()?), BufReader::new(ours));
         let child = Command::new(this_program()?)
             .args(env::args_os().skip(1))
             .env(VARIABLE, "1")
             .stdin(OwnedFd::from(theirs))
             .process_group(0)
             .spawn()?;
-        Ok(OwnProcess { child, turns, deeds, has_ended: false })
+        Ok(OwnProcess { child, turns, actions, has_ended: false })
     }
 
     /// Fails when the process has ended.
     async fn take_turns(
         &mut self,
         mut inbox: Inbox,
-        around: &Surroundings,
+        around: &NodeEnv,
         seed: u64,
         watchdog: &Watchdog,
     ) -> io::Result<()> {
         let (born, mut arrived) = (Instant::now(), vec![]);
-        let birth = Birth { restarts: around.restarts, seed, disk: around.disk.read()? };
-        turns::write(&mut self.turns, &birth)?;
+        let startup = Startup { restarts: around.restarts, seed, disk: around.disk.read()? };
+        turns::write(&mut self.turns, &startup)?;
         loop {
             let turn =
                 Turn { age: born.elapsed(), arrived: arrived.drain(..).map(packed).collect() };
@@ -96,16 +96,16 @@ impl OwnProcess {
     }
 
     /// Blocks the simulation until the node waits again. Gives whether it has tasks.
-    fn turn(&mut self, turn: &Turn, around: &Surroundings) -> io::Result<bool> {
+    fn turn(&mut self, turn: &Turn, around: &NodeEnv) -> io::Result<bool> {
         turns::write(&mut self.turns, turn)?;
         self.turns.flush()?;
         loop {
-            match turns::read(&mut self.deeds)? {
-                Deed::Sent(message) => (around.outbox)(Output::Message(unpacked(message)?)),
-                Deed::Logged(line) => (around.outbox)(Output::Log(line)),
-                Deed::Saved(bytes) => around.disk.save(bytes)?,
-                Deed::Wrote(bytes) => around.disk.write(bytes)?,
-                Deed::Waits { has_tasks } => return Ok(has_tasks),
+            match turns::read(&mut self.actions)? {
+                NodeAction::Sent(message) => (around.outbox)(Output::Message(unpacked(message)?)),
+                NodeAction::Logged(line) => (around.outbox)(Output::Log(line)),
+                NodeAction::Saved(bytes) => around.disk.save(bytes)?,
+                NodeAction::Wrote(bytes) => around.disk.write(bytes)?,
+                NodeAction::Waits { has_tasks } => return Ok(has_tasks),
             }
         }
     }

@@ -10,7 +10,7 @@ use serde_json::value::RawValue;
 
 /// The first thing that the process is told.
 #[derive(Serialize, Deserialize)]
-pub struct Birth {
+pub struct Startup {
     pub restarts: u32,
     pub seed: u64,
     /// What is on its disk.
@@ -20,14 +20,14 @@ pub struct Birth {
 /// The process may work until it has to wait.
 #[derive(Serialize, Deserialize)]
 pub struct Turn {
-    /// The virtual time since its birth.
+    /// The virtual time since it started.
     pub age: Duration,
     pub arrived: Vec<Message<String>>,
 }
 
 /// What the process does in its turn.
 #[derive(Serialize, Deserialize)]
-pub enum Deed {
+pub enum NodeAction {
     Sent(Message<String>),
     Logged(String),
     Saved(Vec<u8>),

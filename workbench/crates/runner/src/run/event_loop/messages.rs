@@ -6,7 +6,7 @@ use common::excerpt;
 use serde_json::Value as Json;
 use serde_json::value::RawValue;
 use world::endpoint::Endpoint;
-use world::fields::{Fields, is_whole_number};
+use world::json::fields::{Fields, is_whole_number};
 use world::network::{Disposition, Envelope};
 use world::record::journal::Fate;
 use world::record::outages::OutageKind;

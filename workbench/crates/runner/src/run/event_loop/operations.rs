@@ -1,7 +1,7 @@
 //! Operations: planned, invoked by workers, and completed.
 
 use serde_json::Value as Json;
-use world::fields::Fields;
+use world::json::fields::Fields;
 use world::record::history::{Failure, Kind, OperationId, Value};
 use world::workload::client::after_reply;
 use world::workload::{ClientStep, Request};

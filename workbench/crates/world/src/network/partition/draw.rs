@@ -6,7 +6,7 @@ use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 
 use super::{Partition, PartitionShape, hearing, names, set};
-use crate::arrange::Arrange;
+use crate::compact::SortCompact;
 use crate::names::NodeNames;
 
 impl Partition {
@@ -62,7 +62,7 @@ fn exact_ring(nodes: &NodeNames, ring: &[usize]) -> (Vec<FixedBitSet>, String) {
     let mut senders = vec![FixedBitSet::new(); ring.len()];
     for start in 0..ring.len() {
         let run: Vec<usize> =
-            (start..start + majority).map(|place| ring[place % ring.len()]).collect();
+            (start..start + majority).map(|index| ring[index % ring.len()]).collect();
         senders[run[majority / 2]] = set(ring.len(), &run);
     }
     let words = hearing(nodes, &senders);
@@ -79,7 +79,7 @@ fn linked_majorities(order: &[usize], rng: &mut StdRng) -> (Vec<FixedBitSet>, St
         // A fresh order each time breaks ties at random.
         let mut order: Vec<usize> = (0..nodes).collect();
         order.shuffle(rng);
-        order.arrange_by_key(|&node| senders[node].count_ones(..));
+        order.sort_compact_by_key(|&node| senders[node].count_ones(..));
         let least = order[0];
         if senders[least].count_ones(..) >= majority {
             break;
@@ -208,7 +208,7 @@ mod tests {
             let ring: Vec<usize> = (0..nodes).collect();
             let (senders, words) = exact_ring(&NodeNames::numbered(nodes), &ring);
             for (node, senders) in senders.iter().enumerate() {
-                let run = (node + nodes - before..=node + nodes + after).map(|place| place % nodes);
+                let run = (node + nodes - before..=node + nodes + after).map(|index| index % nodes);
                 assert_eq!(*senders, set(nodes, &run.collect::<Vec<_>>()), "{words}");
             }
         }

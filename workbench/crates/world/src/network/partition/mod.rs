@@ -8,7 +8,7 @@ use std::fmt;
 use fixedbitset::FixedBitSet;
 use serde::{Deserialize, Serialize};
 
-use crate::arrange::{Arrange, Gather};
+use crate::compact::{CollectCompact, SortCompact};
 use crate::names::NodeNames;
 
 /// The shape of a partition. In JSON, its [name](PartitionShape::name).
@@ -124,7 +124,7 @@ impl Partition {
         let name = |node: usize| self.nodes[node].to_owned();
         let blocked = |node: usize| self.blocked(node).map(name).collect::<Vec<_>>();
         let cut_off = (0..self.nodes()).filter(|&node| self.blocked(node).next().is_some());
-        cut_off.map(|node| (name(node), blocked(node))).gather()
+        cut_off.map(|node| (name(node), blocked(node))).collect_compact()
     }
 
     /// The nodes that cannot reach `receiver`, in ascending order.
@@ -150,7 +150,7 @@ fn sides(senders: &[FixedBitSet]) -> Option<Vec<FixedBitSet>> {
         }
     }
     let members: usize = sides.iter().map(|side| side.count_ones(..)).sum();
-    sides.arrange_by_key(|side| (side.count_ones(..), side.minimum()));
+    sides.sort_compact_by_key(|side| (side.count_ones(..), side.minimum()));
     (members == senders.len()).then_some(sides)
 }
 

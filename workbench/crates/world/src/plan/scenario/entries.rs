@@ -10,7 +10,7 @@ use toml::Spanned;
 use toml::de::{DeArray, DeValue};
 
 use super::text::{Item, Mistake, kind};
-use crate::arrange::Gather;
+use crate::compact::CollectCompact;
 use crate::time::Time;
 
 /// The latest moment, in seconds: as for `--time-limit`.
@@ -28,7 +28,8 @@ impl<'a> Entries<'a> {
     pub fn of(item: &'a Item<'a>, what: &'static str) -> Result<Entries<'a>, Mistake> {
         match item.get_ref() {
             DeValue::Table(table) => {
-                let left = table.iter().map(|(key, value)| (&**key.get_ref(), value)).gather();
+                let left =
+                    table.iter().map(|(key, value)| (&**key.get_ref(), value)).collect_compact();
                 Ok(Entries { item, what, left })
             }
             other => {

@@ -7,7 +7,7 @@ use toml::de::{DeTable, DeValue};
 use super::entries::{Entries, array, json, millis, string, time, whole};
 use super::text::{Item, Mistake};
 use super::{Action, Scenario, Step};
-use crate::arrange::Arrange;
+use crate::compact::SortCompact;
 use crate::endpoint::Endpoint;
 use crate::names::NodeNames;
 use crate::network::faults::{MessageFault, MessageFaults, MessagePlace};
@@ -137,7 +137,7 @@ impl Reader<'_> {
         let order = array("final-order", item)?.iter().map(|worker| self.worker(worker));
         let order = order.collect::<Result<Vec<usize>, _>>()?;
         let mut all = order.clone();
-        all.arrange();
+        all.sort_compact();
         if all.iter().copied().eq(0..self.setting.options.workers) {
             return Ok(order);
         }

@@ -6,7 +6,7 @@ use std::fmt::Write;
 use serde_json::{Number, Value as Json};
 
 use super::{Action, Scenario, Step};
-use crate::arrange::Gather;
+use crate::compact::CollectCompact;
 use crate::names::NodeNames;
 use crate::network::partition::Partition;
 use crate::plan::generator::Assignment;
@@ -95,7 +95,7 @@ fn cuts(partition: &Partition, nodes: &NodeNames) -> String {
     if let Some(sides) = partition.sides() {
         return quoted(&sides.iter().map(names).collect::<Vec<_>>().join(" | "));
     }
-    let pairs: BTreeSet<(usize, usize)> = partition.pairs().gather();
+    let pairs: BTreeSet<(usize, usize)> = partition.pairs().collect_compact();
     let links = pairs.iter().filter_map(|&(from, to)| {
         let both = pairs.contains(&(to, from));
         let arrow = if both { "<->" } else { "->" };

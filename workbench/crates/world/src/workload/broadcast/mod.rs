@@ -2,7 +2,7 @@
 
 pub mod topology;
 
-use super::values::{ValueOperation, ValuesWorkload};
+use super::set::{ValueOperation, ValuesWorkload};
 
 /// Clients broadcast 0, 1, 2, … and read, one as often as the other.
 pub const BROADCAST: ValuesWorkload = ValuesWorkload {

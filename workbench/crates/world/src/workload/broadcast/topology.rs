@@ -6,7 +6,7 @@ use clap::ValueEnum;
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
-use crate::arrange::Gather;
+use crate::compact::CollectCompact;
 use crate::names::NodeNames;
 
 /// The shape of the neighbourhood that the `topology` message describes (`--topology`).
@@ -53,7 +53,7 @@ impl Topology {
         let neighbours = self.neighbours(nodes.count()).into_iter().enumerate();
         neighbours
             .map(|(node, of)| (&nodes[node], of.into_iter().map(|node| &nodes[node]).collect()))
-            .gather()
+            .collect_compact()
     }
 
     /// What each node is sent: `{"type": "topology", "topology": {"n0": ["n1", "n3"], …}}`.

@@ -26,8 +26,8 @@
 
 use std::fmt;
 
-use crate::arrange::Arrange;
 use crate::checker::Verdict;
+use crate::compact::SortCompact;
 use crate::names::NodeNames;
 use crate::record::history::{Event, History, Kind, Value};
 use crate::text::{MAX_LISTED, joined};
@@ -113,7 +113,7 @@ pub fn check(history: &History, nodes: &NodeNames) -> CounterResults {
             Some((completion, whole(completion), operation.node, invocation))
         })
         .collect();
-    reads.arrange_by_key(|(completion, ..)| completion.index);
+    reads.sort_compact_by_key(|(completion, ..)| completion.index);
     let is_wrong = |value| !acceptable.iter().any(|range| range.contains(value));
     let wrong = reads.iter().filter(|(_, value, ..)| is_wrong(*value));
     let errors: Vec<WrongSum> = wrong
@@ -159,7 +159,7 @@ pub fn acceptable(sum: i64, in_doubt: &[i64]) -> (Vec<Range>, bool) {
         };
         let moved = ranges.iter().map(moved);
         let mut both: Vec<Range> = ranges.iter().copied().chain(moved).collect();
-        both.arrange();
+        both.sort_compact();
         ranges.clear();
         for range in both {
             match ranges.last_mut() {

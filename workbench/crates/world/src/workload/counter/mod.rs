@@ -1,19 +1,18 @@
 //! The workloads `g-counter` and `pn-counter`: a counter that clients add to and read.
 
-mod ask;
 mod check;
+mod client;
+mod explain;
 mod results;
-mod why;
-mod words;
 
 use std::sync::Arc;
 
-pub use self::ask::Counter;
 pub use self::check::{CounterResults, Range, WrongSum};
-pub use self::why::WrongRead;
+pub use self::client::Counter;
+pub use self::explain::WrongRead;
 use super::{Input, Session, SessionOptions, Workload, WorkloadResults};
-use crate::fields::Fields;
-use crate::json_key::JsonValue;
+use crate::json::fields::Fields;
+use crate::json::value::JsonValue;
 
 impl Workload for Counter {
     fn name(&self) -> &'static str {

@@ -3,7 +3,7 @@
 use std::io::{self, BufRead};
 
 use super::check::CounterResults;
-use super::why;
+use super::explain;
 use crate::checker::{Finding, StatsResults, Verdict};
 use crate::edn::Edn;
 use crate::names::NodeNames;
@@ -85,7 +85,7 @@ impl WorkloadResults for CounterResults {
         history: &History,
         journal: &mut dyn BufRead,
     ) -> io::Result<Explanation> {
-        let wrong = why::explain(self, nodes, history, journal)?;
+        let wrong = explain::explain(self, nodes, history, journal)?;
         let count = wrong.len();
         Ok(Explanation::new(wrong, [("wrong sum", count)]))
     }

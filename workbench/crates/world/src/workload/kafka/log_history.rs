@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use super::message::{
     Entries, LogMessage, read_assigned, read_committed, read_offset, read_polled, read_sent,
 };
-use crate::arrange::{Arrange, Gather};
+use crate::compact::{CollectCompact, SortCompact};
 use crate::record::history::{Event, History, Kind, Process};
 
 /// Every operation of a run.
@@ -81,7 +81,7 @@ impl<'a> LogHistory<'a> {
             Some(LogOperation { process, node, invocation, completion, action })
         });
         let mut operations: Vec<LogOperation> = operations.collect();
-        operations.arrange_by_key(|operation| operation.completion.index);
+        operations.sort_compact_by_key(|operation| operation.completion.index);
         LogHistory { keys: keys.names, operations }
     }
 }
@@ -128,7 +128,10 @@ impl KeyNames {
                 let keys = read_assigned(&invocation.value)?.into_iter();
                 let keys = keys.map(|key| self.place(key)).collect();
                 let committed = result.and_then(read_committed).map(|committed| {
-                    committed.into_iter().map(|(key, offset)| (self.place(key), offset)).gather()
+                    committed
+                        .into_iter()
+                        .map(|(key, offset)| (self.place(key), offset))
+                        .collect_compact()
                 });
                 LogAction::Assign { keys, committed }
             }

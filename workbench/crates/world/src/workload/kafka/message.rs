@@ -10,7 +10,7 @@ use serde_json::Value as Json;
 use serde_json::value::RawValue;
 
 use crate::edn::Edn;
-use crate::json_key::{JsonValue, Text};
+use crate::json::value::{JsonValue, Text};
 use crate::record::history::Value;
 
 /// A message in a log. Clients send whole numbers, but a node may return anything.

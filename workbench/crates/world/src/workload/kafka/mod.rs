@@ -1,25 +1,24 @@
 //! The workload `kafka`: logs that clients send messages to and poll.
 
-mod ask;
 mod check;
+mod client;
+mod explain;
 mod log_history;
 mod message;
 mod results;
-mod why;
-mod words;
 
 use std::sync::Arc;
 
 pub use self::check::lag::PollLag;
 pub use self::check::{KafkaResults, check};
+pub use self::explain::excerpt::LogExcerpt;
+pub use self::explain::overwrite::Overwrite;
+pub use self::explain::{Answered, BrokenLog, LogAnswer};
 pub use self::message::LogMessage;
-pub use self::why::excerpt::LogExcerpt;
-pub use self::why::overwrite::Overwrite;
-pub use self::why::{Answered, BrokenLog, LogAnswer};
 use super::{Input, ReadOffsets, Session, SessionOptions, Workload, WorkloadResults};
 use crate::edn::Edn;
-use crate::fields::Fields;
-use crate::json_key::JsonValue;
+use crate::json::fields::Fields;
+use crate::json::value::JsonValue;
 use crate::record::history::{Event, Value};
 use crate::record::jepsen;
 
@@ -48,7 +47,7 @@ impl Workload for Kafka {
     }
 
     fn value_in_words(&self, value: &Value) -> String {
-        words::value(value)
+        explain::describe::value(value)
     }
 
     /// The message of a `send`, its offset in the reply, and what a poll asks for and gets.
@@ -59,7 +58,7 @@ impl Workload for Kafka {
     }
 
     fn logs(&self) -> Option<ReadOffsets> {
-        Some(words::offsets::read)
+        Some(explain::describe::offsets::read)
     }
 
     fn findings_in_words(&self) -> &'static [(&'static str, &'static str)] {
@@ -71,7 +70,7 @@ impl Workload for Kafka {
     }
 
     fn session(&self, options: &SessionOptions) -> Box<dyn Session> {
-        Box::new(ask::LogSession::new(options))
+        Box::new(client::LogSession::new(options))
     }
 
     fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {

@@ -4,8 +4,8 @@ use std::io::{self, BufRead};
 
 use super::check::anomaly::noun;
 use super::check::{KafkaResults, MORE_SHOWN};
+use super::explain::{self, overwrite};
 use super::message::LogMessage;
-use super::why::{self, overwrite};
 use crate::checker::{Finding, StatsResults, Verdict};
 use crate::edn::Edn;
 use crate::names::NodeNames;
@@ -15,7 +15,7 @@ use crate::workload::{Explanation, Tile, WorkloadResults};
 
 impl KafkaResults {
     /// `1 aborted read (G1a), 12 poll-skip, 2 unseen`
-    fn anomalies_in_words(&self) -> String {
+    fn describe_anomalies(&self) -> String {
         let counts = self.counts.iter().map(|(name, count)| match name.starts_with('G') {
             true => format!("{} ({name})", counted(*count, noun(name))),
             false => format!("{count} {name}"),
@@ -24,7 +24,7 @@ impl KafkaResults {
     }
 
     /// `10 messages in 3 logs`
-    fn messages_in_words(&self) -> String {
+    fn describe_messages(&self) -> String {
         format!("{} in {}", counted(self.acknowledged, "message"), counted(self.keys, "log"))
     }
 }
@@ -74,7 +74,7 @@ impl WorkloadResults for KafkaResults {
     }
 
     fn success(&self, _stats: &StatsResults) -> String {
-        format!("{}, and each of them was read", self.messages_in_words())
+        format!("{}, and each of them was read", self.describe_messages())
     }
 
     fn failure(&self) -> Option<String> {
@@ -92,9 +92,9 @@ impl WorkloadResults for KafkaResults {
     }
 
     fn rows(&self, _stats: &StatsResults) -> Vec<(&'static str, String)> {
-        let mut rows = vec![("Logs", format!("{} acknowledged", self.messages_in_words()))];
+        let mut rows = vec![("Logs", format!("{} acknowledged", self.describe_messages()))];
         if !self.counts.is_empty() {
-            rows.push(("Anomalies", self.anomalies_in_words()));
+            rows.push(("Anomalies", self.describe_anomalies()));
         }
         if !self.incomplete.is_empty() {
             let nodes = self.incomplete.iter().map(|(node, keys)| {
@@ -118,6 +118,6 @@ impl WorkloadResults for KafkaResults {
         if self.counts.is_empty() && self.incomplete.is_empty() {
             return Ok(Explanation::default());
         }
-        Ok(why::explain(nodes, history, &overwrite::find(nodes, journal)?))
+        Ok(explain::explain(nodes, history, &overwrite::find(nodes, journal)?))
     }
 }

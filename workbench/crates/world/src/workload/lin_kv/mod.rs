@@ -1,19 +1,18 @@
 //! The workload `lin-kv`: a linearizable store, of which clients read keys, write them, and compare and set them.
 
-mod ask;
 mod check;
+mod client;
+mod explain;
 mod results;
-mod why;
-mod words;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use self::ask::KeySession;
 pub use self::check::{KeyResults, LinKvResults, check};
+use self::client::KeySession;
 use super::{Input, Session, SessionOptions, Workload, WorkloadResults};
-use crate::fields::Fields;
-use crate::json_key::JsonValue;
+use crate::json::fields::Fields;
+use crate::json::value::JsonValue;
 
 /// A linearizable store.
 pub struct LinKvWorkload;

@@ -3,7 +3,7 @@
 use std::io::{self, BufRead};
 
 use super::check::LinKvResults;
-use super::why::explain;
+use super::explain::explain;
 use crate::checker::{Finding, StatsResults, Verdict};
 use crate::edn::Edn;
 use crate::names::NodeNames;

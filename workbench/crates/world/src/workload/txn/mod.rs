@@ -1,22 +1,21 @@
 //! The workloads `txn-rw-register` and `txn-list-append`: transactions that read and write several keys.
 
-mod ask;
 mod check;
+mod client;
+mod explain;
 mod model;
 mod objects;
 mod results;
-mod why;
-mod words;
 
 use std::sync::Arc;
 
-use self::ask::TransactionSession;
+use self::client::TransactionSession;
 pub use self::model::Model;
 use self::objects::Objects;
 use super::{Input, Session, SessionOptions, Workload, WorkloadResults};
 use crate::edn::Edn;
-use crate::fields::Fields;
-use crate::json_key::JsonValue;
+use crate::json::fields::Fields;
+use crate::json::value::JsonValue;
 use crate::record::history::Event;
 use crate::record::jepsen;
 

@@ -112,10 +112,10 @@ const CLOSURES: [u64; Model::IMPLIED.len()] = {
     let mut model = 0;
     while model < closures.len() {
         closures[model] = 1 << model;
-        let mut place = 0;
-        while place < Model::IMPLIED[model].len() {
-            closures[model] |= closures[Model::IMPLIED[model][place] as usize];
-            place += 1;
+        let mut index = 0;
+        while index < Model::IMPLIED[model].len() {
+            closures[model] |= closures[Model::IMPLIED[model][index] as usize];
+            index += 1;
         }
         model += 1;
     }

@@ -6,11 +6,11 @@ use super::check::TransactionResults;
 use super::check::anomaly::Anomaly;
 use super::check::evidence::{Contradiction, Evidence};
 use super::check::levels::Levels;
+use super::explain::describe::Explainer;
 use super::model::Model;
 use super::objects::Objects;
-use super::words::Teller;
-use crate::arrange::Arrange;
 use crate::checker::{Finding, StatsResults, Verdict};
+use crate::compact::SortCompact;
 use crate::edn::Edn;
 use crate::names::NodeNames;
 use crate::record::history::History;
@@ -84,7 +84,7 @@ fn names<'a>(models: impl IntoIterator<Item = &'a Model>) -> Edn {
         other => other.name(),
     };
     let mut names: Vec<String> = models.into_iter().map(name).collect();
-    names.arrange();
+    names.sort_compact();
     Edn::Set(names.iter().map(|name| Edn::keyword(name)).collect())
 }
 
@@ -122,7 +122,7 @@ impl WorkloadResults for TransactionResults {
         }
         let mut types: Vec<&str> =
             self.judgement.reported.iter().map(|anomaly| anomaly.name()).collect();
-        types.arrange();
+        types.sort_compact();
         verdict.with([
             ("anomaly-types", Edn::list(types.into_iter().map(Edn::keyword))),
             ("anomalies", self.entries.clone()),
@@ -212,7 +212,8 @@ impl WorkloadResults for TransactionResults {
         history: &History,
         _journal: &mut dyn BufRead,
     ) -> io::Result<Explanation> {
-        let teller = &Teller { nodes, history, analysis: &self.analysis, objects: self.objects };
+        let explainer =
+            &Explainer { nodes, history, analysis: &self.analysis, objects: self.objects };
         let reported = || {
             self.judgement
                 .reported
@@ -220,7 +221,7 @@ impl WorkloadResults for TransactionResults {
                 .map(|anomaly| (*anomaly, &self.analysis.anomalies[anomaly]))
         };
         let told = reported().flat_map(|(anomaly, evidence)| {
-            evidence.iter().filter_map(move |evidence| teller.tell(anomaly, evidence))
+            evidence.iter().filter_map(move |evidence| explainer.tell(anomaly, evidence))
         });
         let can_be_told = |evidence: &&Evidence| **evidence != Evidence::Certain;
         let counts = reported().map(|(anomaly, evidence)| {

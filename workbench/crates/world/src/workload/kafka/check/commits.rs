@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::anomaly::{Commit, LogAnomaly, LogFault, WrongCommit};
-use crate::arrange::Gather;
+use crate::compact::CollectCompact;
 use crate::record::history::{Kind, Process};
 use crate::workload::kafka::log_history::{LogAction, LogHistory, LogOperation};
 
@@ -71,7 +71,7 @@ fn all<'a>(history: &'a LogHistory<'a>) -> BTreeMap<usize, Vec<Commit<'a>>> {
                 let after = |key| Some(committed.as_ref()?.get(key)?.saturating_add(1));
                 let position =
                     |key| positions.get(key).copied().or_else(|| after(key)).unwrap_or(0);
-                *positions = keys.iter().map(|key| (*key, position(key))).gather();
+                *positions = keys.iter().map(|key| (*key, position(key))).collect_compact();
             }
             LogAction::Poll(polled) if poll.ending() == Kind::Ok => {
                 for (key, entries) in polled {

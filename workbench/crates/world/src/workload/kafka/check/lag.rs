@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::arrange::Gather;
+use crate::compact::CollectCompact;
 use crate::edn::Edn;
 use crate::record::history::{Kind, Process};
 use crate::time::Time;
@@ -36,7 +36,7 @@ pub fn worst(history: &LogHistory) -> Option<PollLag> {
                 let committed = |key| committed.as_ref()?.get(key).copied();
                 let begins_after =
                     |key| offsets.get(key).copied().or_else(|| committed(key)).unwrap_or(-1);
-                *offsets = keys.iter().map(|key| (*key, begins_after(key))).gather();
+                *offsets = keys.iter().map(|key| (*key, begins_after(key))).collect_compact();
             }
             LogAction::Poll(polled) => {
                 for (key, entries) in polled {

@@ -42,8 +42,8 @@ use self::lag::PollLag;
 use self::shown::ShownLogs;
 use super::log_history::{LogAction, LogHistory};
 use super::message::LogMessage;
-use crate::arrange::{Arrange, Gather};
 use crate::checker::Verdict;
+use crate::compact::{CollectCompact, SortCompact};
 use crate::edn::Edn;
 use crate::names::NodeNames;
 use crate::record::history::{Failure, History, Kind};
@@ -102,8 +102,8 @@ pub fn check(history: &History, nodes: &NodeNames, strict: bool) -> KafkaResults
         verdict: Verdict::from_bool(by_name.is_empty()),
         incomplete,
         strict,
-        counts: by_name.iter().map(|(name, anomalies)| (*name, anomalies.len())).gather(),
-        keys: acknowledged.iter().gather::<BTreeSet<usize>>().len(),
+        counts: by_name.iter().map(|(name, anomalies)| (*name, anomalies.len())).collect_compact(),
+        keys: acknowledged.iter().collect_compact::<BTreeSet<usize>>().len(),
         acknowledged: acknowledged.len(),
         lag: lag::worst(&history),
         causes: causes(&history),
@@ -125,7 +125,7 @@ fn worst(
         return unseen(&anomalies, history);
     }
     let count = anomalies.len();
-    anomalies.arrange_by_key(|anomaly| Reverse(anomaly.size(&logs[anomaly.key])));
+    anomalies.sort_compact_by_key(|anomaly| Reverse(anomaly.size(&logs[anomaly.key])));
     let has_operations =
         anomalies.iter().any(|anomaly| matches!(anomaly.fault, LogFault::Jump { .. }));
     anomalies.truncate(if has_operations { SHOWN } else { MORE_SHOWN });

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::arrange::Gather;
+use crate::compact::CollectCompact;
 use crate::record::history::Kind;
 use crate::workload::kafka::log_history::{LogAction, LogHistory};
 use crate::workload::kafka::message::LogMessage;
@@ -47,7 +47,7 @@ impl<'a> ShownLogs<'a> {
         let shown = self.messages.iter().flat_map(|((key, node), messages)| {
             messages.iter().map(|(_, message)| (*key, *node, *message))
         });
-        shown.gather()
+        shown.collect_compact()
     }
 
     /// The nodes that never showed a message at that offset.

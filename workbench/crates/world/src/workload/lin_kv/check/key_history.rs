@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use serde_json::value::RawValue;
 
-use crate::json_key::JsonValue;
+use crate::json::value::JsonValue;
 use crate::record::history::{Event, History, Kind};
 
 /// An operation on a key.

@@ -6,7 +6,7 @@ use serde_json::value::RawValue;
 use super::key_history::{KeyAction, KeyOperation};
 use super::search::{Order, Stuck};
 use crate::edn::Edn;
-use crate::json_key::JsonValue;
+use crate::json::value::JsonValue;
 use crate::record::history::{Event, Kind};
 use crate::record::jepsen;
 
@@ -32,9 +32,9 @@ pub fn stuck(stuck: &Stuck, operations: &[KeyOperation]) -> Edn {
     let earlier = operations.iter().filter(|operation| operation.ending() == Kind::Ok);
     let earlier = earlier.filter(|operation| operation.end() < unexplained.end());
     let previous = earlier.max_by_key(|operation| operation.end());
-    let last = |order: &Order| order.operations.last().map(|place| &operations[*place]);
+    let last = |order: &Order| order.operations.last().map(|index| &operations[*index]);
     let configuration = |order: &Order| {
-        let pending = order.pending.iter().map(|place| invocation(&operations[*place]));
+        let pending = order.pending.iter().map(|index| invocation(&operations[*index]));
         Edn::map([
             ("model", register(order.held)),
             ("last-op", completion(last(order))),
@@ -43,7 +43,7 @@ pub fn stuck(stuck: &Stuck, operations: &[KeyOperation]) -> Edn {
     };
     let path = |order: &Order| {
         let fitting = [("op", completion(last(order))), ("model", register(order.held))];
-        let message = Edn::map([("msg", Edn::from(&*misfit(&unexplained.action, order.held)))]);
+        let message = Edn::map([("msg", Edn::from(&*malformed(&unexplained.action, order.held)))]);
         let inconsistent = Edn::Tagged("knossos.model.Inconsistent", Box::new(message));
         let unfit = [("op", completion(Some(unexplained))), ("model", inconsistent)];
         Edn::Vector(vec![Edn::map(fitting), Edn::map(unfit)])
@@ -64,7 +64,7 @@ fn register(held: Option<&JsonValue>) -> Edn {
 }
 
 /// Why an operation cannot take effect on a key that holds `held`.
-fn misfit(action: &KeyAction, held: Option<&JsonValue>) -> String {
+fn malformed(action: &KeyAction, held: Option<&JsonValue>) -> String {
     let held = held.map_or_else(String::new, JsonValue::to_string);
     match action {
         KeyAction::Read(Some(value)) => format!("can't read {value} from register {held}"),

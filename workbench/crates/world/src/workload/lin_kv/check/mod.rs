@@ -34,8 +34,8 @@ use std::collections::BTreeMap;
 
 use self::key_history::{KeyOperation, by_key};
 use self::search::{SearchOutcome, search};
-use crate::arrange::Gather;
 use crate::checker::Verdict;
+use crate::compact::CollectCompact;
 use crate::edn::Edn;
 use crate::record::history::History;
 
@@ -62,7 +62,10 @@ pub struct KeyResults {
 /// Judges every key of `history`.
 pub fn check(history: &History, max_steps: u64) -> LinKvResults {
     let keys = by_key(history).into_iter();
-    LinKvResults { keys: keys.map(|(key, all)| (key, judge(&all, max_steps))).gather(), max_steps }
+    LinKvResults {
+        keys: keys.map(|(key, all)| (key, judge(&all, max_steps))).collect_compact(),
+        max_steps,
+    }
 }
 
 fn judge(operations: &[KeyOperation], max_steps: u64) -> KeyResults {

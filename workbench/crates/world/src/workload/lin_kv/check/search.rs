@@ -8,8 +8,8 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::key_history::{KeyAction, KeyOperation};
-use crate::arrange::{Arrange, Gather};
-use crate::json_key::JsonValue;
+use crate::compact::{CollectCompact, SortCompact};
+use crate::json::value::JsonValue;
 use crate::record::history::Kind;
 
 /// What became of the search for an order.
@@ -91,8 +91,8 @@ struct OrderSearch<'a> {
 
 /// Looks for an order of `operations`, which are those on one key, in `max_steps` steps at most.
 pub fn search<'a>(operations: &'a [KeyOperation<'a>], max_steps: u64) -> SearchOutcome<'a> {
-    let is_in_doubt = |place: &usize| {
-        let operation = &operations[*place];
+    let is_in_doubt = |index: &usize| {
+        let operation = &operations[*index];
         operation.ending() == Kind::Info && !matches!(operation.action, KeyAction::Read(_))
     };
     let in_doubt = (0..operations.len()).filter(is_in_doubt).collect();
@@ -102,12 +102,12 @@ pub fn search<'a>(operations: &'a [KeyOperation<'a>], max_steps: u64) -> SearchO
     let mut seen: BTreeMap<usize, Vec<Configuration>> = BTreeMap::new();
     let mut open = vec![(0, Configuration::default())];
     let mut steps = 0;
-    while let Some((place, mut configuration)) = open.pop() {
+    while let Some((index, mut configuration)) = open.pop() {
         steps += 1;
         if steps > max_steps {
             return SearchOutcome::GivenUp;
         }
-        let Some(KeyMoment { event, operation, is_end }) = moments.get(place) else {
+        let Some(KeyMoment { event, operation, is_end }) = moments.get(index) else {
             return SearchOutcome::Linearizable(configuration.held);
         };
         if !is_end {
@@ -115,38 +115,38 @@ pub fn search<'a>(operations: &'a [KeyOperation<'a>], max_steps: u64) -> SearchO
         } else if configuration.writes.contains(operation)
             || configuration.reads.contains(operation)
         {
-            let seen = seen.entry(place).or_default();
+            let seen = seen.entry(index).or_default();
             steps += seen.len() as u64;
             if !seen.iter().any(|other| other.covers(&configuration)) {
                 let next = search.next(&configuration, *event);
-                open.extend(next.into_iter().map(|next| (place, next)));
+                open.extend(next.into_iter().map(|next| (index, next)));
                 seen.push(configuration);
             }
             continue;
         }
-        open.push((place + 1, configuration));
+        open.push((index + 1, configuration));
     }
-    let (place, mut ends) = seen.pop_last().unwrap_or_default();
-    ends.arrange_by_key(|configuration| Reverse(configuration.count));
+    let (index, mut ends) = seen.pop_last().unwrap_or_default();
+    ends.sort_compact_by_key(|configuration| Reverse(configuration.count));
     let orders = ends.into_iter().take(MAX_ORDERS).map(|end| search.order(end));
-    SearchOutcome::Stuck(Stuck { operation: moments[place].operation, orders: orders.collect() })
+    SearchOutcome::Stuck(Stuck { operation: moments[index].operation, orders: orders.collect() })
 }
 
 /// When operations begin and end. What failed has never happened, and what is in doubt never ends.
 fn moments(operations: &[KeyOperation]) -> Vec<KeyMoment> {
     let mut moments = vec![];
-    for (place, operation) in operations.iter().enumerate() {
+    for (index, operation) in operations.iter().enumerate() {
         if operation.action != KeyAction::Read(None) && operation.ending() == Kind::Ok {
             let events = [Some(operation.invocation), operation.completion];
             let events = events.into_iter().flatten().zip([false, true]);
             moments.extend(events.map(|(event, is_end)| KeyMoment {
                 event: event.index,
-                operation: place,
+                operation: index,
                 is_end,
             }));
         }
     }
-    moments.arrange_by_key(|moment| moment.event);
+    moments.sort_compact_by_key(|moment| moment.event);
     moments
 }
 
@@ -165,12 +165,12 @@ impl<'a> OrderSearch<'a> {
     fn next(&mut self, configuration: &Configuration<'a>, event: usize) -> Vec<Configuration<'a>> {
         let operations = self.operations;
         let begun =
-            self.in_doubt.partition_point(|place| operations[*place].invocation.index < event);
+            self.in_doubt.partition_point(|index| operations[*index].invocation.index < event);
         let unspent =
-            self.in_doubt[..begun].iter().filter(|place| !configuration.spent.contains(place));
+            self.in_doubt[..begun].iter().filter(|index| !configuration.spent.contains(index));
         // Of equal ones, the first will do.
         let unspent: BTreeMap<&KeyAction, usize> =
-            unspent.rev().map(|place| (&operations[*place].action, *place)).gather();
+            unspent.rev().map(|index| (&operations[*index].action, *index)).collect_compact();
         let writes = unspent.into_values().chain(configuration.writes.iter().rev().copied());
         writes.filter_map(|write| self.take_effect(write, configuration)).collect()
     }
@@ -206,8 +206,8 @@ impl<'a> OrderSearch<'a> {
     }
 
     fn order(&self, end: Configuration<'a>) -> Order<'a> {
-        let effects = std::iter::successors(end.last, |place| self.effects[*place].1);
-        let mut operations: Vec<usize> = effects.map(|place| self.effects[place].0).collect();
+        let effects = std::iter::successors(end.last, |index| self.effects[*index].1);
+        let mut operations: Vec<usize> = effects.map(|index| self.effects[index].0).collect();
         operations.reverse();
         Order { operations, held: end.held, pending: &end.writes | &end.reads }
     }

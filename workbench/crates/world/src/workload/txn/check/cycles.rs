@@ -9,7 +9,7 @@ use petgraph::visit::EdgeRef;
 use super::anomaly::CycleKind::*;
 use super::anomaly::{CycleKind, TransactionOrder};
 use super::graph::{Graph, Relation};
-use crate::arrange::{Arrange, Gather};
+use crate::compact::{CollectCompact, SortCompact};
 
 /// How many edges a search for the shortest cycle follows, once it has found one. Whether there is a cycle
 /// does not depend on it, but for [`OneOverwritten`]: nobody knows a fast way to find those.
@@ -42,12 +42,12 @@ pub fn find(
     let mut components = kosaraju_scc(graph);
     // Two nodes are two transactions or more: no junction leads a transaction back to itself.
     components.retain(|nodes| nodes.len() > 1);
-    components.iter_mut().for_each(|nodes| nodes.arrange());
-    components.arrange();
+    components.iter_mut().for_each(|nodes| nodes.sort_compact());
+    components.sort_compact();
     let mut places = vec![None; graph.node_count()];
     for nodes in components {
-        for (place, node) in nodes.iter().enumerate() {
-            places[node.index()] = Some(place);
+        for (index, node) in nodes.iter().enumerate() {
+            places[node.index()] = Some(index);
         }
         Component::new(graph, transactions, &nodes, &places).search(order, name, &mut cycles);
         nodes.iter().for_each(|node| places[node.index()] = None);
@@ -78,7 +78,7 @@ impl<'a> Component<'a> {
             let edges =
                 edges.filter_map(|edge| Some((places[edge.target().index()]?, *edge.weight())));
             let mut edges: Vec<_> = edges.collect();
-            edges.arrange();
+            edges.sort_compact();
             edges.dedup();
             edges
         };
@@ -132,7 +132,10 @@ impl<'a> Component<'a> {
             edges.flat_map(|(from, edges)| edges.iter().map(move |(to, by)| (from, *to, *by)));
         let begins = |by: Option<Relation>| by.is_some() && walk.first(by).is_some();
         if walk.kind == OneOverwritten {
-            return edges.filter(|(_, _, by)| begins(*by)).map(|(from, _, _)| from).gather();
+            return edges
+                .filter(|(_, _, by)| begins(*by))
+                .map(|(from, _, _)| from)
+                .collect_compact();
         }
         let moves = edges.clone().flat_map(|(from, to, by)| {
             let moves =
@@ -149,7 +152,7 @@ impl<'a> Component<'a> {
                 walk.first(*by).filter(|_| by.is_some()).map(|state| components[2 * to + state]);
             to.is_some_and(|to| to.is_some() && to == components[2 * from])
         };
-        edges.filter(is_on_a_cycle).map(|(from, _, _)| from).gather()
+        edges.filter(is_on_a_cycle).map(|(from, _, _)| from).collect_compact()
     }
 
     /// The transactions of a trail that ends at that place; none if it meets itself. Part of it is a graver
@@ -162,7 +165,7 @@ impl<'a> Component<'a> {
             at = before;
         }
         nodes[1..].reverse();
-        let is_simple = nodes.iter().gather::<BTreeSet<usize>>().len() == nodes.len();
+        let is_simple = nodes.iter().collect_compact::<BTreeSet<usize>>().len() == nodes.len();
         is_simple.then(|| nodes.iter().map(|node| self.nodes[*node].index()).collect())
     }
 }

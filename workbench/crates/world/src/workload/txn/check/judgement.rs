@@ -6,8 +6,8 @@ use clap::ValueEnum;
 
 use super::analysis::Analysis;
 use super::anomaly::{Anomaly, CycleKind, TransactionOrder};
-use crate::arrange::Gather;
 use crate::checker::Verdict;
+use crate::compact::CollectCompact;
 use crate::workload::txn::model::Model;
 use crate::workload::txn::objects::Objects;
 
@@ -55,7 +55,7 @@ pub fn judge(analysis: &Analysis, objects: Objects, models: &[Model], strict: bo
 
     let models = Model::value_variants().iter().copied();
     let out = models.filter(|model| found().any(|anomaly| anomaly.is_forbidden_by(*model)));
-    let out: BTreeSet<Model> = out.gather();
+    let out: BTreeSet<Model> = out.collect_compact();
     let is_weakest =
         |model: &Model| !out.iter().any(|other| other != model && model.implies(*other));
     let (ruled_out, also_ruled_out) = out.iter().partition(|model| is_weakest(model));

@@ -12,7 +12,7 @@ use super::judgement::order;
 use super::replication::is_altered;
 use super::search::{OrderOutcome, search};
 use super::transaction::ValueId;
-use crate::arrange::Gather;
+use crate::compact::CollectCompact;
 use crate::text::listed;
 use crate::workload::txn::model::Model::{self, *};
 use crate::workload::txn::objects::Objects;
@@ -68,7 +68,7 @@ impl Levels {
         let looked_for = [None, order(models)];
         let plain = WITHOUT_SNAPSHOTS.into_iter().filter(|model| !is_ruled_out(*model));
         let mut kept: BTreeSet<Model> =
-            plain.filter(|model| looked_for.contains(&order(&[*model]))).gather();
+            plain.filter(|model| looked_for.contains(&order(&[*model]))).collect_compact();
         for (model, order) in SERIAL.into_iter().filter(|(model, _)| !is_ruled_out(*model)) {
             match search(transactions, objects, order) {
                 OrderOutcome::Explained => kept.extend([model]),
@@ -84,7 +84,7 @@ impl Levels {
         }
         let is_strongest =
             |model: &&Model| !kept.iter().any(|other| other != *model && other.implies(**model));
-        levels.kept = kept.iter().filter(is_strongest).copied().gather();
+        levels.kept = kept.iter().filter(is_strongest).copied().collect_compact();
         let mut all = Model::value_variants().iter().filter(|model| **model < Causal);
         levels.is_least = all.any(|model| {
             !is_ruled_out(*model) && !levels.is_unexplained(*model) && !levels.can_have_kept(*model)

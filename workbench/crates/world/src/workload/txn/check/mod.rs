@@ -19,7 +19,7 @@
 //!
 //! Two further checks go beyond Maelstrom, and affect the verdict only if flags ask for them.
 //! `replication` checks that replies match requests (`--strict`) and that nodes return each other's
-//! writes (`--max-staleness`). `endings` checks that the final reads agree and that no write was
+//! writes (`--max-staleness`). `final_state` checks that the final reads agree and that no write was
 //! lost (`--final-reads`).
 //!
 //! The dependency analysis follows Elle, which Maelstrom uses: see Kingsbury and Alvaro, "Elle:
@@ -32,8 +32,8 @@ pub mod anomaly;
 mod cycles;
 mod datum;
 mod elle;
-mod endings;
 pub mod evidence;
+mod final_state;
 pub mod graph;
 mod judgement;
 pub mod levels;
@@ -90,7 +90,7 @@ pub fn check(objects: Objects, input: &Input) -> TransactionResults {
     let Replication { anomalies, staleness, never_shown } =
         replication::check(input.history, &analysis.transactions, objects, max_staleness);
     let endings =
-        endings::check(input.history, &analysis.transactions, objects, input.nodes.count());
+        final_state::check(input.history, &analysis.transactions, objects, input.nodes.count());
     let final_reads = (endings.read + endings.unread > 0).then(|| endings.to_string());
     for (anomaly, evidence) in anomalies.into_iter().chain(endings.anomalies) {
         if !evidence.is_empty() {

@@ -71,7 +71,7 @@ pub fn seen(
 /// Transactions that read the same value of a key before they wrote that key.
 pub fn collisions(transactions: &Transactions) -> Vec<Evidence> {
     let mut found: BTreeMap<(KeyId, &[ValueId]), Vec<usize>> = BTreeMap::new();
-    for (place, transaction) in transactions.ok() {
+    for (index, transaction) in transactions.ok() {
         // None once the key is written.
         let mut first_reads: BTreeMap<KeyId, Option<&[ValueId]>> = BTreeMap::new();
         for step in transaction.steps() {
@@ -81,7 +81,7 @@ pub fn collisions(transactions: &Transactions) -> Vec<Evidence> {
                 }
                 Access::Write(_) => {
                     if let Some(shown) = first_reads.insert(step.key, None).flatten() {
-                        found.entry((step.key, shown)).or_default().push(place);
+                        found.entry((step.key, shown)).or_default().push(index);
                     }
                 }
             }

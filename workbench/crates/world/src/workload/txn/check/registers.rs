@@ -13,7 +13,7 @@ use super::evidence::{Contradiction, Evidence, Findings};
 use super::graph::Version;
 use super::reads::{Unfit, collisions, seen};
 use super::transaction::{Access, KeyId, StepId, Transaction, Transactions, ValueId};
-use crate::arrange::Arrange;
+use crate::compact::SortCompact;
 
 /// Finds all anomalies but cycles, and what became of each value.
 ///
@@ -112,8 +112,8 @@ fn circles(transactions: &Transactions, orders: Vec<(ValueId, ValueId)>) -> Vec<
     for values in kosaraju_scc(&graph).into_iter().filter(|values| values.len() > 1) {
         circles.push(values.into_iter().map(|value| value.index()).collect());
     }
-    circles.iter_mut().for_each(|values| values.arrange());
-    circles.arrange();
+    circles.iter_mut().for_each(|values| values.sort_compact());
+    circles.sort_compact();
     let key = |values: &[ValueId]| transactions.known.values[values[0]].key;
     circles.into_iter().map(|values| Evidence::Versions { key: key(&values), values }).collect()
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use super::anomaly::Anomaly;
 use super::evidence::Evidence;
 use super::transaction::{Access, MicroOperation, StepId, Transaction, Transactions};
-use crate::arrange::Gather;
+use crate::compact::CollectCompact;
 use crate::record::history::{History, Kind, Process};
 use crate::record::outages::outages;
 use crate::time::Time;
@@ -56,7 +56,7 @@ pub fn check(
         reads(history, transactions, max_staleness.unwrap_or(MAX_STALENESS));
     let is_write = |step: &MicroOperation| matches!(step.access, Access::Write(_));
     let writers = transactions.ok().filter(|(_, ok)| ok.asked.iter().any(is_write));
-    let writers: BTreeSet<usize> = writers.map(|(_, ok)| ok.node).gather();
+    let writers: BTreeSet<usize> = writers.map(|(_, ok)| ok.node).collect_compact();
     let readers = settled.into_iter().filter(|(_, reads)| *reads >= MIN_READS);
     let pairs = readers.flat_map(|(reader, _)| writers.iter().map(move |writer| (*writer, reader)));
     let never_shown = pairs.filter(|pair| pair.0 != pair.1 && !shown.contains(pair));
@@ -74,7 +74,7 @@ pub fn check(
     let altered = transactions.ok().filter(|(_, ok)| is_altered(ok));
     Replication {
         anomalies: vec![
-            (Anomaly::AlteredReply, altered.map(|(place, _)| Evidence::Altered(place)).collect()),
+            (Anomaly::AlteredReply, altered.map(|(index, _)| Evidence::Altered(index)).collect()),
             (Anomaly::UnwrittenValue, unwritten),
             (Anomaly::MissingWrite, evidence.chain(silent).chain(own).collect()),
         ],
@@ -133,9 +133,9 @@ struct Reads {
 fn reads(history: &History, transactions: &Transactions, max_staleness: Duration) -> Reads {
     let mut at_event = vec![None; history.events().len()];
     // What nodes return in the end is judged by itself.
-    for (place, ok) in transactions.ok().filter(|(_, ok)| !ok.is_final) {
+    for (index, ok) in transactions.ok().filter(|(_, ok)| !ok.is_final) {
         for event in [Some(ok.invoked), ok.completed].into_iter().flatten() {
-            at_event[event] = Some(place);
+            at_event[event] = Some(index);
         }
     }
     // For each key the first acknowledged write at each node.

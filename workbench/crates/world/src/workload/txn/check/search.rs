@@ -10,7 +10,7 @@ use rand::RngExt;
 
 use super::anomaly::TransactionOrder;
 use super::transaction::{Access, KeyId, Transaction, Transactions, ValueId};
-use crate::arrange::Gather;
+use crate::compact::CollectCompact;
 use crate::random;
 use crate::record::history::Kind;
 use crate::workload::txn::objects::Objects;
@@ -134,7 +134,7 @@ impl<'a> SerialSearch<'a> {
             initial: known.keys.iter().map(|key| key.initial).collect(),
             is_done: vec![false; all.len()],
             first: 0,
-            ends: ok.filter_map(|ok| ok.completed).gather(),
+            ends: ok.filter_map(|ok| ok.completed).collect_compact(),
             numbers: [numbers(known.values.len()), numbers(all.len())],
             fingerprint: 0,
             steps: 0,

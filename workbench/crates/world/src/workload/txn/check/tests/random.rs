@@ -33,7 +33,7 @@ pub fn draw(rng: &mut StdRng, objects: Objects) -> String {
     let mut orders = written.map(|count| (1..=count).collect::<Vec<usize>>());
     let is_serial = rng.random_bool(0.3);
     let mut text = String::new();
-    for (place, steps) in transactions.iter().enumerate() {
+    for (index, steps) in transactions.iter().enumerate() {
         let steps = steps.iter().map(|&(is_read, key, value)| {
             let name = ["x", "y", "z"][key];
             if !is_read {
@@ -55,7 +55,7 @@ pub fn draw(rng: &mut StdRng, objects: Objects) -> String {
         });
         let steps = steps.collect::<Vec<_>>().join(", ");
         let ending = ["", "", "", "", "", "", " (info)", " (fail)"][rng.random_range(0..8)];
-        let between = match place {
+        let between = match index {
             0 => "",
             _ if is_serial || rng.random_bool(0.5) => " ; ",
             _ => " | ",
@@ -76,8 +76,8 @@ fn agree(objects: Objects) -> usize {
         let analyses = orders.map(|order| analyse(&history, objects, order));
         let reference = Reference::new(&analyses[0].transactions, objects);
         for model in Model::value_variants().iter().filter(|model| **model < Model::Causal) {
-            let place = orders.iter().position(|other| *other == order(&[*model])).unwrap();
-            let judgement = judge(&analyses[place], objects, &[*model], false);
+            let index = orders.iter().position(|other| *other == order(&[*model])).unwrap();
+            let judgement = judge(&analyses[index], objects, &[*model], false);
             let found: Vec<_> =
                 judgement.reported.iter().filter(|found| **found != Anomaly::EmptyGraph).collect();
             let name = model.name();

@@ -175,8 +175,8 @@ fn closure(mut relation: Successors) -> Successors {
 /// The reads of a transaction, in order: their places, keys and results.
 fn reads(transaction: &Transaction) -> Vec<(usize, KeyId, &[ValueId])> {
     let steps = transaction.steps().iter().enumerate();
-    let reads = steps.filter_map(|(place, step)| match &step.access {
-        Access::Read(shown) => Some((place, step.key, &**shown)),
+    let reads = steps.filter_map(|(index, step)| match &step.access {
+        Access::Read(shown) => Some((index, step.key, &**shown)),
         Access::Write(_) => None,
     });
     reads.collect()
@@ -185,9 +185,9 @@ fn reads(transaction: &Transaction) -> Vec<(usize, KeyId, &[ValueId])> {
 /// The writes of a transaction, in order: their places, keys and values.
 fn writes(transaction: &Transaction) -> Vec<(usize, KeyId, ValueId)> {
     let steps = transaction.steps().iter().enumerate();
-    let writes = steps.filter_map(|(place, step)| match &step.access {
+    let writes = steps.filter_map(|(index, step)| match &step.access {
         Access::Read(_) => None,
-        Access::Write(value) => Some((place, step.key, *value)),
+        Access::Write(value) => Some((index, step.key, *value)),
     });
     writes.collect()
 }
@@ -211,8 +211,8 @@ fn read_before_write(transaction: &Transaction, key: KeyId) -> Option<&[ValueId]
 impl Reference {
     /// What registers and lists have in common.
     fn single_reads(&mut self, transactions: &Transactions, part: fn(&[ValueId]) -> &[ValueId]) {
-        for (place, reader) in transactions.ok() {
-            let others = transactions.all.iter().enumerate().filter(|(other, _)| *other != place);
+        for (index, reader) in transactions.ok() {
+            let others = transactions.all.iter().enumerate().filter(|(other, _)| *other != index);
             for (_, writer) in others {
                 for (_, _, shown) in reads(reader) {
                     let is_written = |value: &ValueId| {
@@ -382,9 +382,9 @@ impl Reference {
                     })
                     .map(|transaction| transaction.kind)
             };
-            for (place, element) in order.iter().enumerate() {
+            for (index, element) in order.iter().enumerate() {
                 let is_ok = |later: &ValueId| writer_kind(*later) == Some(Kind::Ok);
-                if writer_kind(*element) == Some(Kind::Fail) && order[place..].iter().any(is_ok) {
+                if writer_kind(*element) == Some(Kind::Fail) && order[index..].iter().any(is_ok) {
                     self.anomalies.insert("dirty-update");
                 }
             }
@@ -407,7 +407,7 @@ impl Reference {
                             continue;
                         }
                         let before = match order.iter().position(|ordered| *ordered == element) {
-                            Some(place) => order[place - 1],
+                            Some(index) => order[index - 1],
                             None => order[order.len() - 1],
                         };
                         if wrote(first, before) {

@@ -1,0 +1,125 @@
+//! Which variables count: those that are typed after `make`, then those of the environment.
+
+use crate::error::{MakeError, reject};
+use crate::goal::Variable::{
+    Bench, Bin, Challenge, Draw, Faults, Flags, From, Maelstrom, Scenario, Seed, Stage,
+};
+use crate::goal::{Goal, Variable};
+use crate::invocation::Invocation;
+use crate::shell;
+
+/// What was typed after `make`.
+pub struct MakeArgs<'a> {
+    /// The goals.
+    pub goals: Vec<&'a str>,
+    /// The names of the variables.
+    pub names: Vec<&'a str>,
+    /// Looks up a name in the environment, to which make has added the variables that were typed.
+    pub environment: &'a dyn Fn(&str) -> Option<String>,
+}
+
+impl MakeArgs<'_> {
+    /// One of the goals, with the variables that count for it.
+    ///
+    /// Fails if a typed variable has no effect on any goal, is typed under both of its names, or has a wrong value.
+    pub fn invocation(&self, goal: Goal) -> Result<Invocation, MakeError> {
+        let mut invocation = Invocation::of(goal);
+        for name in &self.names {
+            let variable = self.with_effect(name)?;
+            if *name != variable.name() && self.names.contains(&variable.name()) {
+                return reject(&format!(
+                    "{name}= is another name for {}=: set one of them",
+                    variable.name()
+                ));
+            }
+            if goal.takes().contains(&variable) {
+                invocation = invocation.with(variable, &meant(variable, &self.value(name))?);
+            }
+        }
+        for variable in self.inherited(goal) {
+            invocation = invocation.with(variable, &meant(variable, &self.value(variable.name()))?);
+        }
+        Ok(invocation)
+    }
+
+    /// A line that names what the goal takes from the environment, where people forget it.
+    pub fn note(&self, goal: Goal) -> Option<String> {
+        let mut names: Vec<String> =
+            self.inherited(goal).iter().map(|variable| variable.name().to_owned()).collect();
+        names.sort();
+        let come = if names.len() == 1 { "comes" } else { "come" };
+        let values: String =
+            names.iter().map(|name| format!("{name}={} ", self.value(name))).collect();
+        (!names.is_empty()).then(|| format!("{values}{come} from the environment"))
+    }
+
+    fn value(&self, name: &str) -> String {
+        (self.environment)(name).unwrap_or_default()
+    }
+
+    fn has(&self, variable: Variable) -> bool {
+        self.names.iter().any(|name| Variable::named(name) == Some(variable))
+    }
+
+    /// The variable of that name, if one of the goals takes it.
+    fn with_effect(&self, name: &str) -> Result<Variable, MakeError> {
+        let (mut command, mut taken) = ("make".to_owned(), String::new());
+        for goal in &self.goals {
+            command += &format!(" {goal}");
+            for &variable in Goal::named(goal).takes() {
+                if Variable::named(name) == Some(variable) {
+                    return Ok(variable);
+                }
+                taken += &format!(" {}=", variable.name());
+            }
+        }
+        let taken = if taken.is_empty() { " no variables" } else { &taken };
+        reject(&format!("{name}= has no effect on `{command}`, which takes{taken}"))
+    }
+
+    /// The variables that the goal takes from the environment.
+    fn inherited(&self, goal: Goal) -> Vec<Variable> {
+        let mut taken = goal.takes().to_vec();
+        taken.retain(|&variable| !self.has(variable) && self.counts(goal, variable));
+        taken
+    }
+
+    /// Whether a variable has a value for the goal. Of two that exclude each other, the typed one wins: next to
+    /// `MODULE=`, a `BIN` of the environment is meant for other programs.
+    fn counts(&self, goal: Goal, variable: Variable) -> bool {
+        let is_maelstrom = goal == Goal::Run && self.value(Bench.name()) == "maelstrom";
+        let is_overruled = match variable {
+            _ if self.has(variable) => false,
+            Stage => self.has(Bin),
+            Bin => self.has(Stage),
+            Challenge => self.has(Scenario),
+            Scenario => is_maelstrom || self.has(Challenge),
+            Draw => is_maelstrom || self.counts(goal, Scenario),
+            Seed | Faults => is_maelstrom,
+            Maelstrom => !is_maelstrom,
+            _ => false,
+        };
+        goal.takes().contains(&variable)
+            && !is_overruled
+            && !self.value(variable.name()).trim().is_empty()
+    }
+}
+
+/// What a value means, written in one way.
+fn meant(variable: Variable, value: &str) -> Result<String, MakeError> {
+    let value = value.trim_ascii();
+    Ok(match variable {
+        // The shell completes a folder's name with a slash.
+        Stage | Challenge | From => value.trim_end_matches('/').to_owned(),
+        Bin | Scenario | Maelstrom => shell::with_home(value),
+        Flags if !value.contains(['"', '\'', '\\']) => {
+            value.split_ascii_whitespace().collect::<Vec<_>>().join(" ")
+        }
+        Draw => match value.to_ascii_lowercase().as_str() {
+            "yes" | "true" | "on" | "1" => "yes".to_owned(),
+            "no" | "false" | "off" | "0" => "no".to_owned(),
+            _ => return reject(&format!("DRAW={value}: say yes or no")),
+        },
+        _ => value.to_owned(),
+    })
+}

@@ -1,0 +1,79 @@
+//! A queue between the event loop and simulated nodes. Tokio's channels do the same for many threads, at a price.
+
+use std::collections::VecDeque;
+use std::mem::swap;
+use std::sync::Arc;
+use std::task::{Context, Poll, Waker, ready};
+
+use common::Mutex;
+use tokio::task::coop;
+
+/// A queue of events with one reader.
+pub struct EventQueue<T> {
+    events: VecDeque<T>,
+    reader: Option<Waker>,
+    /// How many may wait. A handler that sends in a loop, and never waits, must not fill the memory.
+    most: usize,
+}
+
+impl<T> EventQueue<T> {
+    /// From now on, there is room for so many events.
+    pub fn allow(&mut self, most: usize) {
+        self.most = most;
+    }
+
+    /// For how many more events there is room.
+    pub fn room(&self) -> usize {
+        self.most.saturating_sub(self.events.len())
+    }
+
+    /// Adds an event, even if there is no room.
+    pub fn push(&mut self, event: T) {
+        self.events.push_back(event);
+        if let Some(reader) = self.reader.take() {
+            reader.wake();
+        }
+    }
+}
+
+/// The reader of the queue. It takes all events at once, because a lock for each costs more than most of them do.
+pub struct Reader<T> {
+    pub unread: Arc<Mutex<EventQueue<T>>>,
+    taken: VecDeque<T>,
+}
+
+impl<T> Reader<T> {
+    /// The reader of an empty queue with room for so many events.
+    pub fn new(most: usize) -> Reader<T> {
+        let unread = EventQueue { events: VecDeque::new(), reader: None, most };
+        Reader { unread: Arc::new(Mutex::new(unread)), taken: VecDeque::new() }
+    }
+
+    /// How many events it has taken, and not yet given.
+    pub fn in_hand(&self) -> usize {
+        self.taken.len()
+    }
+
+    /// Takes the oldest event, if there is one.
+    pub fn pop(&mut self) -> Option<T> {
+        if self.taken.is_empty() {
+            swap(&mut self.taken, &mut self.unread.lock().events);
+        }
+        self.taken.pop_front()
+    }
+
+    /// The same for a reader that waits. As with tokio's channels, an event takes a unit of its budget.
+    pub fn poll_pop(&mut self, context: &mut Context) -> Poll<T> {
+        let budget = ready!(coop::poll_proceed(context));
+        if self.taken.is_empty() {
+            let mut unread = self.unread.lock();
+            if unread.events.is_empty() {
+                unread.reader.get_or_insert_with(|| context.waker().clone());
+                return Poll::Pending;
+            }
+            swap(&mut self.taken, &mut unread.events);
+        }
+        budget.made_progress();
+        self.taken.pop_front().map_or(Poll::Pending, Poll::Ready)
+    }
+}

@@ -1,0 +1,231 @@
+//! One incarnation of a simulated node, from its start until it is killed: its task, and its ways to the outside.
+
+use std::collections::VecDeque;
+use std::future::poll_fn;
+use std::io;
+use std::pin::Pin;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, MutexGuard};
+
+use common::{Host, Message, Mutex, Output, Storage};
+use tokio::runtime::Handle;
+use tokio::task::JoinHandle;
+use tokio::time::{Instant, sleep_until};
+
+use super::event_queue::EventQueue;
+use super::inbox::Deliver;
+use super::node_log::NodeLog;
+use super::simulated_disk::SimulatedDisk;
+use super::watchdog::Watchdog;
+use super::{Backlogged, NodeEvent};
+
+/// The line in the log of a node that sends during a pause.
+const STRAY_TASK: &str =
+    "--- a simulated pause can't stop a task of tokio::spawn: use node.spawn ---";
+
+/// Where a node sends its output.
+pub type Outbox = Box<dyn Fn(Output) + Send + Sync>;
+
+/// A node at work. It ends when the node does.
+pub type NodeFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
+
+/// Makes a node from an outbox and a seed, and gives the way into its inbox.
+pub type StartNode = dyn Fn(Outbox, u64) -> (Deliver, NodeFuture) + Send + Sync;
+
+/// What one incarnation of a node is given.
+pub struct NodeEnv {
+    pub outbox: Outbox,
+    pub disk: Arc<dyn Storage>,
+    pub restarts: u32,
+}
+
+/// What all lives of a node are connected to.
+#[derive(Clone)]
+pub struct Wiring {
+    /// The node's index.
+    pub node: usize,
+    pub unread: Arc<Mutex<EventQueue<NodeEvent>>>,
+    pub log: Arc<NodeLog>,
+    pub disk: Arc<Mutex<SimulatedDisk>>,
+    pub watchdog: Watchdog,
+}
+
+/// A node that has been started.
+pub struct Incarnation {
+    deliver: Deliver,
+    host: Host,
+    ports: Arc<Ports>,
+    task: JoinHandle<()>,
+}
+
+/// All that an incarnation does to the outside goes through here. A task from `tokio::spawn` can be neither killed nor paused,
+/// but it can be cut off.
+struct Ports {
+    wiring: Wiring,
+    runtime: Handle,
+    is_killed: AtomicBool,
+    /// Whether the node has ever been paused, or has saved. Most never do, and their messages need not look at `held`.
+    may_hold: AtomicBool,
+    held: Mutex<Held>,
+}
+
+/// Messages that cannot leave yet.
+#[derive(Default)]
+struct Held {
+    /// Each with the end of the sync that it waits for.
+    messages: VecDeque<(Option<Instant>, Message)>,
+    /// When the last sync ends, if one is going on. A real node would be blocked until then.
+    sync_end: Option<Instant>,
+    is_paused: bool,
+    /// Whether the log has [`STRAY_TASK`].
+    has_warned: bool,
+}
+
+impl Incarnation {
+    /// Starts a node that has been restarted so many times.
+    pub fn begin(
+        wiring: &Wiring,
+        restarts: u32,
+        node: impl FnOnce(NodeEnv) -> (Deliver, NodeFuture),
+    ) -> Incarnation {
+        let ((is_killed, may_hold, held), runtime) = (Default::default(), Handle::current());
+        let ports = Arc::new(Ports { wiring: wiring.clone(), runtime, is_killed, may_hold, held });
+        let disk = Arc::new(DiskPort(ports.clone()));
+        let host = Host::new(disk.clone(), restarts);
+        let (outbox, ending) = (ports.clone(), Ending(ports.clone()));
+        let outbox = Box::new(move |output| outbox.put(output));
+        let (deliver, mut future) = node(NodeEnv { outbox, disk, restarts });
+        let task = tokio::spawn(host.clone().run(poll_fn(move |context| {
+            let Wiring { node, watchdog, .. } = &ending.0.wiring;
+            watchdog.working(*node, || future.as_mut().poll(context))
+        })));
+        Incarnation { deliver, host, ports, task }
+    }
+
+    /// Adds a message to the inbox. Fails if that is full.
+    pub fn deliver(&self, message: Message) -> Result<(), Backlogged> {
+        (self.deliver)(message)
+    }
+
+    /// Pauses or resumes the node.
+    pub fn set_paused(&self, is_paused: bool) {
+        self.ports.hold().is_paused = is_paused;
+        if is_paused {
+            self.host.pause();
+        } else {
+            self.ports.release();
+            self.host.resume();
+        }
+    }
+
+    /// Ends the node at once: not even its destructors can send or save anything.
+    pub fn kill(&self) {
+        self.ports.is_killed.store(true, Ordering::Relaxed);
+        self.ports.held.lock().messages.clear();
+        // Tasks that are ready would run once more before they are dropped.
+        self.host.pause();
+        self.stop();
+    }
+
+    /// Ends the node, because the run is over.
+    pub fn stop(&self) {
+        self.task.abort();
+    }
+}
+
+impl Ports {
+    fn is_killed(&self) -> bool {
+        self.is_killed.load(Ordering::Relaxed)
+    }
+
+    /// For a change that may hold messages back.
+    fn hold(&self) -> MutexGuard<'_, Held> {
+        self.may_hold.store(true, Ordering::Relaxed);
+        self.held.lock()
+    }
+
+    fn put(&self, output: Output) {
+        match output {
+            _ if self.is_killed() => {}
+            Output::Log(line) => self.wiring.log.keep(&line),
+            Output::Message(message) => self.send(message),
+        }
+    }
+
+    /// Sends a message, or holds it. Drops it if there is no room.
+    fn send(&self, message: Message) {
+        let Wiring { node, unread, .. } = &self.wiring;
+        let held = self.may_hold.load(Ordering::Relaxed).then(|| self.held.lock());
+        let mut unread = unread.lock();
+        match held.filter(|held| held.is_paused || held.sync_end.is_some()).as_deref_mut() {
+            None if unread.room() == 0 => {}
+            None => unread.push(NodeEvent::Message { node: *node, message }),
+            Some(held) => {
+                if held.is_paused && !std::mem::replace(&mut held.has_warned, true) {
+                    self.wiring.log.keep(STRAY_TASK);
+                }
+                if held.messages.len() < unread.room() {
+                    held.messages.push_back((held.sync_end, message));
+                }
+            }
+        }
+    }
+
+    /// Sends the messages that have nothing more to wait for.
+    fn release(&self) {
+        let (mut held, now) = (self.held.lock(), Instant::now());
+        if !held.is_paused {
+            held.sync_end.take_if(|end| *end <= now);
+            let free = held.messages.partition_point(|(sync_end, _)| *sync_end <= Some(now));
+            for (_, message) in held.messages.drain(..free) {
+                self.wiring
+                    .unread
+                    .lock()
+                    .push(NodeEvent::Message { node: self.wiring.node, message });
+            }
+        }
+    }
+}
+
+/// An incarnation's way to its disk.
+struct DiskPort(Arc<Ports>);
+
+impl Storage for DiskPort {
+    fn read(&self) -> io::Result<Option<Vec<u8>>> {
+        Ok(self.0.wiring.disk.lock().read())
+    }
+
+    fn save(&self, bytes: Vec<u8>) -> io::Result<()> {
+        if self.0.is_killed() {
+            return Ok(());
+        }
+        let ports = self.0.clone();
+        let end = ports.wiring.disk.lock().save(bytes, Instant::now());
+        if ports.hold().sync_end.replace(end) != Some(end) {
+            self.0.runtime.spawn(async move {
+                sleep_until(end).await;
+                ports.release();
+            });
+        }
+        Ok(())
+    }
+
+    fn write(&self, bytes: Vec<u8>) -> io::Result<()> {
+        if !self.0.is_killed() {
+            self.0.wiring.disk.lock().write(bytes, Instant::now());
+        }
+        Ok(())
+    }
+}
+
+/// Reports the end of a node that was not killed when it is dropped, even by a panic.
+struct Ending(Arc<Ports>);
+
+impl Drop for Ending {
+    fn drop(&mut self) {
+        let Wiring { node, unread, .. } = &self.0.wiring;
+        if !self.0.is_killed() {
+            unread.lock().push(NodeEvent::Ended { node: *node, how: "ended by itself".into() });
+        }
+    }
+}

@@ -1,0 +1,204 @@
+//! Tries whether a server keeps state outside of itself: in a `static`, a `thread_local!` or a file.
+//!
+//! It starts clusters one after the other, each with empty disks and services. What one knows of another can't have come
+//! through the simulation.
+
+use std::time::Duration;
+
+use serde_json::value::{RawValue, to_raw_value};
+use serde_json::{Value as Json, json};
+use tokio::task::yield_now;
+use tokio::time::{Instant, timeout_at};
+use world::endpoint::Endpoint;
+use world::network::{Disposition, Envelope};
+use world::service::Services;
+use world::text::{ID, cut};
+use world::workload::WorkloadKind;
+
+use super::own_thread::in_virtual_time;
+use super::thread_time::real_time;
+use crate::cluster::NodeEvent;
+use crate::cluster::tasks::{Program, Tasks};
+use crate::cluster::watchdog::Watchdog;
+use crate::run::{RunSettings, init};
+
+/// A key and a value that no run has.
+const KEY: u64 = 7_000_001;
+const MARK: u64 = 7_000_003;
+
+/// What shows that the state of such servers outlives their cluster, in a sentence.
+pub fn evidence(program: &Program, settings: &RunSettings) -> Option<String> {
+    program.server.as_ref()?.examined((settings.workload.name(), program.has_processes), || {
+        let (program, settings) = (program.clone(), settings.clone());
+        let found = in_virtual_time(&settings.nodes.clone(), |watchdog| async {
+            Ok(StateLeakProbe { program, settings, watchdog }.evidence().await)
+        });
+        // If it stalls, the run will say so.
+        found.ok().flatten()
+    })
+}
+
+struct StateLeakProbe {
+    program: Program,
+    settings: RunSettings,
+    watchdog: Watchdog,
+}
+
+impl StateLeakProbe {
+    async fn evidence(&self) -> Option<String> {
+        if self.settings.workload == WorkloadKind::UniqueIds {
+            return self.counted_ids().await;
+        }
+        let [write, read] = write_and_read(self.settings.workload)?;
+        // A sum may have the mark once for each node, and the adds of earlier runs.
+        let signs = if write["delta"].is_null() { MARK..=MARK } else { MARK / 2..=MARK * 100 };
+        self.ask_new_cluster(write).await;
+        let mut reply = self.ask_new_cluster(read).await?;
+        reply.as_object_mut()?.remove("msg_id");
+        let sign = numbers(&reply.to_string(), 10).find(|number| signs.contains(number))?;
+        Some(format!(
+            "One cluster was given {MARK} and killed, and a read of a new one with empty disks returned {sign}."
+        ))
+    }
+
+    /// A counter moves by the same step from cluster to cluster. Random numbers don't. Neither do the system's clock and
+    /// the ids of processes, if one step takes much longer than the others, and has nodes that are never asked.
+    async fn counted_ids(&self) -> Option<String> {
+        let (started, mut ids) = (real_time(), vec![]);
+        for cluster in 1..=12 {
+            if cluster == 4 {
+                std::thread::sleep(real_time() - started + Duration::from_millis(2));
+                let unasked = self.start_cluster()?;
+                yield_now().await;
+                unasked.stop();
+            }
+            ids.push(self.ask_new_cluster(json!({"type": "generate"})).await?["id"].to_string());
+            if cluster > 1 && !has_even_steps(&ids) {
+                return None;
+            }
+        }
+        let [first, second, third] = [0, 1, 2].map(|cluster| cut(&ids[cluster], ID));
+        Some(format!(
+            "The first ids of three new clusters with empty disks were {first}, {second} and {third}."
+        ))
+    }
+
+    fn start_cluster(&self) -> Option<Tasks> {
+        Tasks::start(&self.program, &self.settings.nodes, 0, &self.watchdog, None, None).ok()
+    }
+
+    /// Starts a cluster, sends its first node a request, and kills it. Gives the reply, unless that is an error.
+    async fn ask_new_cluster(&self, request: Json) -> Option<Json> {
+        let RunSettings { nodes, workload, topology, .. } = &self.settings;
+        let tasks = self.start_cluster()?;
+        let mut cluster = TrialCluster { examination: self, tasks, services: Services::new(0) };
+        for node in 0..nodes.count() {
+            cluster.request(node, 1, init(nodes, node));
+            if workload.has_topology() {
+                cluster.request(node, 2, topology.message(nodes));
+            }
+        }
+        cluster.run().await;
+        cluster.request(0, 3, request);
+        let reply = cluster.run().await;
+        for node in 0..nodes.count() {
+            cluster.tasks.kill(node);
+        }
+        reply.filter(|reply| reply["type"] != "error")
+    }
+}
+
+/// Nodes and services on a perfect network, with one client.
+struct TrialCluster<'a> {
+    examination: &'a StateLeakProbe,
+    tasks: Tasks,
+    services: Services,
+}
+
+impl TrialCluster<'_> {
+    fn request(&mut self, node: usize, msg_id: u64, mut body: Json) {
+        body["msg_id"] = msg_id.into();
+        self.deliver(Endpoint::Client(0), node, to_raw_value(&body).expect("a value is JSON"));
+    }
+
+    /// Carries messages for as long as a client waits. Gives the last one for the client.
+    async fn run(&mut self) -> Option<Json> {
+        const MAX_MESSAGES: usize = 100_000;
+        let StateLeakProbe { settings, watchdog, .. } = self.examination;
+        let (end, mut reply) = (Instant::now() + settings.workload.timeout(Duration::ZERO), None);
+        for _ in 0..MAX_MESSAGES {
+            watchdog.tick();
+            let Ok(NodeEvent::Message { node, message }) = timeout_at(end, self.tasks.next()).await
+            else {
+                break;
+            };
+            match settings.nodes.endpoint(&message.dest) {
+                Some(Endpoint::Node(dest)) => {
+                    self.deliver(Endpoint::Node(node), dest, message.body)
+                }
+                Some(Endpoint::Client(_)) => reply = serde_json::from_str(message.body.get()).ok(),
+                Some(Endpoint::Service(service)) => {
+                    if let Some(body) = self.services.answer(service, &message.src, &message.body) {
+                        self.deliver(Endpoint::Service(service), node, body);
+                    }
+                }
+                None => {}
+            }
+        }
+        reply
+    }
+
+    fn deliver(&mut self, src: Endpoint, node: usize, body: Box<RawValue>) {
+        let (dest, now, disposition) = (Endpoint::Node(node), Instant::now(), Disposition::Carried);
+        // A node that does not read gives no evidence.
+        let _ = self
+            .tasks
+            .deliver(node, Envelope { id: 0, src, dest, body, sent: now, due: now, disposition });
+    }
+}
+
+/// A request that hands a cluster the [`MARK`], and one that gets it back.
+fn write_and_read(workload: WorkloadKind) -> Option<[Json; 2]> {
+    let (read, log) = (json!({"type": "read"}), KEY.to_string());
+    let txn = |f: &str, value: Option<u64>| json!({"type": "txn", "txn": [[f, KEY, value]]});
+    Some(match workload {
+        WorkloadKind::Broadcast => [json!({"type": "broadcast", "message": MARK}), read],
+        WorkloadKind::GSet => [json!({"type": "add", "element": MARK}), read],
+        WorkloadKind::GCounter | WorkloadKind::PnCounter => {
+            [json!({"type": "add", "delta": MARK}), read]
+        }
+        WorkloadKind::Kafka => [
+            json!({"type": "send", "key": log, "msg": MARK}),
+            json!({"type": "poll", "offsets": {log: 0}}),
+        ],
+        WorkloadKind::LinKv => [
+            json!({"type": "write", "key": KEY, "value": MARK}),
+            json!({"type": "read", "key": KEY}),
+        ],
+        WorkloadKind::TxnRwRegister => [txn("w", Some(MARK)), txn("r", None)],
+        WorkloadKind::TxnListAppend => [txn("append", Some(MARK)), txn("r", None)],
+        _ => return None,
+    })
+}
+
+/// Whether some number in the ids, decimal or hexadecimal, moves by the same step from each to the next.
+fn has_even_steps(ids: &[String]) -> bool {
+    let is_counter = |radix, index| {
+        let number = |id| numbers(id, radix).nth(index);
+        let mut steps =
+            ids.windows(2).map(|pair| Some(number(&pair[1])?.wrapping_sub(number(&pair[0])?)));
+        steps
+            .next()
+            .flatten()
+            .is_some_and(|first| first != 0 && steps.all(|step| step == Some(first)))
+    };
+    [10, 16]
+        .into_iter()
+        .any(|radix| (0..numbers(&ids[0], radix).count()).any(|index| is_counter(radix, index)))
+}
+
+/// The numbers in a text; of a longer one, its last 64 bits.
+fn numbers(text: &str, radix: u32) -> impl Iterator<Item = u64> {
+    let digits = text.split(move |letter: char| !letter.is_digit(radix));
+    digits.filter_map(move |digits| Some(u128::from_str_radix(digits, radix).ok()? as u64))
+}

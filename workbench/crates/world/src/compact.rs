@@ -1,0 +1,86 @@
+//! Sorting, and collecting into sorted maps, with little to compile.
+//!
+//! The standard library's sort is large, and is compiled again wherever it is called, also by `collect` for a
+//! `BTreeMap`. It is the faster one, so the largest sorts, such as that of all ids, still use it.
+
+use std::cmp::Ordering;
+use std::mem::replace;
+
+/// Stable sorts, as `sort`, `sort_by` and `sort_by_key` are.
+pub trait SortCompact<T> {
+    /// Sorts with that comparison.
+    fn sort_compact_by(&mut self, compare: impl Fn(&T, &T) -> Ordering);
+
+    /// Sorts by that key.
+    fn sort_compact_by_key<K: Ord>(&mut self, key: impl Fn(&T) -> K) {
+        self.sort_compact_by(|one, other| key(one).cmp(&key(other)));
+    }
+
+    /// Sorts.
+    fn sort_compact(&mut self)
+    where
+        T: Ord,
+    {
+        self.sort_compact_by(T::cmp);
+    }
+}
+
+impl<T> SortCompact<T> for [T] {
+    fn sort_compact_by(&mut self, compare: impl Fn(&T, &T) -> Ordering) {
+        for (one, other) in swaps(self.len(), &|one, other| compare(&self[one], &self[other])) {
+            self.swap(one, other);
+        }
+    }
+}
+
+/// The swaps that sort so many items, which `compare` knows by their indices.
+fn swaps(count: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<(usize, usize)> {
+    // For each index, where the item that belongs there is now.
+    let mut sources: Vec<usize> = (0..count).collect();
+    sources.sort_by(|&one, &other| compare(one, other));
+    let mut swaps = vec![];
+    for start in 0..count {
+        // The item from `start` is passed along its cycle, until it is where it belongs.
+        let mut index = start;
+        while sources[index] != start && sources[index] != index {
+            let source = replace(&mut sources[index], index);
+            swaps.push((index, source));
+            index = source;
+        }
+        sources[index] = index;
+    }
+    swaps
+}
+
+/// `collect` for sorted maps and sets.
+pub trait CollectCompact: Iterator + Sized {
+    /// Inserts the items one by one.
+    fn collect_compact<C: Default + Extend<Self::Item>>(self) -> C {
+        let mut collection = C::default();
+        collection.extend(self);
+        collection
+    }
+}
+
+impl<I: Iterator> CollectCompact for I {}
+
+#[cfg(test)]
+mod tests {
+    use rand::RngExt;
+
+    use super::*;
+    use crate::random;
+
+    #[test]
+    fn the_order_is_that_of_the_standard_library_also_among_equals() {
+        let mut rng = random::generator(1, "order");
+        for count in 0..200 {
+            let mut ours: Vec<(u8, usize)> =
+                (0..count).map(|index| (rng.random_range(0..20), index)).collect();
+            let mut theirs = ours.clone();
+            ours.sort_compact_by_key(|(key, _)| *key);
+            theirs.sort_by_key(|(key, _)| *key);
+            assert_eq!(ours, theirs);
+        }
+    }
+}

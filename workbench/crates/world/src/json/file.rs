@@ -1,0 +1,299 @@
+//! JSON files as people save them: with a byte-order mark, with the line ends of Windows, or formatted by an
+//! editor. Whatever is damaged or cut short is refused, with its line.
+
+use std::borrow::Cow;
+use std::fmt;
+use std::io::{self, BufRead, Read};
+
+use serde::de::{DeserializeOwned, Deserializer, Error as _, SeqAccess, Visitor};
+use serde_json::value::RawValue;
+
+use crate::encoding::{BYTE_ORDER_MARK, convert_from, utf_16};
+use crate::json::fields::without_place;
+use crate::text::counted;
+
+/// Reads a file that is one JSON value, and not a large one.
+pub fn read_value<T: DeserializeOwned>(file: impl BufRead) -> io::Result<T> {
+    parse(&read_text(file)?)
+}
+
+/// The text of such a file, for [`parse`].
+pub fn read_text(file: impl BufRead) -> io::Result<String> {
+    let mut bytes = vec![];
+    whole(begin(file)?)?.read_to_end(&mut bytes)?;
+    Ok(utf_8(&bytes, 0)?.to_owned())
+}
+
+/// Parses the text of a file.
+pub fn parse<T: DeserializeOwned>(text: &str) -> io::Result<T> {
+    serde_json::from_str(text).map_err(|error| refusal(&error, text, 0))
+}
+
+/// Reads a file that is a list, and hands on the text of one item at a time. `take` says what is wrong with one
+/// that it refuses.
+pub fn read_list(
+    file: impl BufRead,
+    mut take: impl FnMut(&str) -> Result<(), String>,
+) -> io::Result<()> {
+    let mut file = whole(begin(file)?)?;
+    let (mut text, mut lines) = (vec![], 0);
+    // The workbench writes an item a line. That is read quickly, and without the rest of the file, which may be large.
+    while file.read_until(b'\n', &mut text)? > 0
+        && let Some(item) = utf_8(&text, lines)?.strip_prefix('[')
+        && let Some(item) = item.strip_suffix(",\n")
+        && take(&compact(item)).is_ok()
+    {
+        lines += 1;
+        text.truncate(1);
+    }
+    file.read_to_end(&mut text)?;
+    let text = utf_8(&text, lines)?;
+    let mut refused = None;
+    let mut json = serde_json::Deserializer::from_str(text);
+    let list = json.deserialize_seq(Items(|item: &str| {
+        take(&compact(item)).map_err(|what| {
+            let line = lines + lines_before(text, item) + 1;
+            refused = Some(invalid(format!("line {line}: {what}")));
+        })
+    }));
+    match refused {
+        Some(refusal) => Err(refusal),
+        None => list.and_then(|()| json.end()).map_err(|error| refusal(&error, text, lines)),
+    }
+}
+
+/// Reads a file with a JSON value on each line, and hands on the text of one at a time. Lines may be empty, and a
+/// value may go over several of them, as `jq` writes it.
+pub fn read_lines(
+    file: impl BufRead,
+    mut take: impl FnMut(&str) -> serde_json::Result<()>,
+) -> io::Result<()> {
+    let mut file = begin(file)?;
+    let (mut text, mut lines) = (vec![], 0);
+    let mut take_line = |line: &str| match line.as_bytes().trim_ascii_start() {
+        [] => true,
+        [b'{', ..] => take(&compact(line)).is_ok(),
+        _ => false,
+    };
+    while file.read_until(b'\n', &mut text)? > 0 && take_line(utf_8(&text, lines)?) {
+        lines += 1;
+        text.clear();
+    }
+    // From here on, there is nothing, or values that go over several lines, or a mistake.
+    file.read_to_end(&mut text)?;
+    let text = utf_8(&text, lines)?;
+    for value in serde_json::Deserializer::from_str(text).into_iter::<&RawValue>() {
+        let value = value.map_err(|error| refusal(&error, text, lines))?.get();
+        let taken = match value.starts_with('{') {
+            true => take(&compact(value)).map_err(|error| without_place(&error)),
+            false => Err("expected an object in braces".to_owned()),
+        };
+        taken.map_err(|what| {
+            invalid(format!("line {}: {what}", lines + lines_before(text, value) + 1))
+        })?;
+    }
+    Ok(())
+}
+
+/// How many lines of `text` end before `part`, which is a part of it.
+fn lines_before(text: &str, part: &str) -> usize {
+    let start = part.as_ptr() as usize - text.as_ptr() as usize;
+    text[..start].matches('\n').count()
+}
+
+/// The text of an object as the workbench writes it, if an editor has put white space between its fields. What is
+/// inside a field that the workbench wrote stays as a node sent it.
+fn compact(object: &str) -> Cow<'_, str> {
+    let is_space = |character: char| character.is_ascii_whitespace();
+    let spaced =
+        |(name, value): (&str, &str)| name.contains(is_space) || value.starts_with(is_space);
+    if !object.split_once(':').is_some_and(spaced) {
+        return Cow::Borrowed(object);
+    }
+    let (mut in_string, mut is_escaped) = (false, false);
+    let is_kept = |character: &char| {
+        if *character == '"' && !is_escaped {
+            in_string = !in_string;
+        }
+        is_escaped = *character == '\\' && !is_escaped;
+        in_string || !is_space(*character)
+    };
+    Cow::Owned(object.chars().filter(is_kept).collect())
+}
+
+/// Fails if a file has fewer of something than there were, because lines at its end are missing.
+pub fn expect(count: u64, found: u64, noun: &str) -> io::Result<()> {
+    if found >= count {
+        return Ok(());
+    }
+    let all = counted(count, noun);
+    Err(invalid(format!("it has only {found} of {all}, and the rest is missing{LOST}")))
+}
+
+/// The file without its byte-order mark, if it has one.
+fn begin(mut file: impl BufRead) -> io::Result<impl BufRead> {
+    let start = file.fill_buf()?;
+    if start.starts_with(&[0, 0]) {
+        return Err(invalid("it is filled with zeros, as after a power failure".into()));
+    }
+    if let Some(what) = utf_16(start) {
+        return Err(invalid(format!("it {what}")));
+    }
+    if start.starts_with(BYTE_ORDER_MARK.as_bytes()) {
+        file.consume(BYTE_ORDER_MARK.len());
+    }
+    Ok(file)
+}
+
+/// The file, unless it is empty.
+fn whole(mut file: impl BufRead) -> io::Result<impl BufRead> {
+    match file.fill_buf()? {
+        [] => Err(invalid(format!("it is empty{LOST}"))),
+        _ => Ok(file),
+    }
+}
+
+/// What may have happened to a file that has no end.
+const LOST: &str = ", as after an interrupted copy or on a full disk";
+
+/// The text of what comes after as many `lines` of a file.
+fn utf_8(bytes: &[u8], lines: usize) -> io::Result<&str> {
+    str::from_utf8(bytes).map_err(|error| {
+        let valid = &bytes[..error.valid_up_to()];
+        let line = lines + valid.iter().filter(|&&byte| byte == b'\n').count() + 1;
+        invalid(format!("line {line} is not in UTF-8: {}", convert_from("CP1252")))
+    })
+}
+
+/// Why a file cannot be read of which serde says `error` in a `text` that comes after as many `lines`.
+fn refusal(error: &serde_json::Error, text: &str, lines: usize) -> io::Error {
+    let mut what = without_place(error);
+    if error.is_eof() {
+        return invalid(format!("{what}, and the rest is missing{LOST}"));
+    }
+    // Where a line ends, serde is at the beginning of the next.
+    let line = error.line().saturating_sub(usize::from(error.column() == 0)).max(1);
+    let rest = text.lines().nth(line - 1).and_then(|text| text.get(error.column().max(1) - 1..));
+    if rest.is_some_and(|rest| rest.starts_with(['/', '#'])) {
+        what = "there are no comments in JSON".to_owned();
+    }
+    invalid(format!("line {}: {what}", lines + line))
+}
+
+fn invalid(what: String) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, what)
+}
+
+/// Hands on the text of the items of a list, until one is refused.
+struct Items<F>(F);
+
+impl<'de, F: FnMut(&str) -> Result<(), ()>> Visitor<'de> for Items<F> {
+    type Value = ();
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a list")
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(mut self, mut items: A) -> Result<(), A::Error> {
+        while let Some(item) = items.next_element::<&RawValue>()? {
+            (self.0)(item.get()).map_err(|()| A::Error::custom("refused"))?;
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn list(text: &str) -> Result<Vec<String>, String> {
+        let mut items = vec![];
+        let take = |item: &str| {
+            let is_right = item.starts_with(r#"{"a":"#);
+            is_right.then(|| items.push(item.to_owned())).ok_or_else(|| "not an a".to_owned())
+        };
+        read_list(text.as_bytes(), take).map_err(|error| error.to_string()).map(|()| items)
+    }
+
+    fn lines(text: &str) -> Result<Vec<String>, String> {
+        let mut values = vec![];
+        let take = |value: &str| {
+            let parsed: std::collections::BTreeMap<String, Box<RawValue>> =
+                serde_json::from_str(value)?;
+            values.push((parsed.len(), value.trim_end().to_owned()));
+            Ok(())
+        };
+        let read = read_lines(text.as_bytes(), take).map_err(|error| error.to_string());
+        read.map(|()| values.into_iter().map(|(_, text)| text).collect())
+    }
+
+    #[test]
+    fn items_are_the_same_however_a_list_is_written() {
+        let first = r#"{"a":[1.0, 2],"b":"x: \" y"}"#;
+        let (second, third) = (r#"{"a":2}"#, r#"{"a":3}"#);
+        for text in [
+            format!("[{first},\n{second},\n{third}]\n"),
+            format!("[{first},{second},{third}]"),
+            // An editor has put the bracket on a line of its own, and the comma before it does no harm.
+            format!("[{first},\n{second},\n{third},\n]\n"),
+            format!("\u{feff}\r\n[\r\n{first},\r\n{second}\r\n,{third}\r\n]\r\n\r\n"),
+            format!("[{first},\n{{\n  \"a\": 2\n}},\n{{ \"a\" : 3 }}]"),
+        ] {
+            assert_eq!(list(&text).unwrap(), [first, second, third], "{text}");
+        }
+        assert_eq!(list("[]\n").unwrap(), [""; 0]);
+        let compacted = list("[{\n\"a\": [1.0, 2], \"b\": \"x: \\\" y\" }]").unwrap();
+        assert_eq!(compacted, [r#"{"a":[1.0,2],"b":"x: \" y"}"#]);
+    }
+
+    #[test]
+    fn what_is_wrong_with_a_list_is_said_with_its_line() {
+        for (text, what) in [
+            ("", "it is empty, as after"),
+            (
+                "[{\"a\":1},\n{\"a\":2}",
+                "it ends in the middle of an array, and the rest is missing",
+            ),
+            ("[{\"a\":1},\n{\"a\":2},\n", "it ends in the middle of a"),
+            ("[{\"a\":1},\n{\"a\":2},\n{\"c\":3}]", "line 3: not an a"),
+            ("[\n{\"a\":1},\n\n{\n\"c\":3},\n{\"a\":1}]", "line 4: not an a"),
+            ("[{\"a\":1},\n{\"a\":2},]", "line 2: trailing comma"),
+            ("[{\"a\":1},\n{\"a\":2}\n{\"a\":3}]", "line 3: expected `,` or `]`"),
+            ("[{\"a\":1}]\n]", "line 2: trailing characters"),
+            ("\0\0\0", "it is filled with zeros"),
+        ] {
+            let said = list(text).unwrap_err();
+            assert!(said.starts_with(what), "{text}: {said}");
+        }
+    }
+
+    #[test]
+    fn a_value_may_go_over_several_lines_and_lines_may_be_empty() {
+        let expected = [r#"{"a":1}"#, r#"{"b":[2]}"#];
+        for text in [
+            "{\"a\":1}\n{\"b\":[2]}\n",
+            "\u{feff}{\"a\":1}\r\n\r\n{\"b\":[2]}",
+            "\n{\"a\":1}\n{\n  \"b\": [\n    2\n  ]\n}\n\n",
+            "{ \"a\": 1 }\n \n{\"b\":[2]}\n \n",
+        ] {
+            assert_eq!(lines(text).unwrap(), expected, "{text}");
+        }
+        assert_eq!(lines("").unwrap(), [""; 0]);
+    }
+
+    #[test]
+    fn what_is_wrong_with_a_line_is_said_with_its_number() {
+        for (text, what) in [
+            ("{\"a\":1}\n{\"a\"", "it ends in the middle of an object, and the rest is missing"),
+            ("{\"a\":1}\n\n{\"a\":one}\n{}", "line 3: expected a value"),
+            ("{\"a\":1}\n{\"a\":\n{}\n", "it ends in the middle of an object"),
+            ("{\"a\":1}\n{\"a\n{}\n", "line 2: control character"),
+            ("{\"a\":1}\n7\n", "line 2: expected an object in braces"),
+        ] {
+            let said = lines(text).unwrap_err();
+            assert!(said.starts_with(what), "{text}: {said}");
+        }
+        let latin_1 = read_lines(&b"{}\n{\"a\":\"\xf6\"}"[..], |_| Ok(())).unwrap_err().to_string();
+        assert!(latin_1.starts_with("line 2 is not in UTF-8: "), "{latin_1}");
+    }
+}

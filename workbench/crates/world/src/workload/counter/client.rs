@@ -1,0 +1,149 @@
+//! What clients add and read, and what a reply must look like.
+
+use std::ops::RangeInclusive;
+
+use rand::RngExt;
+use rand::rngs::StdRng;
+use serde_json::{Value as Json, json};
+
+use crate::json::fields::Fields;
+use crate::record::history::{Failure, Kind, Value};
+use crate::time::Time;
+use crate::workload::client::{fields, read_as};
+use crate::workload::session::{FinalRead, without_value};
+use crate::workload::{Client, Exchange, FinalOperations, MalformedReply, Request, Session};
+
+/// A counter, and what clients add to it.
+#[derive(Debug, Clone)]
+pub struct Counter {
+    pub(super) name: &'static str,
+    /// One delta is drawn as often as another.
+    deltas: RangeInclusive<i64>,
+    /// How many operations are adds; the others are reads.
+    adds: (u32, u32),
+}
+
+impl Counter {
+    /// The counter that only grows: Maelstrom draws the operations of the other one, and leaves out
+    /// the adds of less than nothing.
+    pub const GROW_ONLY: Counter = Counter { name: "g-counter", deltas: 0..=4, adds: (1, 3) };
+
+    /// The counter that goes up and down.
+    pub const POSITIVE_NEGATIVE: Counter =
+        Counter { name: "pn-counter", deltas: -5..=4, adds: (1, 2) };
+}
+
+/// The most that a scenario may add at once: the sum stays far from the ends of 64 bits.
+const MAX_DELTA: i64 = 1_000_000_000;
+
+fn add(delta: i64) -> Request {
+    Request { f: "add", value: Some(json!(delta)) }
+}
+
+impl Session for Counter {
+    fn next(&mut self, _at: Time, rng: &mut StdRng) -> Request {
+        let (adds, of) = self.adds;
+        if !rng.random_ratio(adds, of) {
+            return Request::READ;
+        }
+        add(rng.random_range(self.deltas.clone()))
+    }
+
+    fn request(&mut self, f: &str, value: Option<&Json>) -> Result<Request, String> {
+        if f == "read" {
+            return without_value(f, value).map(|()| Request::READ);
+        }
+        let least = if *self.deltas.start() < 0 { -MAX_DELTA } else { 0 };
+        let delta =
+            value.and_then(Json::as_i64).filter(|delta| (least..=MAX_DELTA).contains(delta));
+        let delta = delta.ok_or_else(|| {
+            format!("add takes a value: a whole number from {least} to {MAX_DELTA}")
+        })?;
+        Ok(add(delta))
+    }
+
+    /// Adds of 1 are the easiest to follow.
+    fn smaller(&self, request: &Request) -> Vec<Json> {
+        match request.value.as_ref().and_then(Json::as_i64) {
+            Some(delta) if delta.abs() > 1 => vec![json!(delta.signum())],
+            _ => vec![],
+        }
+    }
+
+    fn client(&self) -> Box<dyn Client> {
+        Box::new(CounterClient)
+    }
+
+    fn final_operations(&self) -> Option<Box<dyn FinalOperations>> {
+        Some(Box::new(FinalRead))
+    }
+}
+
+struct CounterClient;
+
+impl Exchange for CounterClient {
+    fn body(&self, request: &Request) -> Json {
+        match &request.value {
+            Some(delta) => json!({"type": "add", "delta": delta}),
+            None => json!({"type": "read"}),
+        }
+    }
+
+    fn accept(&self, f: &str, reply: Fields) -> Result<Value, MalformedReply> {
+        if f == "add" {
+            return fields(reply, "add_ok", []).map(|[]| Value::None);
+        }
+        let [value] = fields(reply, "read_ok", ["value"])?;
+        let number: i64 = read_as(value, "\"value\" should be a whole number of 64 bits")?;
+        Ok(Value::Json(json!(number)))
+    }
+
+    /// Maelstrom treats all errors of this workload alike: the operation may have happened or not.
+    fn after_failure(&self, _f: &str, _failure: &Failure) -> Kind {
+        Kind::Info
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::workload::WorkloadKind::{GCounter, GSet, PnCounter};
+    use crate::workload::client;
+
+    #[test]
+    fn whatever_is_no_fitting_reply_leaves_an_operation_in_doubt() {
+        let ending =
+            |workload, f, reply: &str| client::ending(workload, &Request { f, value: None }, reply);
+        let number = "info \"value\" should be a whole number of 64 bits and is";
+        for (f, reply, expected) in [
+            (
+                "read",
+                r#"{"type":"read_ok","value":-9223372036854775808}"#,
+                "ok -9223372036854775808",
+            ),
+            (
+                "read",
+                r#"{"type":"read_ok","value":1180591620717411303424}"#,
+                &format!("{number} 1180591620717411303424"),
+            ),
+            ("read", r#"{"type":"read_ok","value":5.0}"#, &format!("{number} 5.0")),
+            ("read", r#"{"type":"read_ok","value":"5"}"#, &format!("{number} \"5\"")),
+            ("read", r#"{"type":"read_ok","value":null}"#, &format!("{number} null")),
+            ("read", r#"{"type":"read_ok"}"#, "info the field \"value\" is missing from read_ok"),
+            ("add", r#"{"type":"add_ok"}"#, "ok"),
+            ("add", r#"{"type":"add_ok","value":1}"#, "info add_ok has no field \"value\""),
+            ("add", r#"{"type":"error","code":11,"text":"later"}"#, "info error 11: later"),
+            ("read", r#"{"type":"error","code":14,"text":"no"}"#, "info error 14: no"),
+        ] {
+            assert_eq!(ending(GCounter, f, reply), expected);
+        }
+        let list = "info \"value\" should be an array and is 7";
+        assert_eq!(ending(GSet, "read", r#"{"type":"read_ok","value":7}"#), list);
+        let null = ending(GSet, "read", r#"{"type":"read_ok","value":null}"#);
+        assert_eq!(null, "ok []", "null is the empty set");
+        for workload in [GCounter, PnCounter, GSet] {
+            let refused = ending(workload, "read", r#"{"type":"error","code":11,"text":"no"}"#);
+            assert_eq!(refused, "info error 11: no");
+        }
+    }
+}

@@ -1,0 +1,134 @@
+//! Why a sum is wrong, in sentences.
+
+use super::WrongRead;
+use super::clue::Clue;
+use crate::json::value::JsonValue;
+use crate::record::journal::Fate;
+use crate::record::partitions::PartitionRecord;
+use crate::text::{ID, cut, joined};
+use crate::time::Time;
+use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
+
+impl Reason for WrongRead {
+    fn noun(&self) -> &'static str {
+        "wrong sum"
+    }
+
+    fn to_json(&self) -> JsonValue {
+        JsonValue::of(self)
+    }
+
+    fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
+        let WrongRead { nodes, value, acceptable, off_by, between, clues, more_clues } = self;
+        let readers = joined(nodes.iter().map(|(node, _)| node), "and");
+        let heading = format!("Why {readers} returned {value} in the end, not {acceptable}");
+        let mut paragraph = Paragraph::new(heading, self.moment());
+        let off = match (off_by.abs(), *off_by < 0) {
+            (off, true) if *between => format!("{off} less than the nearest of these"),
+            (off, false) if *between => format!("{off} more than the nearest of these"),
+            (off, true) => format!("{off} too low"),
+            (off, false) => format!("{off} too high"),
+        };
+        paragraph.line(match nodes.as_slice() {
+            [(_, at)] => format!("its final read, answered at {at}, is {off}"),
+            _ => format!("their final reads are {off}"),
+        });
+        clues.iter().for_each(|clue| paragraph.line(clue.in_words(&readers)));
+        if *more_clues > 0 {
+            paragraph.line(format!("and {more_clues} more like these"));
+        }
+        if clues.is_empty() {
+            paragraph.line("the messages do not tell why".to_owned());
+        }
+        paragraph
+    }
+
+    fn focus(&self) -> Focus {
+        let readers = joined(self.nodes.iter().map(|(node, _)| node), "and");
+        let words = format!("what {readers} returned in the end");
+        Focus {
+            words,
+            messages: FocusMessages::Replies(JsonValue::of(&self.value), self.nodes.clone()),
+        }
+    }
+}
+
+impl WrongRead {
+    /// The moment to look at first: that of the first clue.
+    fn moment(&self) -> Time {
+        let read = self.nodes.first().map_or(Time::ZERO, |(_, at)| *at);
+        self.clues.first().and_then(Clue::at).unwrap_or(read)
+    }
+}
+
+impl Clue {
+    /// What happened, as a line about the final read of `reader`.
+    pub fn in_words(&self, reader: &str) -> String {
+        match self {
+            Clue::Altered { service, read, at, returned } => {
+                format!("{reader} had read {read} from {service} by {at}, and returned {returned}")
+            }
+            Clue::Disregarded { asked, told, returned, .. } => format!(
+                "clients had {reader} add {asked}, and other nodes told it of {told}: it returned {returned}"
+            ),
+            Clue::Overwritten { node, service, read, read_at, wrote, at, value, by, by_at } => {
+                format!(
+                    "{node} read {read} from {service} at {read_at} and wrote {wrote} at {at}, over the \
+                     {value} that {by} had written at {by_at}: {:+} was lost",
+                    self.lacking()
+                )
+            }
+            Clue::Unstored { node, service, delta, at, refused: Some(refused), .. } => format!(
+                "{node} acknowledged an add of {delta} at {at}, though {service} had refused its cas at \
+                 {refused}"
+            ),
+            Clue::Unstored { node, service, delta, asked, at, refused: None } => format!(
+                "{node} acknowledged an add of {delta} at {at}, and had changed nothing at {service} since it \
+                 was asked at {asked}"
+            ),
+            Clue::Miscounted { node, to, asked, added, .. } => {
+                format!("clients had {node} add {asked} in all, and it added {added} at {to}")
+            }
+            Clue::Dropped { node, delta, sent, fate } => {
+                let fate = match fate {
+                    Fate::Dropped { at, .. } => format!("a partition dropped that at {at}"),
+                    Fate::Lost { at } => format!("the network lost that at {at}"),
+                    Fate::Missed { at } => format!("{reader} was down when that arrived at {at}"),
+                    _ => "that was still under way when the run ended".to_owned(),
+                };
+                format!("{node} told {reader} of an add of {delta} at {sent}, and {fate}")
+            }
+            Clue::Untold { node, to, delta, at } => {
+                format!("{node} acknowledged an add of {delta} at {at}, which never reached {to}")
+            }
+            Clue::ToldTwice { node, to, delta, at, first } => format!(
+                "{node} added {delta} to {to} at {first}, and again at {at}: once more than clients had \
+                 asked"
+            ),
+            Clue::Stale { service, key, value, at, wrote, newest, since } => {
+                let (key, did) = (cut(key, ID), if *wrote { "wrote to" } else { "read of" });
+                let from = if *wrote { "at" } else { "from" };
+                format!(
+                    "the last that {reader} {did} {key} {from} {service}, at {at}, was {value}; since \
+                     {since}, it held {newest}"
+                )
+            }
+            Clue::LeftOut { service, key, value, since } => {
+                let key = cut(key, ID);
+                format!(
+                    "{reader} never asked {service} for {key}, which held {value} since {since}"
+                )
+            }
+            Clue::WentBack { value, at } => {
+                format!("{reader} had returned {value} at {at}, and nothing was taken away since")
+            }
+            Clue::CutOff { node, last, sum, at } => {
+                let sent = match last {
+                    Some(last) => format!("nothing that {node} sent after {last} reached {reader}"),
+                    None => format!("nothing that {node} sent ever reached {reader}"),
+                };
+                format!("{sent}, and {node} acknowledged adds of {sum} in all from {at} on")
+            }
+        }
+    }
+}

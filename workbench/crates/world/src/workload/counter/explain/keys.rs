@@ -1,0 +1,307 @@
+//! The keys of services that nodes count with: what they held, who changed them, and what each node knew of them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::iter;
+
+use super::adds::{Add, Adds};
+use super::clue::Clue;
+use super::ledger::{self, Account};
+use crate::compact::CollectCompact;
+use crate::json::value::JsonValue;
+use crate::time::Time;
+use crate::workload::service_requests::{Done, ServiceKey, ServiceRequest};
+
+/// What became of the keys of all services.
+#[derive(Default)]
+pub struct Keys {
+    keys: BTreeMap<ServiceKey, CountedKey>,
+    /// By node, what it knew of each key.
+    known: BTreeMap<String, BTreeMap<ServiceKey, Vec<KnownNumber>>>,
+    /// The keys that each node asked for, whatever came of it.
+    asked: BTreeSet<(String, ServiceKey)>,
+    /// What each node changed, in order.
+    changes: BTreeMap<String, Vec<KeyChange>>,
+    /// When a service refused to change a key for a node.
+    refusals: BTreeMap<String, Vec<(String, Time)>>,
+}
+
+/// What a key held from some moment on.
+#[derive(Debug, Clone)]
+struct HeldNumber {
+    /// The number; none if it was none, or if the messages do not tell.
+    value: Option<i64>,
+    by: String,
+    since: Time,
+}
+
+#[derive(Default)]
+struct CountedKey {
+    held: Vec<HeldNumber>,
+    /// All that was ever written.
+    past: BTreeSet<i64>,
+}
+
+/// What a node knew of a key.
+#[derive(Debug, Clone, Copy)]
+struct KnownNumber {
+    /// The number, if it was one.
+    value: Option<i64>,
+    asked: Time,
+    at: Time,
+    told: Time,
+    /// Whether the node had written it.
+    wrote: bool,
+}
+
+struct KeyChange {
+    key: ServiceKey,
+    sent: Time,
+    at: Time,
+    wrote: Option<i64>,
+    /// What was there before; none if the key did not exist.
+    before: Option<HeldNumber>,
+    /// Whether the service had not compared.
+    is_blind: bool,
+}
+
+/// What a node knew of some keys when it answered.
+pub struct ReaderView<'a> {
+    keys: Vec<(&'a ServiceKey, KnownNumber, i64)>,
+    answered: Time,
+}
+
+impl Keys {
+    /// Follows what services did, in this order.
+    pub fn follow(requests: Vec<ServiceRequest>) -> Keys {
+        let mut keys = Keys::default();
+        for ServiceRequest { node, key, sent, at, told, done, value } in requests {
+            if done != Done::Wrote {
+                keys.asked.insert((node.clone(), key.clone()));
+            }
+            // A key that does not exist counts as zero.
+            let value = value.as_ref().map_or(Some(0), JsonValue::parse);
+            let wrote = matches!(done, Done::Wrote | Done::Swapped);
+            if let Some(told) = told.filter(|_| wrote || done == Done::Read) {
+                let of_node = keys.known.entry(node.clone()).or_default();
+                let known = KnownNumber { value, asked: sent, at, told, wrote };
+                of_node.entry(key.clone()).or_default().push(known);
+            }
+            if done == Done::Refused {
+                keys.refusals.entry(node).or_default().push((key.0, at));
+            } else if wrote {
+                let is_blind = done == Done::Wrote;
+                let before = keys
+                    .keys
+                    .entry(key.clone())
+                    .or_default()
+                    .write(&key.0, &node, at, value, is_blind);
+                let change = KeyChange { key, sent, at, wrote: value, before, is_blind };
+                keys.changes.entry(node).or_default().push(change);
+            }
+        }
+        keys
+    }
+
+    /// What `reader` knew when it answered a read: what it had read since it was `asked` or, if it read nothing,
+    /// the last that it had read or written of each key. None if there is nothing, or if not all of it are numbers.
+    pub fn view(&self, reader: &str, asked: Time, answered: Time) -> Option<ReaderView<'_>> {
+        let known = self.known.get(reader)?.iter().filter_map(|(key, known)| {
+            let known = known.iter().filter(|known| known.told <= answered);
+            Some((key, *known.max_by_key(|known| known.told)?))
+        });
+        let known: Vec<(&ServiceKey, KnownNumber)> = known.collect();
+        let is_fresh = |known: &KnownNumber| !known.wrote && known.asked >= asked;
+        let any_fresh = known.iter().any(|(_, known)| is_fresh(known));
+        let seen = known.into_iter().filter(|(_, known)| !any_fresh || is_fresh(known));
+        let keys: Option<Vec<_>> =
+            seen.map(|(key, known)| Some((key, known, known.value?))).collect();
+        keys.filter(|keys| !keys.is_empty()).map(|keys| ReaderView { keys, answered })
+    }
+
+    /// The last that was known of each key of a `view`, where that was not the newest.
+    pub fn stale(&self, view: &ReaderView) -> Vec<Clue> {
+        let stale = view.keys.iter().filter_map(|(key, known, value)| {
+            let held = self.keys.get(key)?.at(view.answered)?;
+            let newest = held.value.filter(|newest| newest != value)?;
+            Some(Clue::Stale {
+                service: key.0.clone(),
+                key: key.1.to_string(),
+                value: *value,
+                at: known.at,
+                wrote: known.wrote,
+                newest,
+                since: held.since,
+            })
+        });
+        stale.collect()
+    }
+
+    /// The keys that `reader` never asked for, though it asked for others of that service.
+    pub fn left_out(&self, reader: &str, view: &ReaderView) -> Vec<Clue> {
+        let is_left_out = |key: &ServiceKey| {
+            !self.asked.contains(&(reader.to_owned(), key.clone()))
+                && view.keys.iter().any(|(other, ..)| other.0 == key.0)
+        };
+        let left_out = self.keys.iter().filter(|(key, _)| is_left_out(key));
+        let held = left_out.filter_map(|(key, held)| {
+            let HeldNumber { value, since, .. } = held.at(view.answered)?;
+            let (service, name) = (key.0.clone(), key.1.to_string());
+            let value = value.filter(|value| *value != 0)?;
+            Some(Clue::LeftOut { service, key: name, value, since: *since })
+        });
+        held.collect()
+    }
+
+    /// Why the keys of a `view` do not hold what clients had the nodes add. Gives nothing if the messages do not
+    /// tell.
+    pub fn miscounted(&self, view: &ReaderView, adds: &Adds) -> Vec<Clue> {
+        let keys: BTreeSet<&ServiceKey> = view.keys.iter().map(|(key, ..)| *key).collect_compact();
+        let services: BTreeSet<&str> = keys.iter().map(|key| &*key.0).collect_compact();
+        let Some(service) = services.first().filter(|_| services.len() == 1) else { return vec![] };
+        let names: BTreeSet<&str> =
+            adds.keys().copied().chain(self.changes.keys().map(String::as_str)).collect_compact();
+        let accounts = names.into_iter().map(|node| {
+            let changes = self.changes.get(node).map_or(&[][..], Vec::as_slice);
+            let adds = adds.get(node).map_or(&[][..], Vec::as_slice);
+            // Nobody can tell what a node counts in a key that the reader did not look at.
+            let is_seen =
+                |change: &KeyChange| keys.contains(&change.key) || change.key.0 != *service;
+            let mut added =
+                changes.iter().map(|change| change.difference().filter(|_| is_seen(change)));
+            let added = added.try_fold(0_i64, |sum, change| sum.checked_add(change?));
+            let of_keys = changes.iter().filter(|change| keys.contains(&change.key));
+            // Both are in the order of time, so only a few adds matter to each change.
+            let (mut later, mut open) = (adds.iter().copied().peekable(), vec![]);
+            let overwritten = of_keys.filter_map(|change| {
+                open.extend(iter::from_fn(|| later.next_if(|add| add.asked <= change.at)));
+                open.retain(|add| add.is_open(change.at, change.at));
+                self.overwritten(node, change, &open)
+            });
+            let unstored = self.unstored(node, service, changes, adds);
+            Account { node, adds, added, losses: overwritten.collect(), reasons: vec![unstored] }
+        });
+        ledger::balance(service, accounts.collect())
+    }
+
+    /// What a write of `node` wiped out, if it had read another value than it replaced, and added to that.
+    fn overwritten(&self, node: &str, change: &KeyChange, adds: &[Add]) -> Option<Clue> {
+        let KeyChange { key, sent, at, wrote, before, is_blind: true } = change else {
+            return None;
+        };
+        let (HeldNumber { value, by, since }, wrote) = (before.as_ref()?, (*wrote)?);
+        let value = (*value)?;
+        let open = || adds.iter().filter(|add| add.is_open(*sent, *at));
+        // What adds to the newest value loses nothing, whatever else the node has read.
+        if open().any(|add| value.checked_add(add.delta) == Some(wrote)) {
+            return None;
+        }
+        let (known, first) = (self.known.get(node)?.get(key)?, open().next()?.asked);
+        let known = known[..known.partition_point(|known| known.at <= *sent)].iter().rev();
+        let known = known.take_while(|known| known.at >= first);
+        let mut read = known.filter(|known| !known.wrote && known.told <= *sent);
+        let (read, read_at) = read.find_map(|known| {
+            let read = known.value.filter(|read| *read != value)?;
+            let is_based_on_it =
+                |add: &Add| add.asked <= known.asked && read.checked_add(add.delta) == Some(wrote);
+            open().any(is_based_on_it).then_some((read, known.asked))
+        })?;
+        Some(Clue::Overwritten {
+            node: node.to_owned(),
+            service: key.0.clone(),
+            read,
+            read_at,
+            wrote,
+            at: *at,
+            value,
+            by: by.clone(),
+            by_at: *since,
+        })
+    }
+
+    /// The adds that `node` acknowledged without having changed anything at the service since it was asked.
+    fn unstored(
+        &self,
+        node: &str,
+        service: &str,
+        changes: &[KeyChange],
+        adds: &[Add],
+    ) -> Vec<Clue> {
+        let changes: Vec<Time> =
+            changes.iter().filter(|change| change.key.0 == service).map(|c| c.at).collect();
+        let refusals = self.refusals.get(node).map_or(&[][..], Vec::as_slice);
+        let unstored = adds.iter().filter(|add| add.delta != 0).filter_map(|add| {
+            let (asked, at) = (add.asked, add.acknowledged?);
+            let next = changes.partition_point(|change| *change < asked);
+            if changes.get(next).is_some_and(|change| *change <= at) {
+                return None;
+            }
+            let refused = &refusals[..refusals.partition_point(|(_, refused)| *refused <= at)];
+            let refused = refused.iter().rev().take_while(|(_, refused)| *refused >= asked);
+            let refused = refused.map(|(by, refused)| (by == service).then_some(*refused));
+            Some(Clue::Unstored {
+                node: node.to_owned(),
+                service: service.to_owned(),
+                delta: add.delta,
+                asked,
+                at,
+                refused: refused.flatten().next(),
+            })
+        });
+        unstored.collect()
+    }
+}
+
+impl CountedKey {
+    /// Notes that `node` wrote that, and gives what was there before.
+    fn write(
+        &mut self,
+        service: &str,
+        node: &str,
+        since: Time,
+        wrote: Option<i64>,
+        is_blind: bool,
+    ) -> Option<HeldNumber> {
+        let before = self.held.last().cloned();
+        let is_same = before.as_ref().is_some_and(|held| wrote.is_some() && held.value == wrote);
+        // seq-kv may carry out a write of a past value in the past, where it has no effect.
+        let is_past = wrote.is_some_and(|wrote| !self.past.insert(wrote));
+        let is_in_doubt = is_blind && is_past && !is_same && service == "seq-kv";
+        if !is_same {
+            let value = wrote.filter(|_| !is_in_doubt);
+            self.held.push(HeldNumber { value, by: node.to_owned(), since });
+        }
+        before
+    }
+
+    /// What it held at that time; none if it did not exist.
+    fn at(&self, time: Time) -> Option<&HeldNumber> {
+        self.held[..self.held.partition_point(|held| held.since <= time)].last()
+    }
+}
+
+impl KeyChange {
+    /// By how much it changed the key, if the messages tell.
+    fn difference(&self) -> Option<i64> {
+        let before = self.before.as_ref().map_or(Some(0), |held| held.value);
+        self.wrote?.checked_sub(before?)
+    }
+}
+
+impl ReaderView<'_> {
+    /// What the keys held in all, as the reader knew them.
+    pub fn sum(&self) -> Option<i64> {
+        self.keys.iter().try_fold(0_i64, |sum, (_, _, value)| sum.checked_add(*value))
+    }
+
+    /// That the reader returned something else than it had read, if it had.
+    pub fn altered(&self, returned: i64) -> Option<Clue> {
+        let read = self.sum().filter(|read| *read != returned)?;
+        if self.keys.iter().any(|(_, known, _)| known.wrote) {
+            return None;
+        }
+        let at = self.keys.iter().map(|(_, known, _)| known.told).max()?;
+        let services: BTreeSet<&str> = self.keys.iter().map(|(key, ..)| &*key.0).collect_compact();
+        let [service] = Vec::from_iter(services)[..] else { return None };
+        Some(Clue::Altered { service: service.to_owned(), read, at, returned })
+    }
+}

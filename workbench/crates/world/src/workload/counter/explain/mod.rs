@@ -1,0 +1,174 @@
+//! Which adds a wrong final read lacks, or counts twice, and who did it.
+
+mod adds;
+pub mod clue;
+mod deltas;
+pub(super) mod describe;
+mod keys;
+mod ledger;
+
+use std::io::{self, BufRead};
+
+use serde::{Deserialize, Serialize};
+
+use self::adds::Adds;
+use self::clue::Clue;
+use self::deltas::Deltas;
+use self::keys::Keys;
+use super::check::{CounterResults, WrongSum, whole};
+use crate::compact::SortCompact;
+use crate::names::NodeNames;
+use crate::record::history::{History, Kind};
+use crate::time::Time;
+use crate::workload::explanation::MAX_EXPLAINED;
+use crate::workload::service_requests;
+
+/// How many clues of a kind are given for a read. Any others are only counted.
+const MAX_CLUES: usize = 3;
+
+/// A wrong sum that final reads returned.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct WrongRead {
+    /// The nodes that returned it, for the same reasons, and when each of them did.
+    pub nodes: Vec<(String, Time)>,
+    /// What they returned.
+    pub value: i64,
+    /// What it may have returned, in words.
+    pub acceptable: String,
+    /// By how much it is off from the nearest sum that it may have returned.
+    pub off_by: i128,
+    /// Whether it lies between two sums that it may have returned.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub between: bool,
+    /// What points at the cause.
+    pub clues: Vec<Clue>,
+    /// How many more clues there are.
+    pub more_clues: usize,
+}
+
+/// Explains the wrong reads of `results`, the first of them.
+///
+/// Fails if the journal cannot be read, or is none. It is read only if there are wrong reads.
+pub fn explain(
+    results: &CounterResults,
+    nodes: &NodeNames,
+    history: &History,
+    journal: &mut dyn BufRead,
+) -> io::Result<Vec<WrongRead>> {
+    if results.errors.is_empty() {
+        return Ok(vec![]);
+    }
+    let mut deltas = Deltas::default();
+    let requests =
+        service_requests::read(nodes, journal, &mut |message| deltas.note(message, nodes))?;
+    let trail = Trail { adds: adds::find(history, nodes), keys: Keys::follow(requests), deltas };
+    let mut explained: Vec<WrongRead> = vec![];
+    for wrong in results.errors.iter().take(MAX_EXPLAINED) {
+        let mut clues = trail.clues(wrong, results);
+        let off_by = results.off_by(wrong.value);
+        if clues.is_empty() && trail.only_grows() {
+            clues.extend(went_back(wrong, results, nodes, history));
+            clues.extend(trail.cut_off(wrong, -off_by).filter(|_| clues.is_empty()));
+        }
+        let more_clues = clues.len().saturating_sub(MAX_CLUES);
+        clues.truncate(MAX_CLUES);
+        let (node, value) = (wrong.node.clone(), wrong.value);
+        let same = |other: &&mut WrongRead| other.value == value && other.clues == clues;
+        match explained.iter_mut().find(same) {
+            Some(other) if !clues.is_empty() => other.nodes.push((node, wrong.completion.time)),
+            _ => explained.push(WrongRead {
+                nodes: vec![(node, wrong.completion.time)],
+                value,
+                acceptable: results.acceptable_in_words(),
+                off_by,
+                between: results.is_between(value),
+                clues,
+                more_clues,
+            }),
+        }
+    }
+    for read in &mut explained {
+        read.nodes.sort_compact_by_key(|(node, _)| nodes.place(node));
+    }
+    Ok(explained)
+}
+
+/// The way of what was added, from clients to a read, as far as the messages show it.
+struct Trail<'a> {
+    adds: Adds<'a>,
+    keys: Keys,
+    deltas: Deltas,
+}
+
+impl Trail<'_> {
+    /// Goes back from a wrong read to where the sum went wrong: at the reader, at what it had read, or at what was
+    /// there to read. Only what comes to exactly what the sum is off by is a reason: a node need not count as this
+    /// assumes.
+    fn clues(&self, wrong: &WrongSum, results: &CounterResults) -> Vec<Clue> {
+        let WrongSum { node: reader, invocation, completion, value } = wrong;
+        let accounts = |clues: &Vec<Clue>| results.is_accounted_for(*value, clues);
+        let Some(view) = self.keys.view(reader, invocation.time, completion.time) else {
+            let (deltas, adds, at) = (&self.deltas, &self.adds, completion.time);
+            let told = |is_by_name| deltas.miscounted(reader, at, adds, is_by_name);
+            let disregarded = |is_by_name| -> Vec<Clue> {
+                let clue = deltas.disregarded(reader, at, *value, adds, is_by_name);
+                clue.into_iter().collect()
+            };
+            let both = |is_by_name| [told(is_by_name), disregarded(is_by_name)].concat();
+            let all: [&dyn Fn(bool) -> Vec<Clue>; 3] = [&told, &disregarded, &both];
+            let all = all.into_iter().flat_map(|find| [find(false), find(true)]);
+            return all.into_iter().find(accounts).unwrap_or_default();
+        };
+        let altered: Vec<Clue> = view.altered(*value).into_iter().collect();
+        let (stale, left_out) = (self.keys.stale(&view), self.keys.left_out(reader, &view));
+        let store = self.keys.miscounted(&view, &self.adds);
+        let all: [&[&[Clue]]; 8] = [
+            &[&altered],
+            &[&stale],
+            &[&left_out],
+            &[&left_out, &stale],
+            &[&store],
+            &[&store, &stale],
+            &[&altered, &stale],
+            &[&altered, &store, &stale],
+        ];
+        let found = all.into_iter().map(|clues| clues.concat()).find(accounts);
+        found.unwrap_or_else(|| {
+            // What is lost for good, or was read too early, is true even if there is more to it.
+            let is_lost = |clue: &Clue| matches!(clue, Clue::Overwritten { .. });
+            let lost = store.into_iter().filter(is_lost);
+            lost.chain(stale.into_iter().filter(|_| altered.is_empty())).collect()
+        })
+    }
+
+    /// The node from which the reader heard nothing more, if it heard of adds from nodes alone.
+    fn cut_off(&self, wrong: &WrongSum, lacking: i128) -> Option<Clue> {
+        let (asked, answered) = (wrong.invocation.time, wrong.completion.time);
+        let has_read = self.keys.view(&wrong.node, asked, answered).is_some();
+        self.deltas.cut_off(&wrong.node, lacking, &self.adds).filter(|_| !has_read)
+    }
+
+    fn only_grows(&self) -> bool {
+        self.adds.values().flatten().all(|add| add.delta >= 0)
+    }
+}
+
+/// The greatest that the same node had returned before, if it was not too much.
+fn went_back(
+    wrong: &WrongSum,
+    results: &CounterResults,
+    nodes: &NodeNames,
+    history: &History,
+) -> Option<Clue> {
+    let reads = history.pairs().filter_map(|(operation, invocation, completion)| {
+        let completion = completion.filter(|event| event.kind == Kind::Ok)?;
+        let is_before = completion.index < wrong.invocation.index;
+        let is_read = invocation.f == "read" && nodes[operation.node] == wrong.node;
+        (is_read && is_before).then(|| (whole(completion), completion.time))
+    });
+    let most = results.acceptable.last()?.high;
+    let reads = reads.filter(|(value, _)| *value <= most);
+    let (value, at) = reads.max_by_key(|(value, _)| *value)?;
+    (value > wrong.value).then_some(Clue::WentBack { value, at })
+}

@@ -1,0 +1,284 @@
+//! The workload `echo`: every echo must return the payload that was sent.
+//!
+//! The checker pairs each invocation in the history with its completion, and checks each pair
+//! separately. An operation that ended `ok` must have returned its payload, compared as a JSON
+//! value and not as text. An operation that ended `fail` is an error too: the node definitely did
+//! not echo. An operation that ended `info` has an unknown outcome, and is ignored.
+//!
+//! ```text
+//! sent              completion              result
+//! "Please echo 7"   ok "Please echo 7"      correct
+//! "Please echo 8"   ok "Please echo 7"      error: the wrong payload
+//! "Please echo 9"   fail (error code 11)    error: a definite failure
+//! "Please echo 3"   info (timeout)          ignored
+//! ```
+//!
+//! One error makes the history invalid. A node that never answers an echo passes this checker, but
+//! not the shared `stats` checker, which requires at least one `ok`.
+//!
+//! The rules follow the checker in Maelstrom's `maelstrom.workload.echo`.
+
+use std::io::{self, BufRead};
+use std::sync::Arc;
+
+use rand::RngExt;
+use rand::rngs::StdRng;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value as Json, json};
+
+use crate::checker::{Finding, StatsResults, Verdict};
+use crate::edn::Edn;
+use crate::json::fields::Fields;
+use crate::json::value::JsonValue;
+use crate::names::NodeNames;
+use crate::record::history::{Event, Failure, History, Kind, Value};
+use crate::record::jepsen::{error, value};
+use crate::record::partitions::PartitionRecord;
+use crate::text::{ID, counted, cut};
+use crate::time::Time;
+use crate::workload::client::{fields, read};
+use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
+use crate::workload::{
+    Client, Exchange, Explanation, Input, MalformedReply, Request, Session, SessionOptions,
+    Workload, WorkloadResults,
+};
+
+/// Nodes that answer, and keep nothing.
+pub struct Echo;
+
+impl Workload for Echo {
+    fn name(&self) -> &'static str {
+        "echo"
+    }
+
+    fn operations(&self) -> &'static [&'static str] {
+        &["echo"]
+    }
+
+    fn content(&self, body: &Fields) -> Option<JsonValue> {
+        JsonValue::read(body.get("echo")?).ok()
+    }
+
+    fn session(&self, _options: &SessionOptions) -> Box<dyn Session> {
+        Box::new(EchoClient)
+    }
+
+    fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
+        Arc::new(check(input.history, input.nodes))
+    }
+}
+
+/// Asks for the echo of `Please echo K`, K from 0 to 127.
+struct EchoClient;
+
+impl Session for EchoClient {
+    fn next(&mut self, _at: Time, rng: &mut StdRng) -> Request {
+        let payload = json!(format!("Please echo {}", rng.random_range(0..128_u32)));
+        Request { f: "echo", value: Some(payload) }
+    }
+
+    fn request(&mut self, f: &str, value: Option<&Json>) -> Result<Request, String> {
+        let payload = value.ok_or_else(|| format!("{f} takes a value: what to echo"))?;
+        Ok(Request { f: "echo", value: Some(payload.clone()) })
+    }
+
+    fn client(&self) -> Box<dyn Client> {
+        Box::new(EchoClient)
+    }
+}
+
+impl Exchange for EchoClient {
+    fn body(&self, request: &Request) -> Json {
+        json!({"type": "echo", "echo": request.value})
+    }
+
+    fn accept(&self, _f: &str, reply: Fields) -> Result<Value, MalformedReply> {
+        let [echo] = fields(reply, "echo_ok", ["echo"])?;
+        read("echo", echo)
+    }
+}
+
+/// Which echoes did not return what was sent.
+#[derive(Debug, Clone, PartialEq)]
+pub struct EchoResults {
+    /// Invalid if there is an error.
+    pub verdict: Verdict,
+    /// Every echo that ended ok or fail without its own payload, in the order of their invocations.
+    pub errors: Vec<EchoError>,
+}
+
+/// An echo that did not return what was sent.
+#[derive(Debug, Clone, PartialEq)]
+pub struct EchoError {
+    /// The node that was asked.
+    pub node: String,
+    /// What was sent.
+    pub invocation: Event,
+    /// What came back: another payload, or a definite error.
+    pub completion: Event,
+}
+
+fn check(history: &History, nodes: &NodeNames) -> EchoResults {
+    let errors: Vec<EchoError> = history
+        .pairs()
+        .filter_map(|(operation, invocation, completion)| {
+            let completion = completion?;
+            let wrong = match completion.kind {
+                Kind::Ok => completion.value.json() != invocation.value.json(),
+                Kind::Fail => true,
+                // Its outcome is unknown.
+                Kind::Info | Kind::Invoke => false,
+            };
+            wrong.then(|| EchoError {
+                node: nodes[operation.node].to_owned(),
+                invocation: invocation.clone(),
+                completion: completion.clone(),
+            })
+        })
+        .collect();
+    EchoResults { verdict: Verdict::from_bool(errors.is_empty()), errors }
+}
+
+impl WorkloadResults for EchoResults {
+    fn verdict(&self) -> Verdict {
+        self.verdict
+    }
+
+    fn findings(&self) -> Vec<Finding> {
+        (!self.errors.is_empty()).then_some(Finding("wrong-echoes")).into_iter().collect()
+    }
+
+    fn to_edn(&self) -> Edn {
+        Edn::map([
+            ("valid?", Edn::from(self.verdict)),
+            ("errors", Edn::list(self.errors.iter().map(EchoError::to_edn))),
+        ])
+    }
+
+    fn success(&self, stats: &StatsResults) -> String {
+        match (stats.total.ok, stats.total.count()) {
+            (1, 1) => "The one echo returned what was sent".to_owned(),
+            (ok, count) if ok == count => {
+                format!("{count} echoes, and each returned what was sent")
+            }
+            (ok, count) => format!("{ok} of {count} echoes returned what was sent"),
+        }
+    }
+
+    fn failure(&self) -> Option<String> {
+        let errors = self.errors.len();
+        (errors > 0).then(|| format!("{} did not return what was sent", counted(errors, "echo")))
+    }
+
+    fn rows(&self, stats: &StatsResults) -> Vec<(&'static str, String)> {
+        let echoes = stats.total.count();
+        let mismatches = match self.errors.len() {
+            0 if stats.total.ok == 0 => "not one is ok".to_owned(),
+            0 if stats.total.ok < echoes => {
+                let in_doubt = echoes - stats.total.ok;
+                format!("{} returned what was sent, {in_doubt} in doubt", stats.total.ok)
+            }
+            0 => "every reply returned what was sent".to_owned(),
+            count => format!("{count} did not return what was sent"),
+        };
+        vec![("Echoes", format!("{echoes}: {mismatches}"))]
+    }
+
+    fn explain(
+        &self,
+        _nodes: &NodeNames,
+        _history: &History,
+        _journal: &mut dyn BufRead,
+    ) -> io::Result<Explanation> {
+        let wrong = self.errors.iter().map(WrongEcho::new);
+        Ok(Explanation::new(wrong, [("wrong echo", self.errors.len())]))
+    }
+}
+
+impl EchoError {
+    /// In Maelstrom's words. What came back has the key `:echo` or, for an error, `:error`.
+    fn to_edn(&self) -> Edn {
+        let received = match &self.completion.failure {
+            Some(failure) => ("error", error(failure)),
+            None => ("echo", value(&self.completion)),
+        };
+        let node = ("node", Edn::from(self.node.as_str()));
+        Edn::Vector(vec![
+            Edn::from("Expected a message with :echo"),
+            value(&self.invocation),
+            Edn::from("But received"),
+            Edn::map([received, node]),
+        ])
+    }
+}
+
+/// An echo that did not return what was sent.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct WrongEcho {
+    /// The name of the node that was asked.
+    pub node: String,
+    /// What it was sent.
+    pub asked: JsonValue,
+    /// When.
+    pub at: Time,
+    /// What it sent back; none if that was an error.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub answered: Option<JsonValue>,
+    /// The error, in words.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub error: Option<String>,
+    /// When it came back.
+    pub until: Time,
+}
+
+impl WrongEcho {
+    /// The facts of `error`.
+    pub fn new(error: &EchoError) -> WrongEcho {
+        WrongEcho {
+            node: error.node.clone(),
+            asked: payload(&error.invocation),
+            at: error.invocation.time,
+            answered: error.completion.failure.is_none().then(|| payload(&error.completion)),
+            error: error.completion.failure.as_ref().map(Failure::in_words),
+            until: error.completion.time,
+        }
+    }
+}
+
+fn payload(event: &Event) -> JsonValue {
+    event.value.json().unwrap_or_else(|| JsonValue::of(&()))
+}
+
+/// How much of an error is shown.
+const MAX_ERROR_CHARS: usize = 100;
+
+impl Reason for WrongEcho {
+    fn noun(&self) -> &'static str {
+        "wrong echo"
+    }
+
+    fn to_json(&self) -> JsonValue {
+        JsonValue::of(self)
+    }
+
+    fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
+        let WrongEcho { node, asked, at, until, .. } = self;
+        let asked = cut(asked, ID);
+        let mut paragraph = Paragraph::new(format!("What {node} made of {asked}"), *at);
+        paragraph.line(match (&self.answered, &self.error) {
+            (Some(answered), _) => {
+                format!("asked at {at}, it answered {} at {until}", cut(answered, ID))
+            }
+            (None, error) => {
+                let error = cut(error.as_deref().unwrap_or_default(), MAX_ERROR_CHARS);
+                format!("asked at {at}, it answered at {until} with {error}")
+            }
+        });
+        paragraph
+    }
+
+    fn focus(&self) -> Focus {
+        let words = format!("what {} made of {}", self.node, cut(&self.asked, ID));
+        Focus { words, messages: FocusMessages::Requests(self.asked.clone(), vec![self.at]) }
+    }
+}

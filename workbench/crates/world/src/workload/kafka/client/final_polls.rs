@@ -1,0 +1,100 @@
+//! The final phase: every worker, as a new process, polls all logs from their beginning, until it has read
+//! as far as anybody has got.
+
+use std::cell::Cell;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::time::Duration;
+
+use rand::RngExt;
+use rand::rngs::StdRng;
+use serde_json::json;
+
+use super::log_client::poll;
+use crate::compact::CollectCompact;
+use crate::record::history::{Event, History, Kind};
+use crate::time::Time;
+use crate::workload::kafka::log_history::{LogAction, LogHistory};
+use crate::workload::kafka::message::read_polled;
+use crate::workload::{FinalOperations, Request};
+
+/// How long a worker goes on polling.
+const LIMIT: Duration = Duration::from_secs(10);
+
+/// The longest time from one poll of a worker to its next.
+const LONGEST_GAP: Duration = Duration::from_millis(400);
+
+/// What the workers have yet to read.
+#[derive(Debug)]
+pub struct FinalPolls {
+    /// Shared with the session, whose clients are others from now on.
+    is_final: Rc<Cell<bool>>,
+    /// The highest offset of each key that the main phase brought; -1 for a key without messages.
+    highest: BTreeMap<String, i64>,
+    /// For each worker, when it began, and the keys that it has not read up to there.
+    unread: BTreeMap<usize, (Time, BTreeMap<String, i64>)>,
+}
+
+impl FinalPolls {
+    /// The final phase of clients to whom `is_final` says that it has begun.
+    pub fn new(is_final: Rc<Cell<bool>>) -> FinalPolls {
+        FinalPolls { is_final, highest: BTreeMap::new(), unread: BTreeMap::new() }
+    }
+}
+
+impl FinalOperations for FinalPolls {
+    fn begin(&mut self, main_phase: &History) {
+        self.is_final.set(true);
+        let history = LogHistory::read(main_phase);
+        let mut highest = vec![None; history.keys.len()];
+        let mut see = |key: usize, offset: i64| highest[key] = highest[key].max(Some(offset));
+        for operation in &history.operations {
+            match &operation.action {
+                LogAction::Send { key, offset: Some(offset), .. } => see(*key, *offset),
+                LogAction::Poll(polled) => {
+                    for (key, entries) in polled {
+                        see(*key, entries.iter().map(|(offset, _)| *offset).fold(-1, i64::max));
+                    }
+                }
+                _ => {}
+            }
+        }
+        let highest = history.keys.into_iter().zip(highest);
+        self.highest = highest.filter_map(|(key, highest)| Some((key, highest?))).collect_compact();
+    }
+
+    fn next(
+        &mut self,
+        worker: usize,
+        last: Option<&Event>,
+        rng: &mut StdRng,
+    ) -> Option<(Duration, Request)> {
+        if self.highest.is_empty() {
+            return None;
+        }
+        let Some(last) = last else {
+            return Some((Duration::ZERO, Request { f: "crash", value: None }));
+        };
+        let (began, unread) =
+            self.unread.entry(worker).or_insert_with(|| (last.time, self.highest.clone()));
+        match last.f {
+            "crash" => {
+                let keys: Vec<&String> = self.highest.keys().collect();
+                return Some((Duration::ZERO, Request { f: "assign", value: Some(json!(keys)) }));
+            }
+            "assign" => return Some((Duration::ZERO, poll())),
+            _ => {}
+        }
+        if last.kind == Kind::Ok {
+            for (key, entries) in read_polled(&last.value)? {
+                let read = entries.iter().map(|(offset, _)| *offset).fold(-1, i64::max);
+                if unread.get(&key).is_some_and(|highest| *highest <= read) {
+                    unread.remove(&key);
+                }
+            }
+        }
+        let gap = LONGEST_GAP.mul_f64(rng.random());
+        let is_over = unread.is_empty() || last.time + gap > *began + LIMIT;
+        (!is_over).then(|| (gap, poll()))
+    }
+}

@@ -1,0 +1,140 @@
+//! A client of the logs: it remembers up to where it has polled each key.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value as Json, json};
+
+use crate::compact::CollectCompact;
+use crate::json::fields::{Fields, raw};
+use crate::json::value::JsonValue;
+use crate::record::history::{Failure, Kind, Value};
+use crate::workload::client::{fields, read_as};
+use crate::workload::kafka::message::{Polled, read_polled};
+use crate::workload::{Client, ClientStep, MalformedReply, Request};
+
+/// A client of the logs.
+#[derive(Debug, Default)]
+pub struct LogClient {
+    /// The next offset that it wants, of each key that it polls.
+    positions: BTreeMap<String, i64>,
+    /// Where it begins with a key.
+    beginning: Beginning,
+    /// What its poll returned, while it waits for the commit to be acknowledged.
+    polled: Option<Value>,
+}
+
+/// Where a client begins with a key that it is assigned, if it has not polled it before.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Beginning {
+    /// At the start of the log, whatever is committed. Maelstrom's client asks for the committed offsets, looks them
+    /// up in the wrong place, and so ignores them.
+    #[default]
+    Start,
+    /// After the committed offset.
+    Committed,
+    /// At the start of the log, without asking: so do clients in the final phase.
+    StartUnasked,
+}
+
+impl LogClient {
+    /// A client without positions.
+    pub fn new(beginning: Beginning) -> LogClient {
+        LogClient { beginning, ..LogClient::default() }
+    }
+
+    /// Polls `keys` from then on: those that are new from after their `committed` offset.
+    fn assign(&mut self, keys: &Json, committed: &BTreeMap<String, i64>) {
+        let keys = keys.as_array().into_iter().flatten().filter_map(Json::as_str);
+        let position = |key: &str| {
+            let after = |offset: &i64| offset.saturating_add(1).max(0);
+            let old = self.positions.get(key).copied();
+            old.or_else(|| committed.get(key).map(after)).unwrap_or(0)
+        };
+        self.positions = keys.map(|key| (key.to_owned(), position(key))).collect_compact();
+    }
+
+    /// Takes the reply to a poll. If it has brought messages, their offsets are committed next.
+    fn take_messages(&mut self, reply: Fields) -> Result<ClientStep, MalformedReply> {
+        let [messages] = fields(reply, "poll_ok", ["msgs"])?;
+        let value = Value::from(JsonValue::of(&[("poll", raw(messages))]));
+        let Some(polled) = read_polled(&value) else {
+            let should = "\"msgs\" should be an object like {\"7\": [[0, 5], [1, 6]]}";
+            return read_as::<Polled>(messages, should).and(Err(MalformedReply::new(should, "")));
+        };
+        let mut committed = serde_json::Map::new();
+        for (key, entries) in polled {
+            let highest = entries.iter().map(|(offset, _)| *offset).max();
+            let next = highest.map_or(0, |highest| highest.saturating_add(1));
+            let position = self.positions.entry(key.clone()).or_insert(next);
+            *position = next.max(*position);
+            committed.extend(highest.map(|highest| (key, Json::from(highest.max(0)))));
+        }
+        if committed.is_empty() {
+            return Ok(ClientStep::Done(value));
+        }
+        self.polled = Some(value);
+        let mut body = json!({"type": "commit_offsets"});
+        body["offsets"] = committed.into();
+        Ok(ClientStep::Send(body))
+    }
+}
+
+impl Client for LogClient {
+    fn ask(&mut self, request: &Request) -> ClientStep {
+        self.polled = None;
+        let value = request.value.as_ref().unwrap_or(&Json::Null);
+        match request.f {
+            "send" => {
+                let (key, message) = (&value[0][1], &value[0][2]);
+                ClientStep::Send(json!({"type": "send", "key": key, "msg": message}))
+            }
+            "poll" => ClientStep::Send(json!({"type": "poll", "offsets": self.positions})),
+            "assign" if self.beginning == Beginning::StartUnasked => {
+                self.assign(value, &BTreeMap::new());
+                ClientStep::Done(Value::None)
+            }
+            "assign" => ClientStep::Send(json!({"type": "list_committed_offsets", "keys": value})),
+            _ => ClientStep::Crash,
+        }
+    }
+
+    fn reply(&mut self, request: &Request, reply: Fields) -> Result<ClientStep, MalformedReply> {
+        let value = request.value.as_ref().unwrap_or(&Json::Null);
+        match request.f {
+            "send" => {
+                let [offset] = fields(reply, "send_ok", ["offset"])?;
+                let offset: i64 =
+                    read_as(offset, "\"offset\" should be a whole number of 64 bits")?;
+                let (key, message) = (&value[0][1], &value[0][2]);
+                Ok(ClientStep::Done(Value::Json(json!([["send", key, [offset, message]]]))))
+            }
+            "poll" => match self.polled.take() {
+                Some(polled) => {
+                    fields(reply, "commit_offsets_ok", []).map(|[]| ClientStep::Done(polled))
+                }
+                None => self.take_messages(reply),
+            },
+            _ => {
+                let [offsets] = fields(reply, "list_committed_offsets_ok", ["offsets"])?;
+                let should = "\"offsets\" should be an object like {\"7\": 2}";
+                let committed: BTreeMap<String, i64> = read_as(offsets, should)?;
+                if self.beginning != Beginning::Committed {
+                    self.assign(value, &BTreeMap::new());
+                    return Ok(ClientStep::Done(Value::None));
+                }
+                self.assign(value, &committed);
+                Ok(ClientStep::Done(Value::Json(json!(committed))))
+            }
+        }
+    }
+
+    /// An assignment changes nothing in the cluster. A poll may have committed offsets.
+    fn after_failure(&mut self, request: &Request, failure: &Failure) -> Kind {
+        if request.f == "assign" { Kind::Fail } else { failure.ending() }
+    }
+}
+
+/// A poll of whatever the client is assigned.
+pub fn poll() -> Request {
+    Request { f: "poll", value: Some(json!([["poll"]])) }
+}

@@ -1,0 +1,80 @@
+//! A wrong committed offset, in sentences and as a picture.
+
+use crate::json::value::JsonValue;
+use crate::record::partitions::PartitionRecord;
+use crate::text::{ID, cut};
+use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
+use crate::workload::grid::{Grid, GridCell};
+use crate::workload::kafka::check::anomaly::noun;
+use crate::workload::kafka::explain::commit::BrokenCommit;
+
+impl BrokenCommit {
+    /// Where each offset was committed and listed.
+    fn grid(&self) -> Grid {
+        let committed = self.committed.as_ref().map(|(offset, ..)| *offset);
+        let row = |label: String, place: Option<i64>, odd: Option<i64>| {
+            let cell = |offset: &i64| GridCell {
+                text: if place == Some(*offset) { "×" } else { "" }.to_owned(),
+                is_odd: odd == Some(*offset),
+            };
+            (label, self.offsets.iter().map(cell).collect())
+        };
+        Grid {
+            corner: "offset".to_owned(),
+            columns: self.offsets.iter().map(i64::to_string).collect(),
+            rows: vec![
+                row("committed".to_owned(), committed, None),
+                row(format!("listed by {}", self.node), self.listed, self.listed.or(committed)),
+            ],
+        }
+    }
+}
+
+impl Reason for BrokenCommit {
+    fn noun(&self) -> &'static str {
+        noun(self.anomaly)
+    }
+
+    fn to_json(&self) -> JsonValue {
+        JsonValue::of(self)
+    }
+
+    fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
+        let BrokenCommit { node, at, .. } = self;
+        let key = cut(&self.key, ID);
+        let is_forgotten = self.anomaly == "forgotten-commit";
+        let heading = match is_forgotten {
+            true => format!("What {node} forgot: the committed offset of key {key}"),
+            false => format!("What {node} made up: the committed offset of key {key}"),
+        };
+        let first = self.committed.as_ref().map_or(*at, |(_, _, committed)| *committed);
+        let mut paragraph = Paragraph::new(heading, first);
+        match &self.committed {
+            Some((offset, by, committed)) if is_forgotten => {
+                paragraph.line(format!(
+                    "{by} acknowledged the commit of offset {offset} at {committed}"
+                ));
+            }
+            Some((offset, ..)) => {
+                paragraph.line(format!("no client had committed more than offset {offset}"));
+            }
+            None => paragraph.line("no client had committed any offset".to_owned()),
+        }
+        paragraph.line(match self.listed {
+            Some(listed) => format!("{node} was asked for it, and listed offset {listed}, at {at}"),
+            None => format!("{node} was asked for it, and did not list the key, at {at}"),
+        });
+        let missed =
+            if is_forgotten { "processes messages a second time" } else { "skips messages" };
+        paragraph.line(format!("a client that goes on from there {missed}"));
+        paragraph.grid = Some(self.grid());
+        paragraph
+    }
+
+    fn focus(&self) -> Focus {
+        let committed = self.committed.iter().map(|(_, node, at)| (node.clone(), *at));
+        let answers = committed.chain([(self.node.clone(), self.at)]).collect();
+        let words = format!("what became of the committed offset of key {}", cut(&self.key, ID));
+        Focus { words, messages: FocusMessages::Answers(answers) }
+    }
+}

@@ -1,0 +1,242 @@
+//! What is wrong with a log, in sentences. A poll ends when its commit is acknowledged, and only then is it
+//! successful: its messages came by that time, and those of other polls do not count.
+
+mod commit;
+pub mod offsets;
+
+use super::overwrite::Overwrite;
+use super::{Answered, BrokenLog, LogAnswer};
+use crate::compact::SortCompact;
+use crate::json::value::JsonValue;
+use crate::record::history::Value;
+use crate::record::partitions::PartitionRecord;
+use crate::text::{ID, cut, joined, listed};
+use crate::time::Time;
+use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
+use crate::workload::kafka::check::anomaly::noun;
+use crate::workload::kafka::message::{
+    LogMessage, read_committed, read_offset, read_polled, read_sent,
+};
+
+/// An argument or a result: `send 5 to key 1`, `offset 0`, `poll`, `1: 5 at 0, 6 at 1`.
+pub fn value(value: &Value) -> String {
+    if let Some(offset) = read_offset(value) {
+        return format!("offset {offset}");
+    }
+    if let Some((key, message)) = read_sent(value) {
+        return format!("send {message} to key {}", cut(key, ID));
+    }
+    if let Some(committed) = read_committed(value) {
+        let committed = committed.iter().map(|(key, offset)| format!("{key} up to {offset}"));
+        let committed = if committed.len() == 0 { "nothing".to_owned() } else { listed(committed) };
+        return format!("committed: {committed}");
+    }
+    let Some(polled) = read_polled(value) else { return value.steps() };
+    let logs =
+        polled.into_iter().filter(|(_, entries)| !entries.is_empty()).map(|(key, entries)| {
+            let entries = entries.iter().map(|(offset, message)| format!("{message} at {offset}"));
+            format!("{key}: {}", listed(entries))
+        });
+    let logs: Vec<String> = logs.collect();
+    if logs.is_empty() { "nothing new".to_owned() } else { logs.join("; ") }
+}
+
+impl Reason for BrokenLog {
+    fn noun(&self) -> &'static str {
+        noun(self.anomaly)
+    }
+
+    fn to_json(&self) -> JsonValue {
+        JsonValue::of(self)
+    }
+
+    fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
+        let mut paragraph = Paragraph::new(self.heading(), self.at());
+        self.lines().into_iter().for_each(|line| paragraph.line(line));
+        self.overwrite.iter().for_each(|overwrite| paragraph.line(overwrite.in_words()));
+        paragraph.grid = Some(self.log.grid());
+        paragraph
+    }
+
+    fn focus(&self) -> Focus {
+        let answers = self.answers.iter().map(|answer| (answer.node.clone(), answer.at));
+        let words = format!("what became of key {}", cut(&self.key, ID));
+        Focus { words, messages: FocusMessages::Answers(answers.collect()) }
+    }
+}
+
+impl BrokenLog {
+    /// The moment to look at first.
+    fn at(&self) -> Time {
+        self.answers.iter().map(|answer| answer.asked).min().unwrap_or_default()
+    }
+
+    fn heading(&self) -> String {
+        let key = cut(&self.key, ID);
+        let [first, ..] = self.answers.as_slice() else { return format!("Key {key}") };
+        let (message, place) = (cut(&first.message, ID), first.place());
+        match self.anomaly {
+            "inconsistent-offsets" => format!("Why {place} of key {key} has several messages"),
+            "duplicate" => format!("Why message {message} of key {key} has several offsets"),
+            "lost-write" => format!("Why message {message} of key {key} was lost"),
+            "unseen" => format!("Why message {message} of key {key} was never read"),
+            "incomplete" => {
+                let node = self.missing_from.as_deref().unwrap_or_default();
+                format!("What {node} never showed: message {message} of key {key}")
+            }
+            "G1a" => format!("Why message {message} of key {key} was read, though its send failed"),
+            "G1c-realtime" => {
+                format!("Why message {message} of key {key} was read before it was sent")
+            }
+            "never-sent" => {
+                format!("Why message {message} of key {key} was read, though nobody sent it")
+            }
+            "int-poll-skip" | "poll-skip" => format!("Why a poll of key {key} skipped messages"),
+            "nonmonotonic-send" => format!("Why key {key} has messages out of order"),
+            _ => format!("Why a poll of key {key} went back"),
+        }
+    }
+
+    fn lines(&self) -> Vec<String> {
+        match (self.anomaly, self.answers.as_slice()) {
+            ("int-nonmonotonic-poll" | "nonmonotonic-poll", [one, next])
+                if one.message == next.message =>
+            {
+                vec![one.in_words(), format!("and again: {}", next.in_words())]
+            }
+            ("inconsistent-offsets", answers) => shared_offset(answers),
+            ("lost-write", [sent, read]) => {
+                let sequel = match read.offset == sent.offset {
+                    true => format!(
+                        "{} returned message {} there instead{}",
+                        read.node,
+                        cut(&read.message, ID),
+                        if is_quoted(&read.message, &sent.message) { " (a string)" } else { "" }
+                    ),
+                    false => format!(
+                        "{} returned message {} at {}",
+                        read.node,
+                        cut(&read.message, ID),
+                        read.place()
+                    ),
+                };
+                vec![
+                    sent.in_words(),
+                    format!("{sequel}, by {}, and no successful poll returned this one", read.at),
+                ]
+            }
+            ("incomplete", [sent]) => {
+                vec![
+                    sent.in_words(),
+                    "other nodes returned it, and no successful poll of this one did".to_owned(),
+                ]
+            }
+            ("unseen", [sent]) => {
+                vec![sent.in_words(), "no successful poll returned it".to_owned()]
+            }
+            ("int-poll-skip" | "int-nonmonotonic-poll", [one, next, skipped @ ..]) => {
+                let [from, to] = [one, next].map(|answer| answer.place());
+                let jump = format!(
+                    "a poll of {} that ended at {} went from {from} to {to}",
+                    one.node, one.at
+                );
+                [jump]
+                    .into_iter()
+                    .chain(skipped.iter().map(|answer| answer.as_skipped(one)))
+                    .collect()
+            }
+            ("poll-skip" | "nonmonotonic-poll", [one, next, skipped @ ..]) => {
+                let LogAnswer { node, at, .. } = one;
+                let jump = format!(
+                    "a client of {node} had read up to {} by {at}; what it got next, by {}, began at {}",
+                    one.place(),
+                    next.at,
+                    next.place()
+                );
+                [jump]
+                    .into_iter()
+                    .chain(skipped.iter().map(|answer| answer.as_skipped(next)))
+                    .collect()
+            }
+            ("nonmonotonic-send", [one, next]) => vec![
+                one.in_words(),
+                format!("the next one of the same client came before it: {}", next.in_words()),
+            ],
+            (_, answers) => answers.iter().map(LogAnswer::in_words).collect(),
+        }
+    }
+}
+
+/// Whether the first is the second as a string: `"1"` instead of `1`.
+fn is_quoted(returned: &LogMessage, sent: &LogMessage) -> bool {
+    returned.to_string() == format!("\"{sent}\"")
+}
+
+/// Who gave one offset to several messages.
+fn shared_offset(answers: &[LogAnswer]) -> Vec<String> {
+    let is_given = answers.iter().all(|answer| answer.answer == Answered::Acknowledged);
+    let mut nodes: Vec<&str> = answers.iter().map(|answer| answer.node.as_str()).collect();
+    nodes.sort_compact();
+    nodes.dedup();
+    let mut lines: Vec<String> = answers.iter().map(LogAnswer::in_words).collect();
+    if is_given && nodes.len() > 1 {
+        lines.insert(0, format!("{} each gave it to a message", joined(nodes.into_iter(), "and")));
+    }
+    lines
+}
+
+impl LogAnswer {
+    /// `offset 7`
+    fn place(&self) -> String {
+        self.offset
+            .map_or_else(|| "an unknown offset".to_owned(), |offset| format!("offset {offset}"))
+    }
+
+    /// `n0 acknowledged message 3 at offset 7, at 0.512 s`
+    fn in_words(&self) -> String {
+        let LogAnswer { node, asked, at, message, answer, .. } = self;
+        let message = cut(message, ID);
+        match answer {
+            Answered::Acknowledged => {
+                format!("{node} acknowledged message {message} at {}, at {at}", self.place())
+            }
+            Answered::Failed(why) => {
+                let why = cut(why, 80);
+                format!(
+                    "{node} was asked to store message {message} at {asked}, which ended at {at}: {why}"
+                )
+            }
+            Answered::Returned => {
+                format!(
+                    "{node} returned message {message} at {}, in a poll that ended at {at}",
+                    self.place()
+                )
+            }
+        }
+    }
+
+    /// What is known of a message that `poll` skipped.
+    fn as_skipped(&self, poll: &LogAnswer) -> String {
+        let LogAnswer { node, at, message, answer, .. } = self;
+        let (place, message) = (self.place(), cut(message, ID));
+        let told = if *answer == Answered::Returned { "returned" } else { "acknowledged" };
+        match *at <= poll.asked {
+            true => {
+                format!("{place} is message {message}, which {node} had {told} before, by {at}")
+            }
+            false => format!("{place} is message {message}, which {node} {told} by {at}"),
+        }
+    }
+}
+
+impl Overwrite {
+    /// What happened, in a sentence.
+    pub fn in_words(&self) -> String {
+        let Overwrite { node, service, key, wrote, at, value, by, by_at } = self;
+        let [key, wrote, value] = [key, wrote, value].map(|value| cut(value, ID));
+        format!(
+            "{node} wrote {wrote} to {key} in {service} at {at}, over the {value} that {by} had written at \
+             {by_at}"
+        )
+    }
+}

@@ -1,0 +1,223 @@
+//! What led to an anomaly of a log: which node answered what, and when.
+
+pub mod commit;
+pub(super) mod describe;
+pub mod excerpt;
+pub mod overwrite;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Serialize;
+
+use self::commit::BrokenCommit;
+use self::excerpt::LogExcerpt;
+use self::overwrite::Overwrite;
+use super::check::anomaly::{Impossible, LogAnomaly, LogFault, noun};
+use super::check::known_log::KnownLog;
+use super::check::rules;
+use super::check::shown::ShownLogs;
+use super::log_history::{LogAction, LogHistory, LogOperation};
+use super::message::LogMessage;
+use crate::compact::CollectCompact;
+use crate::names::NodeNames;
+use crate::record::history::History;
+use crate::time::Time;
+use crate::workload::explanation::{Explanation, MAX_EXPLAINED, Reason};
+
+/// How many skipped messages are told of.
+const MAX_SKIPPED: usize = 3;
+
+/// Something that is wrong with a log, and the answers of nodes that show it.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct BrokenLog {
+    /// What is wrong, by Jepsen's name.
+    pub anomaly: &'static str,
+    /// The log's key.
+    pub key: String,
+    /// The node that never showed the message, if others did.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub missing_from: Option<String>,
+    /// Who answered what, in the order in which it is told.
+    pub answers: Vec<LogAnswer>,
+    /// How a node wiped out the message in a key-value service, if one did.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub overwrite: Option<Overwrite>,
+    /// The part of the log around it.
+    pub log: LogExcerpt,
+}
+
+/// What a node answered about one message.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct LogAnswer {
+    /// The node.
+    pub node: String,
+    /// When it was asked.
+    pub asked: Time,
+    /// When it answered, or the client gave up.
+    pub at: Time,
+    /// The message.
+    pub message: LogMessage,
+    /// Its offset, if the answer says so.
+    pub offset: Option<i64>,
+    /// What the answer was.
+    pub answer: Answered,
+}
+
+/// An answer of a node to a `send` or a `poll`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Answered {
+    /// It acknowledged that it had stored the message.
+    Acknowledged,
+    /// It did not, for this reason.
+    Failed(String),
+    /// A poll returned the message.
+    Returned,
+}
+
+/// Explains what is wrong with the logs of a run among `nodes`: one anomaly of each type, then the others, and
+/// then the messages that a node never showed. `overwrites` are those of the run.
+pub fn explain(nodes: &NodeNames, history: &History, overwrites: &[Overwrite]) -> Explanation {
+    let history = LogHistory::read(history);
+    let logs = KnownLog::all(&history);
+    let shown = ShownLogs::new(&history);
+    let mut anomalies = rules::find(&history, &logs);
+    // What is lost is unseen as well.
+    let lost: BTreeSet<(usize, &LogMessage)> = anomalies
+        .iter()
+        .filter_map(|anomaly| match anomaly.fault {
+            LogFault::LostWrite { message, .. } => Some((anomaly.key, message)),
+            _ => None,
+        })
+        .collect_compact();
+    anomalies.retain(|anomaly| {
+        let LogFault::Unseen { message, .. } = anomaly.fault else { return true };
+        !lost.contains(&(anomaly.key, message))
+    });
+    anomalies.extend(rules::incomplete(&history, &logs, &shown));
+    let mut seen = BTreeSet::new();
+    let (mut anomalies, others): (Vec<_>, Vec<_>) =
+        anomalies.into_iter().partition(|anomaly| seen.insert(anomaly.name()));
+    anomalies.extend(others);
+    let mut unexplained = BTreeMap::new();
+    for anomaly in anomalies.iter().skip(MAX_EXPLAINED) {
+        *unexplained.entry(noun(anomaly.name())).or_insert(0) += 1;
+    }
+    let overwrites = overwrite::by_word(overwrites);
+    let story = |anomaly: &LogAnomaly| {
+        let log = &logs[anomaly.key];
+        if let LogFault::WrongCommit(wrong) = &anomaly.fault {
+            let key = &history.keys[anomaly.key];
+            let broken = BrokenCommit::new(anomaly.name(), wrong, key, log, nodes);
+            return Box::new(broken) as Box<dyn Reason>;
+        }
+        let answers = answers(anomaly, log).into_iter();
+        let answers: Vec<_> = answers.map(|told| LogAnswer::new(told, nodes)).collect();
+        let key = history.keys[anomaly.key].clone();
+        let mut overwrites = overwrites.get(&key).into_iter().flatten();
+        let is_lost = |overwrite: &&&Overwrite| {
+            let mut answers =
+                answers.iter().filter(|answer| answer.answer == Answered::Acknowledged);
+            answers.any(|LogAnswer { offset, message, .. }| {
+                offset.is_some_and(|offset| overwrite.loses(&key, offset, &message.to_string()))
+            })
+        };
+        let wrong = match &anomaly.fault {
+            LogFault::Jump { from, to, delta: 2.., .. } => {
+                log.between(from.1, to.1).iter().map(|(offset, _)| *offset).collect_compact()
+            }
+            LogFault::Jump { to, .. } => to.0.into_iter().collect_compact(),
+            _ => answers.first().and_then(|answer| answer.offset).into_iter().collect_compact(),
+        };
+        let polls = excerpt::polls(anomaly);
+        Box::new(BrokenLog {
+            anomaly: anomaly.name(),
+            missing_from: match anomaly.fault {
+                LogFault::Incomplete { node, .. } => Some(nodes[node].to_owned()),
+                _ => None,
+            },
+            overwrite: overwrites.find(is_lost).map(|overwrite| (*overwrite).clone()),
+            log: LogExcerpt::new(anomaly.key, wrong, &polls, log, &shown, nodes),
+            key,
+            answers,
+        }) as Box<dyn Reason>
+    };
+    let reasons = anomalies.iter().take(MAX_EXPLAINED).map(story).collect();
+    Explanation { reasons, unexplained: unexplained.into_iter().collect(), outages: vec![] }
+}
+
+/// What was answered about a message: its offset, if the answer tells it, and the operation.
+type Told<'a> = (Option<i64>, &'a LogMessage, &'a LogOperation<'a>);
+
+/// The answers that show an anomaly.
+fn answers<'a>(anomaly: &LogAnomaly<'a>, log: &KnownLog<'a>) -> Vec<Told<'a>> {
+    let at = |index: usize| {
+        let place = log.offsets.get(index).into_iter();
+        let entries =
+            place.flat_map(|(offset, messages)| messages.iter().map(|message| (*offset, *message)));
+        entries.filter_map(|entry| Some((Some(entry.0), entry.1, *log.sightings.get(&entry)?)))
+    };
+    let send = |message: &'a LogMessage, writer: &'a LogOperation<'a>| {
+        let LogAction::Send { offset, .. } = writer.action else { return (None, message, writer) };
+        (offset, message, writer)
+    };
+    match &anomaly.fault {
+        LogFault::InconsistentOffsets { index } => at(*index).collect(),
+        LogFault::Duplicate(message) => {
+            let indices = log.indices.get(message).into_iter().flatten();
+            indices.flat_map(|index| at(*index)).filter(|(_, other, _)| other == message).collect()
+        }
+        LogFault::Unseen { message, writer } | LogFault::Incomplete { message, writer, .. } => {
+            vec![send(message, writer)]
+        }
+        LogFault::WrongCommit(_) => vec![],
+        LogFault::LostWrite { message, writer, max_read, .. } => {
+            // From the poll itself: others may have seen another message at that offset.
+            let polled =
+                if let LogAction::Poll(polled) = &max_read.action { &**polled } else { &[] };
+            let entries = polled
+                .iter()
+                .filter(|(key, _)| *key == anomaly.key)
+                .flat_map(|(_, entries)| entries);
+            let read = entries.max_by_key(|(offset, _)| *offset);
+            let read = read.map(|(offset, other)| (Some(*offset), other, *max_read));
+            [send(message, writer)].into_iter().chain(read).collect()
+        }
+        LogFault::Impossible { message, offset, reader, why } => {
+            let writer = match why {
+                Impossible::Failed(writer) | Impossible::NotYetSent(writer) => Some(*writer),
+                Impossible::NeverSent => None,
+            };
+            let read = (Some(*offset), *message, *reader);
+            writer.map(|writer| send(message, writer)).into_iter().chain([read]).collect()
+        }
+        LogFault::Jump { from, to, operations: [one, other], .. } => {
+            let skipped = log.between(from.1, to.1).iter().take(MAX_SKIPPED);
+            let skipped = skipped.filter_map(|(offset, messages)| {
+                let by = *log.sightings.get(&(*offset, messages[0]))?;
+                Some((Some(*offset), messages[0], by))
+            });
+            [(from.0, from.1, *one), (to.0, to.1, *other)].into_iter().chain(skipped).collect()
+        }
+    }
+}
+
+impl LogAnswer {
+    fn new((offset, message, by): Told, nodes: &NodeNames) -> LogAnswer {
+        let answer = match (&by.action, &by.completion.failure) {
+            (LogAction::Send { .. }, Some(failure)) => Answered::Failed(failure.in_words()),
+            (LogAction::Send { .. }, None) => Answered::Acknowledged,
+            _ => Answered::Returned,
+        };
+        LogAnswer {
+            node: nodes[by.node].to_owned(),
+            asked: by.invocation.time,
+            at: by.completion.time,
+            message: message.clone(),
+            offset,
+            answer,
+        }
+    }
+}

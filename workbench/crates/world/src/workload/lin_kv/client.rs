@@ -1,0 +1,211 @@
+//! The clients' side of a run: which keys they ask about, and what replies mean.
+
+use rand::RngExt;
+use rand::rngs::StdRng;
+use serde::Deserialize;
+use serde_json::value::to_raw_value;
+use serde_json::{Value as Json, json};
+
+use crate::json::fields::{Fields, raw};
+use crate::record::history::{Failure, Kind, Value};
+use crate::time::Time;
+use crate::workload::client::{fields, read, unreadable};
+use crate::workload::{Client, ClientStep, MalformedReply, Request, Session};
+
+/// How many operations a key takes before the next one takes its place. An operation in doubt may take effect
+/// at any later time, so every one of them makes it harder to tell what a key must hold. Maelstrom goes on to the
+/// next key after 20 processes, that is, after some ten of them.
+const OPERATIONS_PER_KEY: u32 = 100;
+
+/// Clients write values from 0 up to this one.
+const MAX_VALUE: i64 = 4;
+
+/// Clients read, write, and compare and set a few keys at a time.
+pub struct KeySession {
+    /// The keys in use, each with the number of operations that it still takes.
+    keys: Vec<(i64, u32)>,
+    /// The next key.
+    next: i64,
+}
+
+impl KeySession {
+    /// Clients that use so many keys at a time.
+    pub fn new(keys: usize) -> KeySession {
+        let next = keys.max(1) as i64;
+        KeySession { keys: (0..next).map(|key| (key, OPERATIONS_PER_KEY)).collect(), next }
+    }
+
+    fn key(&mut self, rng: &mut StdRng) -> i64 {
+        let index = rng.random_range(0..self.keys.len());
+        let (key, left) = &mut self.keys[index];
+        if *left == 0 {
+            (*key, *left) = (self.next, OPERATIONS_PER_KEY);
+            self.next += 1;
+        }
+        *left -= 1;
+        *key
+    }
+}
+
+impl Session for KeySession {
+    fn next(&mut self, _at: Time, rng: &mut StdRng) -> Request {
+        let key = self.key(rng);
+        let [from, to] = [(); 2].map(|()| rng.random_range(0..=MAX_VALUE));
+        let (f, argument) = match rng.random_range(0..6) {
+            0..3 => ("read", Json::Null),
+            3 => ("write", json!(to)),
+            _ => ("cas", json!([from, to])),
+        };
+        Request { f, value: Some(json!([key, argument])) }
+    }
+
+    fn request(&mut self, f: &str, value: Option<&Json>) -> Result<Request, String> {
+        let value = value.unwrap_or(&Json::Null);
+        let (f, fits, example) = match f {
+            // A scenario cannot have a null.
+            "read" => ("read", is::<(i64,)>(value) || is::<(i64, ())>(value), "[0]: the key"),
+            "write" => ("write", is::<(i64, i64)>(value), "[0, 3]: the key, and what to write"),
+            _ => (
+                "cas",
+                is::<(i64, [i64; 2])>(value),
+                "[0, [3, 4]]: the key, and what to replace by what",
+            ),
+        };
+        if !fits {
+            return Err(format!("{f} takes a value such as {example}"));
+        }
+        Ok(Request { f, value: Some(json!([value[0], value[1]])) })
+    }
+
+    /// Lower values, one at a time.
+    fn smaller(&self, request: &Request) -> Vec<Json> {
+        let Some(value) = &request.value else { return vec![] };
+        let (key, argument) = (&value[0], &value[1]);
+        let below = |value: &Json| 0..value.as_i64().unwrap_or(0).min(MAX_VALUE);
+        match request.f {
+            "write" => below(argument).map(|value| json!([key, value])).collect(),
+            "cas" => {
+                let from = below(&argument[0]).map(|from| json!([key, [from, argument[1]]]));
+                let to = below(&argument[1]).map(|to| json!([key, [argument[0], to]]));
+                from.chain(to).collect()
+            }
+            _ => vec![],
+        }
+    }
+
+    fn client(&self) -> Box<dyn Client> {
+        Box::new(KeyClient)
+    }
+}
+
+/// Whether a value can be read as a `T`.
+fn is<'a, T: Deserialize<'a>>(value: &'a Json) -> bool {
+    T::deserialize(value).is_ok()
+}
+
+struct KeyClient;
+
+impl Client for KeyClient {
+    fn ask(&mut self, request: &Request) -> ClientStep {
+        let asked = request.value.as_ref().unwrap_or(&Json::Null);
+        let (f, key, argument) = (request.f, &asked[0], &asked[1]);
+        ClientStep::Send(match f {
+            "read" => json!({"type": f, "key": key}),
+            "write" => json!({"type": f, "key": key, "value": argument}),
+            _ => json!({"type": f, "key": key, "from": argument[0], "to": argument[1]}),
+        })
+    }
+
+    fn reply(&mut self, request: &Request, reply: Fields) -> Result<ClientStep, MalformedReply> {
+        if request.f != "read" {
+            return fields(reply, &format!("{}_ok", request.f), [])
+                .map(|[]| ClientStep::Done(Value::None));
+        }
+        let [value] = fields(reply, "read_ok", ["value"])?;
+        let key = request.value.as_ref().map(|asked| &asked[0]);
+        let whole = to_raw_value(&(key, raw(value)));
+        let whole = whole.map_err(|error| unreadable("value", &error))?;
+        read("value", whole.get()).map(ClientStep::Done)
+    }
+
+    /// A read changes nothing: if it did not succeed, it did not happen.
+    fn after_failure(&mut self, request: &Request, failure: &Failure) -> Kind {
+        if request.f == "read" { Kind::Fail } else { failure.ending() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use super::*;
+    use crate::random;
+    use crate::workload::client::ending;
+    use crate::workload::{SessionOptions, WorkloadKind};
+
+    #[test]
+    fn half_the_operations_read_and_a_key_takes_a_hundred() {
+        let options = SessionOptions { nodes: 3, workers: 12, ..SessionOptions::default() };
+        let mut session = WorkloadKind::LinKv.session(&options);
+        let mut rng = random::generator(1, "test");
+        let (mut names, mut keys) = (BTreeMap::new(), BTreeMap::new());
+        for _ in 0..12_000 {
+            let Request { f, value } = session.next(Time::ZERO, &mut rng);
+            let value = value.unwrap();
+            *names.entry(f).or_insert(0) += 1;
+            *keys.entry(value[0].as_i64().unwrap()).or_insert(0) += 1;
+            // What is asked may be asked again.
+            assert_eq!(session.request(f, Some(&value)).unwrap().value, Some(value));
+        }
+        for (f, share) in [("read", 6_000), ("write", 2_000), ("cas", 4_000)] {
+            assert!(names[f] > share - 200 && names[f] < share + 200, "{names:?}");
+        }
+        let unfinished = keys.values().filter(|count| **count < 100).count();
+        assert!(keys.values().all(|count| *count <= 100) && unfinished <= 2, "{keys:?}");
+    }
+
+    /// What an operation asks, and how it ends after that reply.
+    fn exchange(f: &str, value: Json, reply: &str) -> (Json, String) {
+        let request = KeySession::new(1).request(f, Some(&value)).unwrap();
+        let ClientStep::Send(body) = KeyClient.ask(&request) else { panic!("{request:?}") };
+        (body, ending(WorkloadKind::LinKv, &request, reply))
+    }
+
+    #[test]
+    fn a_read_ends_with_its_key_and_what_it_returned() {
+        let (body, ending) = exchange("read", json!([7]), r#"{"type":"read_ok","value":1.50}"#);
+        assert_eq!(body, json!({"type": "read", "key": 7}));
+        assert_eq!(ending, "ok [7,1.50]");
+        let (_, ending) = exchange("read", json!([7]), r#"{"type":"error","code":13}"#);
+        assert_eq!(ending, "fail error 13", "a read changes nothing");
+    }
+
+    #[test]
+    fn whatever_else_is_not_refused_for_certain_is_in_doubt() {
+        let (body, ending) = exchange("write", json!([7, 3]), r#"{"type":"write_ok"}"#);
+        assert_eq!((body, ending), (json!({"type": "write", "key": 7, "value": 3}), "ok".into()));
+        let (body, ending) = exchange("cas", json!([7, [3, 4]]), r#"{"type":"error","code":22}"#);
+        assert_eq!(body, json!({"type": "cas", "key": 7, "from": 3, "to": 4}));
+        assert_eq!(ending, "fail error 22");
+        let (_, ending) = exchange("cas", json!([7, [3, 4]]), r#"{"type":"error","code":13}"#);
+        assert_eq!(ending, "info error 13");
+        let (_, ending) = exchange("write", json!([7, 3]), r#"{"type":"cas_ok"}"#);
+        assert!(ending.starts_with("info its type should be"), "{ending}");
+    }
+
+    #[test]
+    fn an_argument_that_does_not_fit_is_refused() {
+        let mut session = KeySession::new(1);
+        for (f, value) in [
+            ("read", json!([0, 1])),
+            ("read", json!("0")),
+            ("write", json!([0])),
+            ("write", json!([0, 1.5])),
+            ("cas", json!([0, [1]])),
+            ("cas", json!([0, 1])),
+        ] {
+            let refusal = session.request(f, Some(&value)).unwrap_err();
+            assert!(refusal.starts_with(&format!("{f} takes a value such as [0")), "{refusal}");
+        }
+    }
+}

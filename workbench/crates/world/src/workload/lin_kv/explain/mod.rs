@@ -1,0 +1,148 @@
+//! Why no order explains a key: the fewest answers that cannot all be true, and what may have happened besides.
+
+mod contradiction;
+pub(super) mod describe;
+
+use serde::Serialize;
+
+use self::contradiction::{UnexplainedAnswers, find};
+use super::check::key_history::{KeyAction, KeyOperation, by_key};
+use crate::compact::SortCompact;
+use crate::json::value::JsonValue;
+use crate::names::NodeNames;
+use crate::record::history::{History, Kind};
+use crate::time::Time;
+use crate::workload::explanation::{MAX_EXPLAINED, got};
+
+/// How many operations of an order are shown: the last ones.
+const MAX_SHOWN: usize = 10;
+
+/// How many operations are named that wrote what one of the answers found, if they do not matter otherwise.
+const MAX_SOURCES: usize = 2;
+
+/// Answers about a key that cannot all be true, whatever else happened to it.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct ImpossibleAnswers {
+    /// The key.
+    pub key: i64,
+    /// The answers, in the order in which they were asked for.
+    pub answers: Vec<ToldOperation>,
+    /// Whether each was asked for after the one before had come.
+    pub one_by_one: bool,
+    /// What one of them found there and nothing but other answers among them had written, if anything.
+    pub only_source: Option<JsonValue>,
+    /// What may have taken effect at any time, or never, and would have written what one of them found there.
+    pub in_doubt: Vec<ToldOperation>,
+    /// What was refused, and would have written what one of them found there, though nothing else did.
+    pub refused: Vec<ToldOperation>,
+    /// The last operations of the longest order that explains all answers but the last.
+    pub order: Vec<ToldOperation>,
+}
+
+/// An operation on a key, as it is told.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct ToldOperation {
+    /// The node that was asked.
+    pub node: String,
+    /// What it was asked for, or answered.
+    pub action: KeyAction,
+    /// When it was asked.
+    pub asked: Time,
+    /// When the operation ended, if it did.
+    pub ended: Option<Time>,
+    /// Why it did not end well, if it did not: `error 11`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failure: Option<String>,
+    /// When it may have taken effect at the earliest, in an order.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub effect: Option<Time>,
+}
+
+/// Explains each of those `keys`, the first of them.
+pub fn explain(
+    keys: &[i64],
+    max_steps: u64,
+    nodes: &NodeNames,
+    history: &History,
+) -> Vec<ImpossibleAnswers> {
+    let mut histories = by_key(history);
+    let histories = keys.iter().take(MAX_EXPLAINED).filter_map(|key| histories.remove_entry(key));
+    let explained = histories.filter_map(|(key, operations)| {
+        Some(ImpossibleAnswers::new(key, &operations, find(&operations, max_steps)?, nodes))
+    });
+    explained.collect()
+}
+
+impl ImpossibleAnswers {
+    fn new(
+        key: i64,
+        operations: &[KeyOperation],
+        UnexplainedAnswers { mut answers, order }: UnexplainedAnswers,
+        nodes: &NodeNames,
+    ) -> ImpossibleAnswers {
+        let told = |index: &usize| ToldOperation::new(&operations[*index], nodes);
+        let last = answers.iter().map(|index| operations[*index].end()).max().unwrap_or_default();
+        let needed: Vec<&JsonValue> =
+            answers.iter().filter_map(|index| operations[*index].action.needs()).collect();
+        // What would have written a value that was found there, before the last answer.
+        let writers = |value: &[&JsonValue], kind: Kind| -> Vec<usize> {
+            let is_writer = |index: &usize| {
+                let operation = &operations[*index];
+                let wrote = operation.action.writes().is_some_and(|wrote| value.contains(&wrote));
+                wrote && operation.ending() == kind && operation.invocation.index < last
+            };
+            (0..operations.len()).filter(is_writer).collect()
+        };
+        let mut sources = writers(&needed, Kind::Ok);
+        sources.retain(|index| !answers.contains(index));
+        if sources.len() <= MAX_SOURCES {
+            answers.extend(sources);
+            answers.sort_compact();
+        }
+        let is_source = |value: &&JsonValue| {
+            let written = writers(&[*value], Kind::Ok);
+            writers(&[*value], Kind::Info).is_empty()
+                && !written.is_empty()
+                && written.iter().all(|index| answers.contains(index))
+        };
+        let is_written = |value: &&JsonValue| {
+            [Kind::Ok, Kind::Info].iter().any(|kind| !writers(&[*value], *kind).is_empty())
+        };
+        let unwritten: Vec<&JsonValue> =
+            needed.iter().copied().filter(|value| !is_written(value)).collect();
+        // Each operation took effect once it had begun, and all before it had taken effect.
+        let mut now = Time::ZERO;
+        let mut order: Vec<ToldOperation> = order.iter().map(told).collect();
+        for operation in &mut order {
+            now = now.max(operation.asked);
+            operation.effect = Some(now);
+        }
+        ImpossibleAnswers {
+            key,
+            one_by_one: answers
+                .windows(2)
+                .all(|pair| operations[pair[0]].end() < operations[pair[1]].invocation.index),
+            only_source: needed.iter().rev().find(|value| is_source(value)).copied().cloned(),
+            in_doubt: writers(&needed, Kind::Info).iter().map(told).collect(),
+            refused: writers(&unwritten, Kind::Fail).iter().map(told).collect(),
+            answers: answers.iter().map(told).collect(),
+            order: order.split_off(order.len().saturating_sub(MAX_SHOWN)),
+        }
+    }
+}
+
+impl ToldOperation {
+    fn new(operation: &KeyOperation, nodes: &NodeNames) -> ToldOperation {
+        let failure = operation.completion.and_then(|event| event.failure.as_ref());
+        ToldOperation {
+            node: nodes[operation.node].to_owned(),
+            action: operation.action.clone(),
+            asked: operation.invocation.time,
+            ended: operation.completion.map(|event| event.time),
+            failure: failure.map(got),
+            effect: None,
+        }
+    }
+}

@@ -1,0 +1,279 @@
+//! The set-full checker: classifies each value added to a set as stable, lost or never read.
+//!
+//! A value is *known* once its add is acknowledged or a read returns it. Of the successful reads
+//! that completed after the add was invoked, only two determine the outcome: the latest with the
+//! value and the latest without it, ordered by invocation. The value is *stable* if the very last
+//! read contains it. It is *lost* if that read omits it, and started after the value was known.
+//! Otherwise it is *never read*. A stable value is also *stale* if a read omitted it a millisecond
+//! or more after it was known.
+//!
+//! ```text
+//!   0 ms  add 0, 1 and 2: ok     value 0: stable
+//! 100 ms  read: [0, 2]           value 1: stable, but stale, with a latency of 100 ms
+//! 200 ms  read: [0, 1]           value 2: lost
+//! 300 ms  add 3: ok              value 3: never read
+//! ```
+//!
+//! The history is invalid if a value is lost. Otherwise it is valid if a value is stable, and
+//! unknown if none is. Stale reads are allowed: the set only has to be eventually consistent.
+//!
+//! The checker treats the cluster as one set, and ignores which node served a read. So a value can
+//! be stable although some node never received it; the `incomplete` module finds those values.
+//!
+//! To find each value's two reads, the checker walks the reads once, from the latest, and drops a
+//! value when it has found both. Bit sets let it process a machine word of values at a time.
+//!
+//! The rules follow Jepsen's `jepsen.checker/set-full`, which Maelstrom uses for the `broadcast`
+//! and `g-set` workloads.
+
+use fixedbitset::FixedBitSet;
+
+use crate::checker::{Quantiles, Verdict, quantiles};
+use crate::compact::SortCompact;
+use crate::record::history::{Event, History, Kind, Value};
+use crate::record::value_set::ValueSet;
+
+/// How many stale values are described in detail.
+const WORST: usize = 8;
+
+/// What became of a value.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Outcome {
+    /// From some moment on, every read contained it.
+    Stable,
+    /// It was known, and from some moment on, no read contained it.
+    Lost,
+    /// No read that could tell.
+    NeverRead,
+}
+
+/// A value, and what became of it. Events are named by their index in the history.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Element {
+    /// The value: the values are 0, 1, 2, … in the order in which clients added them.
+    pub value: usize,
+    /// What became of it.
+    pub outcome: Outcome,
+    /// In whole milliseconds. Stable: from the moment it was known to the start of the latest read
+    /// without it. Lost: to the start of the latest read with it. 0 if there is no such read or it
+    /// began earlier; none if it was never read.
+    pub latency: Option<u64>,
+    /// What first proved that it was there: the ok of the operation that added it, or of a read that contained it.
+    pub known: Option<usize>,
+    /// The invocation of the latest read that contained it.
+    pub last_present: Option<usize>,
+    /// The invocation of the latest read that did not.
+    pub last_absent: Option<usize>,
+}
+
+impl Element {
+    /// Whether a read missed it after it was known, and yet it was found in the end.
+    pub fn is_stale(&self) -> bool {
+        self.outcome == Outcome::Stable && self.latency > Some(0)
+    }
+}
+
+/// A stale value with the events that prove it.
+#[derive(Debug, Clone, PartialEq)]
+pub struct StaleElement {
+    /// The value.
+    pub value: usize,
+    /// From `known` to `last_absent`, in whole milliseconds.
+    pub latency: u64,
+    /// What first proved that it was there.
+    pub known: Event,
+    /// The start of the latest read without it.
+    pub last_absent: Event,
+}
+
+/// What became of all values.
+#[derive(Debug, Clone, PartialEq)]
+pub struct SetFullResults {
+    /// Invalid if a value is lost, unknown if none is stable.
+    pub verdict: Verdict,
+    /// Every value, in the order in which clients added them.
+    pub elements: Vec<Element>,
+    /// The stale values with the longest latencies, the longest first.
+    pub worst_stale: Vec<StaleElement>,
+    /// The latencies of the stable values; none if there is no such value.
+    pub stable_latencies: Option<Quantiles>,
+    /// The latencies of the lost values; none if there is no such value.
+    pub lost_latencies: Option<Quantiles>,
+}
+
+impl SetFullResults {
+    /// The values with this outcome, in rising order.
+    pub fn with(&self, outcome: Outcome) -> Vec<usize> {
+        let elements = self.elements.iter();
+        elements.filter(|element| element.outcome == outcome).map(|element| element.value).collect()
+    }
+
+    /// The stale values, in rising order.
+    pub fn stale(&self) -> Vec<usize> {
+        let elements = self.elements.iter();
+        elements.filter(|element| element.is_stale()).map(|element| element.value).collect()
+    }
+}
+
+/// What became of each value that an operation called `add` handed over.
+pub fn check(history: &History, add: &str) -> SetFullResults {
+    let elements = elements(history, add);
+    let latencies = |outcome| {
+        let elements = elements.iter();
+        quantiles(
+            elements
+                .filter(|element| element.outcome == outcome)
+                .filter_map(|element| element.latency)
+                .collect(),
+        )
+    };
+    let (stable_latencies, lost_latencies) = (latencies(Outcome::Stable), latencies(Outcome::Lost));
+    let verdict = match (lost_latencies, stable_latencies) {
+        (Some(_), _) => Verdict::Invalid,
+        (None, None) => Verdict::Unknown,
+        (None, Some(_)) => Verdict::Valid,
+    };
+    SetFullResults {
+        verdict,
+        worst_stale: worst_stale(history, &elements),
+        elements,
+        stable_latencies,
+        lost_latencies,
+    }
+}
+
+/// A read that ended ok.
+struct Read<'a> {
+    invoked: usize,
+    completed: usize,
+    /// It says something about the first so many values: those added before it completed.
+    eligible: usize,
+    elements: &'a ValueSet,
+}
+
+fn elements(history: &History, add: &str) -> Vec<Element> {
+    let mut adds = vec![];
+    let mut known = vec![];
+    for (_, invocation, completion) in history.pairs() {
+        if invocation.f == add {
+            adds.push(invocation.index);
+            let acknowledged = completion.filter(|event| event.kind == Kind::Ok);
+            known.push(acknowledged.map(|event| event.index));
+        }
+    }
+
+    let mut reads: Vec<Read> = ok_reads(history, &adds).collect();
+    let mut last_present = vec![None; adds.len()];
+    let mut last_absent = vec![None; adds.len()];
+    let mut never_present = all(adds.len());
+    let mut never_absent = all(adds.len());
+    // Reads are in the order of their invocations: the latest comes first here.
+    for read in reads.iter().rev() {
+        take(&mut never_present, read, true, |value| {
+            last_present[value] = Some(read.invoked);
+        });
+        take(&mut never_absent, read, false, |value| {
+            last_absent[value] = Some(read.invoked);
+        });
+    }
+
+    reads.sort_compact_by_key(|read| read.completed);
+    let mut unseen = all(adds.len());
+    for read in &reads {
+        take(&mut unseen, read, true, |value| {
+            let known: &mut Option<usize> = &mut known[value];
+            *known = Some(known.map_or(read.completed, |at| at.min(read.completed)));
+        });
+    }
+
+    let fates = known.into_iter().zip(last_present).zip(last_absent);
+    fates
+        .enumerate()
+        .map(|(value, ((known, last_present), last_absent))| {
+            judge(history, value, known, last_present, last_absent)
+        })
+        .collect()
+}
+
+fn ok_reads<'a>(history: &'a History, adds: &[usize]) -> impl Iterator<Item = Read<'a>> {
+    history.pairs().filter_map(|(_, invocation, completion)| {
+        let completion = completion.filter(|event| event.kind == Kind::Ok)?;
+        match &completion.value {
+            Value::Set(elements) if invocation.f == "read" => Some(Read {
+                invoked: invocation.index,
+                completed: completion.index,
+                eligible: adds.partition_point(|&invoked| invoked < completion.index),
+                elements,
+            }),
+            _ => None,
+        }
+    })
+}
+
+fn all(length: usize) -> FixedBitSet {
+    let mut all = FixedBitSet::with_capacity(length);
+    all.insert_range(..);
+    all
+}
+
+/// Takes out of `waiting` the values that `read` contains (if `present`) or lacks (if not), of
+/// those that it says anything about, and hands them to `found`.
+fn take(waiting: &mut FixedBitSet, read: &Read, present: bool, mut found: impl FnMut(usize)) {
+    const BITS: usize = usize::BITS as usize;
+    let contained = read.elements.issued().as_slice();
+    let words = waiting.as_mut_slice().iter_mut();
+    for (index, waiting) in words.take(read.eligible.div_ceil(BITS)).enumerate() {
+        let contained = contained.get(index).copied().unwrap_or(0);
+        let eligible = match read.eligible - index * BITS {
+            count @ 0..BITS => (1 << count) - 1,
+            _ => usize::MAX,
+        };
+        let matching = if present { contained } else { !contained };
+        let mut taken = *waiting & matching & eligible;
+        *waiting &= !taken;
+        while taken != 0 {
+            found(index * BITS + taken.trailing_zeros() as usize);
+            taken &= taken - 1;
+        }
+    }
+}
+
+fn judge(
+    history: &History,
+    value: usize,
+    known: Option<usize>,
+    last_present: Option<usize>,
+    last_absent: Option<usize>,
+) -> Element {
+    let since_known = |event: Option<usize>| {
+        let (Some(event), Some(known)) = (event, known) else {
+            return 0;
+        };
+        let latency = history.events()[event].time.since(history.events()[known].time);
+        u64::try_from(latency.as_millis()).unwrap_or(u64::MAX)
+    };
+    // A missing read counts as earlier than any other: `None` is less than every `Some`.
+    let (outcome, latency) = if last_present > last_absent {
+        (Outcome::Stable, Some(since_known(last_absent)))
+    } else if known.is_some() && last_absent > last_present && last_absent > known {
+        (Outcome::Lost, Some(since_known(last_present)))
+    } else {
+        (Outcome::NeverRead, None)
+    };
+    Element { value, outcome, latency, known, last_present, last_absent }
+}
+
+/// Of values equally stale, the younger comes first, as in Jepsen.
+fn worst_stale(history: &History, elements: &[Element]) -> Vec<StaleElement> {
+    let mut stale: Vec<&Element> = elements.iter().filter(|e| e.is_stale()).collect();
+    stale.sort_compact_by_key(|element| (element.latency, element.value));
+    let describe = |element: &&Element| {
+        Some(StaleElement {
+            value: element.value,
+            latency: element.latency?,
+            known: history.events()[element.known?].clone(),
+            last_absent: history.events()[element.last_absent?].clone(),
+        })
+    };
+    stale.iter().rev().filter_map(describe).take(WORST).collect()
+}

@@ -1,0 +1,148 @@
+//! The clients' side of a run whose clients hand over values and read them back.
+
+use std::cell::Cell;
+use std::rc::Rc;
+
+use rand::RngExt;
+use rand::rngs::StdRng;
+use serde_json::value::RawValue;
+use serde_json::{Value as Json, json};
+
+use crate::json::fields::Fields;
+use crate::record::history::{Failure, Kind, Value};
+use crate::record::value_set::ValueSet;
+use crate::time::Time;
+use crate::workload::client::{fields, read_as, unreadable};
+use crate::workload::session::{FinalRead, without_value};
+use crate::workload::{Client, Exchange, FinalOperations, MalformedReply, Request, Session};
+
+/// How clients hand the values 0, 1, 2, … to the cluster, in this order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ValueOperation {
+    /// The operation, which is the request's type as well: `broadcast`.
+    pub f: &'static str,
+    /// The field of the request that holds the value.
+    pub field: &'static str,
+    /// What was done to the value, in a word for people: `broadcast`.
+    pub done: &'static str,
+}
+
+impl ValueOperation {
+    /// The value that a client's request hands over, if it does.
+    pub fn value_in(&self, body: &RawValue) -> Option<usize> {
+        let body = Fields::read(body.get()).ok()?;
+        let value = body.is("type", self.f).then(|| body.get(self.field))??;
+        value.get().parse().ok()
+    }
+}
+
+/// A workload of values.
+#[derive(Debug, Clone, Copy)]
+pub struct ValuesWorkload {
+    /// Maelstrom's name for it.
+    pub name: &'static str,
+    /// The names of its operations in the history.
+    pub operations: &'static [&'static str],
+    /// Whether nodes receive a topology before it begins.
+    pub has_topology: bool,
+    /// Whether an operation may have happened whatever error it was answered with, as Maelstrom sees it.
+    pub is_always_in_doubt: bool,
+    /// The field of the reply to a read that holds the list of values.
+    pub list: &'static str,
+    /// How clients hand over values.
+    pub values: ValueOperation,
+}
+
+/// Clients hand over 0, 1, 2, … and read, one as often as the other.
+pub struct ValueSession {
+    /// The workload.
+    pub workload: ValuesWorkload,
+    /// The value to hand over next: all that were handed over are below it. Clients know it, too.
+    pub next: Rc<Cell<usize>>,
+}
+
+impl ValueSession {
+    fn hand_over(&mut self) -> Request {
+        let value = self.next.get();
+        self.next.set(value + 1);
+        Request { f: self.workload.values.f, value: Some(json!(value)) }
+    }
+}
+
+impl Session for ValueSession {
+    fn next(&mut self, _at: Time, rng: &mut StdRng) -> Request {
+        if rng.random_bool(0.5) {
+            return Request::READ;
+        }
+        self.hand_over()
+    }
+
+    fn request(&mut self, f: &str, value: Option<&Json>) -> Result<Request, String> {
+        if f == "read" {
+            return without_value(f, value).map(|()| Request::READ);
+        }
+        let next = json!(self.next.get());
+        match value.filter(|value| **value != next) {
+            None => Ok(self.hand_over()),
+            Some(value) => Err(format!(
+                "clients hand over 0, 1, 2, … in the order of the steps: this is {next}, not {value}. \
+                 You can leave out `value`"
+            )),
+        }
+    }
+
+    fn client(&self) -> Box<dyn Client> {
+        Box::new(ValueClient { workload: self.workload, next: self.next.clone() })
+    }
+
+    fn final_operations(&self) -> Option<Box<dyn FinalOperations>> {
+        Some(Box::new(FinalRead))
+    }
+}
+
+struct ValueClient {
+    workload: ValuesWorkload,
+    next: Rc<Cell<usize>>,
+}
+
+impl Exchange for ValueClient {
+    fn body(&self, request: &Request) -> Json {
+        match &request.value {
+            Some(value) => {
+                let ValueOperation { f, field, .. } = self.workload.values;
+                json!({"type": f, (field): value})
+            }
+            None => json!({"type": "read"}),
+        }
+    }
+
+    fn accept(&self, f: &str, reply: Fields) -> Result<Value, MalformedReply> {
+        if f == self.workload.values.f {
+            // An acknowledgement has no content: the history has what was asked.
+            return fields(reply, &[f, "_ok"].concat(), []).map(|[]| Value::None);
+        }
+        let list = self.workload.list;
+        let [values] = fields(reply, "read_ok", [list])?;
+        read_list(list, values, self.next.get())
+    }
+
+    /// A read changes nothing: if it did not succeed, it did not happen.
+    fn after_failure(&self, f: &str, failure: &Failure) -> Kind {
+        match f {
+            _ if self.workload.is_always_in_doubt => Kind::Info,
+            "read" => Kind::Fail,
+            _ => failure.ending(),
+        }
+    }
+}
+
+/// Reads the list that a read returned in `field`, where so many values have been `issued`. Null is the
+/// empty list, as under Maelstrom: Go writes it for one.
+fn read_list(field: &str, list: &str, issued: usize) -> Result<Value, MalformedReply> {
+    if let Some(values) = ValueSet::read_plain(list, issued) {
+        return Ok(Value::Set(values));
+    }
+    let values: Option<Vec<&RawValue>> = read_as(list, format!("\"{field}\" should be an array"))?;
+    let values = ValueSet::read(&values.unwrap_or_default(), issued);
+    values.map(Value::Set).map_err(|error| unreadable(field, &error))
+}

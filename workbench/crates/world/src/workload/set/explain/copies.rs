@@ -1,0 +1,235 @@
+//! The copies of values that nodes sent each other, and what became of each.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, BufRead};
+use std::ops::RangeInclusive;
+
+use fixedbitset::FixedBitSet;
+use serde::{Deserialize, Serialize};
+
+use super::content::{FieldId, FieldIds, MessageContent};
+use crate::compact::CollectCompact;
+use crate::endpoint::Endpoint;
+use crate::names::NodeNames;
+use crate::record::journal::Fate;
+use crate::record::message::{MessageRef, read_messages};
+use crate::record::value_set::ValueSet;
+use crate::time::Time;
+use crate::workload::explanation::keep_ends;
+
+/// A copy of a value, on its way to a node from another one or from a service.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct SentCopy {
+    /// The number of its message: messages are numbered in the order of sending.
+    pub id: u64,
+    /// Whether it is the second of a message that the network doubled (`--duplicate`).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub duplicate: bool,
+    /// The name of the node or the service that sent it.
+    pub from: String,
+    /// Whether it only may be one: the value is in a string, or part of another number.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub hidden: bool,
+    /// When it was sent.
+    pub sent: Time,
+    /// What became of it.
+    #[serde(flatten)]
+    pub fate: Fate,
+}
+
+/// The copies of a value that were sent to a node.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Copies {
+    /// How many they are.
+    pub sent: usize,
+    /// How many were delivered before the node was read.
+    pub delivered: usize,
+    /// How many were delivered later.
+    pub late: usize,
+    /// The first and the last of them.
+    pub ends: Vec<SentCopy>,
+}
+
+/// A node that lacked a value when it was read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Lack {
+    /// The value.
+    pub value: usize,
+    /// The index of the node.
+    pub node: usize,
+}
+
+/// A node that had a value from one moment to another.
+#[derive(Debug, Clone)]
+pub struct Holder {
+    /// Its name.
+    pub node: String,
+    /// When it had the value.
+    pub time: RangeInclusive<Time>,
+}
+
+impl Holder {
+    fn has_sent(&self, message: MessageRef, nodes: &NodeNames) -> bool {
+        self.time.contains(&message.sent) && nodes.of_endpoint(message.src) == self.node
+    }
+}
+
+/// What nodes were sent.
+///
+/// The workbench does not know what messages between nodes mean. A field that ever held a number before a client had
+/// handed over that value holds something else than values, such as the numbers of messages.
+pub struct SentValues<'a> {
+    nodes: &'a NodeNames,
+    /// When clients handed over the values, in order.
+    asked: &'a [Time],
+    fields: FieldIds,
+    /// Those that hold something else.
+    others: BTreeSet<FieldId>,
+    /// When each lack was read.
+    lacks: BTreeMap<Lack, Time>,
+    /// The copies by lack and by the fields that name the value; those that may be copies by none.
+    copies: BTreeMap<(Lack, BTreeSet<FieldId>), Copies>,
+    /// The values that each field named to a node.
+    named: BTreeMap<(usize, FieldId), FixedBitSet>,
+    /// When a node was last sent a string that only the nodes can read.
+    opaque: BTreeMap<usize, Time>,
+    /// Of the values that are watched, those that cannot have left their node in its time.
+    pub unsent: BTreeMap<usize, Holder>,
+}
+
+impl SentValues<'_> {
+    /// Reads through the journal of a run of `nodes`, whose clients handed over the values when they were `asked`, and
+    /// notes what was sent to those that lacked one when they were read, and whether the `watched` ones left.
+    ///
+    /// Fails as [`read_messages`] does.
+    pub fn read<'a>(
+        nodes: &'a NodeNames,
+        asked: &'a [Time],
+        lacks: BTreeMap<Lack, Time>,
+        watched: BTreeMap<usize, Holder>,
+        journal: &mut dyn BufRead,
+    ) -> io::Result<SentValues<'a>> {
+        let (fields, others, copies) = Default::default();
+        let (named, opaque) = Default::default();
+        let mut sent = SentValues {
+            nodes,
+            asked,
+            fields,
+            others,
+            lacks,
+            copies,
+            named,
+            opaque,
+            unsent: watched,
+        };
+        read_messages(nodes, journal, &mut |message| match message.dest {
+            Endpoint::Node(node) if !message.src.is_client() => sent.note(node, message),
+            Endpoint::Service(_) => {
+                sent.unsent.retain(|_, holder| !holder.has_sent(message, nodes))
+            }
+            _ => {}
+        })?;
+        Ok(sent)
+    }
+
+    fn note(&mut self, node: usize, message: MessageRef) {
+        let MessageContent { numbers, hidden, is_opaque } =
+            MessageContent::read(message.body, self.nodes, &mut self.fields);
+        self.unsent.retain(|value, holder| {
+            let is_named = || numbers.binary_search_by_key(value, |(number, _)| *number).is_ok();
+            !(holder.has_sent(message, self.nodes)
+                && (is_opaque || hidden.contains(value) || is_named()))
+        });
+        let is_known = |number: usize| self.asked.get(number).is_some_and(|at| *at <= message.sent);
+        for same in numbers.chunk_by(|(one, _), (other, _)| one == other) {
+            let value = same[0].0;
+            let fields = same.iter().map(|(_, field)| *field);
+            if !is_known(value) {
+                self.others.extend(fields);
+                continue;
+            }
+            for field in fields.clone() {
+                self.named.entry((node, field)).or_default().grow_and_insert(value);
+            }
+            let lack = Lack { value, node };
+            if let Some(read) = self.lacks.get(&lack) {
+                let copies = self.copies.entry((lack, fields.collect_compact())).or_default();
+                copies.note(SentCopy::new(message, self.nodes, false), *read);
+            }
+        }
+        for value in hidden.into_iter().filter(|number| is_known(*number)) {
+            let lack = Lack { value, node };
+            if let Some(read) = self.lacks.get(&lack) {
+                let copies = self.copies.entry((lack, BTreeSet::new())).or_default();
+                copies.note(SentCopy::new(message, self.nodes, true), *read);
+            }
+        }
+        if is_opaque {
+            self.opaque.insert(node, message.sent);
+        }
+    }
+
+    /// The copies that were sent, and whether there may have been others that nobody but the nodes can read.
+    pub fn copies(&self, lack: Lack) -> (Copies, bool) {
+        let first = (lack, BTreeSet::new());
+        let of_lack = self.copies.range(first..).take_while(|((other, _), _)| *other == lack);
+        let (mut sure, mut unsure) = (Copies::default(), Copies::default());
+        for ((_, fields), copies) in of_lack {
+            if fields.is_empty() {
+                unsure.add(copies);
+            } else if !fields.is_subset(&self.others) {
+                sure.add(copies);
+            }
+        }
+        let asked = self.asked.get(lack.value).copied();
+        let is_opaque = self.opaque.get(&lack.node).is_some_and(|last| asked <= Some(*last));
+        match sure.sent {
+            0 => (unsure, is_opaque),
+            _ => (sure, is_opaque || unsure.sent > 0),
+        }
+    }
+
+    /// Whether there is a field that holds values, if any holds numbers.
+    pub fn has_value_field(&self) -> bool {
+        let mut fields = self.named.keys().map(|(_, field)| field);
+        self.others.is_empty() || fields.any(|field| !self.others.contains(field))
+    }
+
+    /// Whether a node knows only such values as it was `handed` by clients, and as messages named to it.
+    pub fn has_named(&self, node: usize, known: &ValueSet, handed: &FixedBitSet) -> bool {
+        let mut named = handed.clone();
+        for ((_, field), values) in self.named.range((node, 0)..(node + 1, 0)) {
+            if !self.others.contains(field) {
+                named.union_with(values);
+            }
+        }
+        known.issued().is_subset(&named)
+    }
+}
+
+impl Copies {
+    fn note(&mut self, copy: SentCopy, read: Time) {
+        self.sent += 1;
+        match copy.fate {
+            Fate::Delivered { at } if at < read => self.delivered += 1,
+            Fate::Delivered { .. } => self.late += 1,
+            _ => {}
+        }
+        keep_ends(&mut self.ends, copy);
+    }
+
+    fn add(&mut self, others: &Copies) {
+        self.sent += others.sent;
+        self.delivered += others.delivered;
+        self.late += others.late;
+        others.ends.iter().for_each(|copy| keep_ends(&mut self.ends, copy.clone()));
+    }
+}
+
+impl SentCopy {
+    fn new(message: MessageRef, nodes: &NodeNames, hidden: bool) -> SentCopy {
+        let MessageRef { id, sent, duplicate, .. } = message;
+        let from = nodes.of_endpoint(message.src).into_owned();
+        SentCopy { id, duplicate, from, hidden, sent, fate: message.fate }
+    }
+}

@@ -1,0 +1,308 @@
+//! Which values are missing, from which nodes, and what those nodes had said of them.
+
+mod content;
+pub mod copies;
+pub(super) mod describe;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, BufRead};
+
+use serde::{Deserialize, Serialize};
+
+use self::copies::{Copies, Holder, Lack, SentCopy, SentValues};
+use super::check::ValuesResults;
+use super::check::odd_reads::mistyped;
+use super::check::set_full::{Outcome, SetFullResults};
+use crate::compact::CollectCompact;
+use crate::json::value::JsonValue;
+use crate::names::NodeNames;
+use crate::record::history::{Event, History, Kind, Operation, Value};
+use crate::record::journal::Fate;
+use crate::record::outages::{Outage, kill_between, outages};
+use crate::record::value_set::ValueSet;
+use crate::time::Time;
+use crate::workload::Explanation;
+use crate::workload::explanation::{MAX_EXPLAINED, got};
+
+/// How many nodes without a value are described before the others are only counted.
+const DESCRIBED: usize = 10;
+
+/// A value that was lost, or that a node lacked in the end.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct MissingValue {
+    /// The value.
+    pub value: usize,
+    /// Whether it was lost by Maelstrom's rules, or is only incomplete.
+    pub lost: bool,
+    /// Who was handed it by a client, and when.
+    pub asked: NodeAt,
+    /// Who acknowledged it, and when; none if no node did.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub acknowledged: Option<NodeAt>,
+    /// When that node was next killed, if it was.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub killed: Option<Time>,
+    /// Whether it had sent no copy by then.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unsent: bool,
+    /// What came instead, if anything did: `error 11`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failure: Option<String>,
+    /// The nodes that lacked it in their last reads, by number, ten at most.
+    pub lacking: Vec<MissingOn>,
+    /// How many more nodes lacked it.
+    pub more_lacking: usize,
+}
+
+/// Which node did something, and when.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeAt {
+    /// The node's name.
+    pub node: String,
+    /// When.
+    pub time: Time,
+}
+
+/// A node that lacked a value in its last read.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct MissingOn {
+    /// The node's name.
+    pub node: String,
+    /// When its last read that ended ok began: the read that lacks the value.
+    pub read: Time,
+    /// What that read returned in its stead: the value as another type.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mistyped: Option<JsonValue>,
+    /// What shows that the node had the value, or was handed it by a client.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub forgot: Option<Proof>,
+    /// Its first kill after the last sign that it had the value, if that was before the read.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kill: Option<Outage>,
+    /// How many copies of the value were sent to it, or, if not one was, how many messages that may have held
+    /// it. One that the network doubled (`--duplicate`) counts twice.
+    pub sent: usize,
+    /// How many of them were delivered before that read began.
+    pub delivered: usize,
+    /// How many of them were delivered later.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub late: usize,
+    /// What became of each of them, in the order of sending; of many, the first and last four.
+    pub copies: Vec<SentCopy>,
+    /// Whether it may have been sent the value in a way that only the nodes can read.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub opaque: bool,
+}
+
+/// What shows that a node had a value, or was handed it. A copy that another node sent it does not: see
+/// [`SentCopy`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "proof", content = "time", rename_all = "kebab-case")]
+pub enum Proof {
+    /// It returned the value in a read that began then, its latest with it.
+    Returned(Time),
+    /// It acknowledged the value to a client then.
+    Acknowledged(Time),
+    /// A client sent it the value then; the outcome is unknown.
+    Told(Time),
+}
+
+impl MissingOn {
+    /// The last sign before its read that the node had the value.
+    fn last_had(&self) -> Option<Time> {
+        let delivered = self.copies.iter().filter_map(|copy| match copy.fate {
+            Fate::Delivered { at } if at < self.read => Some(at),
+            _ => None,
+        });
+        let shown = self.forgot.and_then(|proof| match proof {
+            Proof::Returned(time) | Proof::Acknowledged(time) => Some(time),
+            Proof::Told(_) => None,
+        });
+        delivered.chain(shown).max()
+    }
+}
+
+fn is_zero(count: &usize) -> bool {
+    *count == 0
+}
+
+/// Explains the lost values in rising order, then those that are only incomplete. `add` is the operation
+/// that handed them over. The journal is read only if values are missing, and a line at a time.
+///
+/// Fails if the journal cannot be read, or is not a journal.
+pub fn explain(
+    nodes: &NodeNames,
+    history: &History,
+    add: &str,
+    values: &ValuesResults,
+    journal: &mut dyn BufRead,
+) -> io::Result<Explanation> {
+    let ValuesResults { set_full, incomplete, .. } = values;
+    let lost = set_full.with(Outcome::Lost);
+    let incomplete: BTreeSet<usize> =
+        incomplete.iter().flat_map(|(_, lacked)| lacked).copied().collect_compact();
+    let only_incomplete = incomplete.into_iter().filter(|value| lost.binary_search(value).is_err());
+    let missing: Vec<usize> = lost.iter().copied().chain(only_incomplete).collect();
+    let known = ValueReads::read(history, add);
+    let mut explained = known.find(nodes, set_full, &missing);
+    if !missing.is_empty() {
+        known.follow_copies(nodes, &mut explained, journal)?;
+    }
+    let only_incomplete = missing.len() - lost.len();
+    let counts = [("lost value", lost.len()), ("incomplete value", only_incomplete)];
+    Ok(Explanation::new(explained, counts))
+}
+
+/// What nodes were handed, and what they returned.
+struct ValueReads<'a> {
+    /// The operations that handed over the values, in order.
+    adds: Vec<(&'a Operation, &'a Event, Option<&'a Event>)>,
+    /// By node, its reads.
+    reads: BTreeMap<usize, Vec<OkRead<'a>>>,
+    outages: Vec<Outage>,
+}
+
+impl<'a> ValueReads<'a> {
+    fn read(history: &'a History, add: &str) -> ValueReads<'a> {
+        let adds = history.pairs().filter(|(_, invocation, _)| invocation.f == add).collect();
+        let mut reads: BTreeMap<usize, Vec<OkRead>> = BTreeMap::new();
+        for (operation, invocation, completion) in history.pairs() {
+            let read = completion.and_then(|completion| OkRead::new(invocation, completion));
+            read.into_iter().for_each(|read| reads.entry(operation.node).or_default().push(read));
+        }
+        ValueReads { adds, reads, outages: outages(history) }
+    }
+
+    /// Finds which nodes were handed, acknowledged and lacked the first of the `missing` values. The copies that
+    /// were sent are filled in later.
+    fn find(
+        &self,
+        nodes: &NodeNames,
+        set_full: &SetFullResults,
+        missing: &[usize],
+    ) -> Vec<MissingValue> {
+        let explained = missing.iter().take(MAX_EXPLAINED).map(|&value| {
+            let (operation, invocation, completion) = self.adds[value];
+            let node_at =
+                |event: &Event| NodeAt { node: nodes[operation.node].to_owned(), time: event.time };
+            let ok = completion.filter(|event| event.kind == Kind::Ok);
+            let failure = completion.and_then(|event| event.failure.as_ref());
+            let handed = match ok {
+                Some(event) => Proof::Acknowledged(event.time),
+                None => Proof::Told(invocation.time),
+            };
+            let element = &set_full.elements[value];
+            // A read that began before anybody knew the value need not have it.
+            let lacks = |read: &OkRead| Some(read.index) > element.known && !read.has(value);
+            let lacking = self.reads.iter().filter_map(|(&reader, reads)| {
+                let last = reads.last().filter(|read| lacks(read))?;
+                let returned = reads.iter().rev().find(|read| read.has(value));
+                let returned = returned.map(|read| Proof::Returned(read.time));
+                Some(MissingOn {
+                    node: nodes[reader].to_owned(),
+                    read: last.time,
+                    mistyped: mistyped(last.elements, value).cloned(),
+                    forgot: returned.or((reader == operation.node).then_some(handed)),
+                    kill: None,
+                    sent: 0,
+                    delivered: 0,
+                    late: 0,
+                    copies: vec![],
+                    opaque: false,
+                })
+            });
+            let mut lacking: Vec<MissingOn> = lacking.collect();
+            let more_lacking = lacking.len().saturating_sub(DESCRIBED);
+            lacking.truncate(DESCRIBED);
+            let kill = ok.and_then(|ok| {
+                kill_between(&self.outages, &nodes[operation.node], ok.time, Time::MAX)
+            });
+            MissingValue {
+                value,
+                lost: element.outcome == Outcome::Lost,
+                asked: node_at(invocation),
+                acknowledged: ok.map(node_at),
+                killed: kill.map(|kill| kill.from),
+                unsent: false,
+                failure: failure.map(got),
+                lacking,
+                more_lacking,
+            }
+        });
+        explained.collect()
+    }
+
+    /// Reads through the journal, and notes every copy of a missing value sent to a node that lacked it.
+    ///
+    /// Fails as [`SentValues::read`] does.
+    fn follow_copies(
+        &self,
+        nodes: &NodeNames,
+        missing: &mut [MissingValue],
+        journal: &mut dyn BufRead,
+    ) -> io::Result<()> {
+        let asked: Vec<Time> = self.adds.iter().map(|(_, invocation, _)| invocation.time).collect();
+        let lack = |value: usize, lacking: &MissingOn| {
+            let node = nodes.place(&lacking.node)?;
+            Some((Lack { value, node }, lacking.read))
+        };
+        let lacks = missing.iter().flat_map(|missing| {
+            missing.lacking.iter().filter_map(|lacking| lack(missing.value, lacking))
+        });
+        let watched = missing.iter().filter_map(|MissingValue { value, asked, killed, .. }| {
+            Some((*value, Holder { node: asked.node.clone(), time: asked.time..=(*killed)? }))
+        });
+        let sent = SentValues::read(
+            nodes,
+            &asked,
+            lacks.collect_compact(),
+            watched.collect_compact(),
+            journal,
+        )?;
+        // Otherwise, nodes have a notation of their own.
+        let is_named = self.reads.iter().all(|(&node, reads)| {
+            let handed = self.adds.iter().enumerate().filter(|(_, (add, ..))| add.node == node);
+            let handed = handed.map(|(value, _)| value).collect();
+            reads.last().is_none_or(|read| sent.has_named(node, read.elements, &handed))
+        });
+        let is_readable = is_named && sent.has_value_field();
+        for MissingValue { value, lacking, unsent, .. } in missing {
+            *unsent = is_readable && sent.unsent.contains_key(value);
+            for lacking in lacking {
+                let Some((lack, _)) = lack(*value, lacking) else { continue };
+                let (Copies { sent, delivered, late, ends }, opaque) = sent.copies(lack);
+                (lacking.sent, lacking.delivered, lacking.late) = (sent, delivered, late);
+                (lacking.copies, lacking.opaque) = (ends, opaque || !is_readable);
+                lacking.kill = lacking.last_had().and_then(|had| {
+                    kill_between(&self.outages, &lacking.node, had, lacking.read).cloned()
+                });
+            }
+        }
+        Ok(())
+    }
+}
+
+/// A read that ended ok.
+struct OkRead<'a> {
+    /// The index of the event that began it.
+    index: usize,
+    /// When it began.
+    time: Time,
+    elements: &'a ValueSet,
+}
+
+impl<'a> OkRead<'a> {
+    fn new(invocation: &Event, completion: &'a Event) -> Option<OkRead<'a>> {
+        match &completion.value {
+            Value::Set(elements) if completion.kind == Kind::Ok => {
+                Some(OkRead { index: invocation.index, time: invocation.time, elements })
+            }
+            _ => None,
+        }
+    }
+
+    fn has(&self, value: usize) -> bool {
+        self.elements.contains(value)
+    }
+}

@@ -1,0 +1,67 @@
+//! What the workloads share whose clients hand values to the cluster and read them back.
+
+pub mod check;
+mod client;
+mod explain;
+mod results;
+
+use std::rc::Rc;
+use std::sync::Arc;
+
+use serde_json::value::RawValue;
+
+pub use self::check::ValuesResults;
+pub use self::check::odd_reads::OddReads;
+pub use self::check::set_full::{Element, Outcome, SetFullResults, StaleElement};
+use self::client::ValueSession;
+pub use self::client::{ValueOperation, ValuesWorkload};
+pub use self::explain::copies::SentCopy;
+pub use self::explain::{MissingOn, MissingValue, NodeAt, Proof};
+use super::{Input, Session, SessionOptions, Workload, WorkloadResults};
+use crate::json::value::JsonValue;
+use crate::record::history::Value;
+use crate::record::value_set::ValueSet;
+
+impl Workload for ValuesWorkload {
+    fn name(&self) -> &'static str {
+        self.name
+    }
+
+    fn operations(&self) -> &'static [&'static str] {
+        self.operations
+    }
+
+    fn values(&self) -> Option<ValueOperation> {
+        Some(self.values)
+    }
+
+    fn has_topology(&self) -> bool {
+        self.has_topology
+    }
+
+    fn reread(&self, f: &str, value: &RawValue, never_broadcast: usize) -> Option<Value> {
+        match f {
+            "read" if value.get().starts_with('[') => {
+                elements(serde_json::from_str(value.get()).ok()?, never_broadcast)
+            }
+            _ => JsonValue::read(value).ok().map(Value::from),
+        }
+    }
+
+    fn session(&self, _options: &SessionOptions) -> Box<dyn Session> {
+        Box::new(ValueSession { workload: *self, next: Rc::default() })
+    }
+
+    fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
+        let values = check::check(input.history, input.nodes, self.values.f, input.strict);
+        Arc::new(results::CheckedValues { operation: self.values, values })
+    }
+}
+
+/// What a read returned: values that had been broadcast, and then `others`.
+fn elements(mut values: Vec<&RawValue>, others: usize) -> Option<Value> {
+    let others = values.split_off(values.len().checked_sub(others)?);
+    let others = others.into_iter().map(|other| JsonValue::read(other).ok()).collect::<Option<_>>();
+    let issued = values.iter().map(|value| value.get().parse().ok());
+    Some(Value::Set(ValueSet::of(issued.collect::<Option<Vec<usize>>>()?, others?)))
+}

@@ -1,0 +1,305 @@
+//! What the final reads show: nodes that differ, writes that were thrown away, and transactions that are mixed.
+//!
+//! Maelstrom reads nothing in the end. So none of this is found in a run without final reads.
+
+use std::cell::LazyCell;
+use std::collections::BTreeMap;
+use std::fmt;
+
+use super::anomaly::{Anomaly, CycleKind};
+use super::cycles;
+use super::evidence::{Dependency, Evidence};
+use super::graph::{Graph, Relation};
+use super::replication::is_altered;
+use super::transaction::{Access, KeyId, StepId, Transaction, Transactions, ValueId};
+use crate::compact::CollectCompact;
+use crate::record::history::{History, Kind};
+use crate::text::counted;
+use crate::workload::txn::objects::Objects;
+
+/// What the final reads returned, and what is wrong with it.
+#[derive(Debug, Default)]
+pub struct FinalState {
+    /// How many nodes there are.
+    nodes: usize,
+    /// How many keys were read at every node.
+    pub read: usize,
+    /// How many were not, because a node did not answer.
+    pub unread: usize,
+    /// What is wrong, with all that shows it.
+    pub anomalies: Vec<(Anomaly, Vec<Evidence>)>,
+}
+
+/// Looks at the final reads of a run with that many `nodes`.
+pub fn check(
+    history: &History,
+    transactions: &Transactions,
+    objects: Objects,
+    nodes: usize,
+) -> FinalState {
+    let final_reads = final_reads(transactions);
+    if final_reads.is_empty() {
+        return FinalState::default();
+    }
+    let run = EndedRun::new(history, transactions, objects, &final_reads);
+    let (mut diverged, mut lost, mut orders) = (vec![], vec![], vec![]);
+    let (read, unread): (Vec<_>, Vec<_>) =
+        final_reads.into_iter().partition(|(_, reads)| reads.len() == nodes);
+    let counts = (read.len(), unread.len());
+    for (key, reads) in read.into_iter().chain(unread) {
+        if reads.iter().any(|place| run.shown(*place) != run.shown(reads[0])) {
+            diverged.extend(run.is_certain(&reads).then_some(Evidence::Diverged { key, reads }));
+        } else if reads.len() == nodes {
+            orders.extend(run.last_write(key, &reads));
+            lost.extend(run.lost_write(key, reads));
+        }
+    }
+    let anomalies = vec![
+        (Anomaly::Cycle(CycleKind::Writes, None), write_cycles(transactions, orders)),
+        (Anomaly::Diverged, diverged),
+        (Anomaly::LostWrite, lost),
+    ];
+    FinalState { nodes, read: counts.0, unread: counts.1, anomalies }
+}
+
+/// `12 keys, the same at every node`
+impl fmt::Display for FinalState {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let diverged = self.anomalies.iter().find(|(anomaly, _)| *anomaly == Anomaly::Diverged);
+        let diverged = diverged.map_or(0, |(_, evidence)| evidence.len());
+        write!(f, "{}", counted(self.read + self.unread, "key"))?;
+        match (self.nodes, diverged) {
+            (1, _) => {}
+            (_, 0) => write!(f, ", the same at every node")?,
+            (_, diverged) => write!(f, ", of which {diverged} not the same at every node")?,
+        }
+        match self.unread {
+            0 => Ok(()),
+            unread => write!(f, "; {unread} not read at every node"),
+        }
+    }
+}
+
+/// The keys that were read in the end, each with the last read of it at each node that answered.
+fn final_reads(transactions: &Transactions) -> BTreeMap<KeyId, Vec<StepId>> {
+    let mut keys: BTreeMap<KeyId, BTreeMap<usize, StepId>> = BTreeMap::new();
+    for (read, key, _) in transactions.reads() {
+        let Transaction { is_final, node, .. } = transactions.all[read.transaction];
+        if is_final {
+            keys.entry(key).or_default().insert(node, read);
+        }
+    }
+    keys.into_iter().map(|(key, reads)| (key, reads.into_values().collect())).collect_compact()
+}
+
+/// A write of a value.
+#[derive(Debug, Clone, Copy)]
+struct Write {
+    place: StepId,
+    value: ValueId,
+}
+
+/// A run, and what it takes to judge how it ended.
+struct EndedRun<'a> {
+    history: &'a History,
+    transactions: &'a Transactions,
+    objects: Objects,
+    /// The writes of each key: of registers, the last one of each transaction. Those that failed are left out, and
+    /// those whose reply does not fit: nobody knows what they wrote.
+    writes: Vec<Vec<Write>>,
+    /// Who wrote each value; none if nobody did, or several.
+    writers: Vec<Option<StepId>>,
+    /// For each transaction the first event by which another one had read what it wrote.
+    seen: Vec<Option<usize>>,
+    /// For each value that was there in the end, and each node, where the node had first returned it to a client, or
+    /// acknowledged it.
+    known: BTreeMap<(ValueId, usize), StepId>,
+}
+
+impl<'a> EndedRun<'a> {
+    fn new(
+        history: &'a History,
+        transactions: &'a Transactions,
+        objects: Objects,
+        final_reads: &BTreeMap<KeyId, Vec<StepId>>,
+    ) -> EndedRun<'a> {
+        let Transactions { known, all } = transactions;
+        let mut run = EndedRun {
+            history,
+            transactions,
+            objects,
+            writes: vec![vec![]; known.keys.len()],
+            writers: vec![None; known.values.len()],
+            seen: vec![None; all.len()],
+            known: BTreeMap::new(),
+        };
+        run.find_writes();
+        run.find_reads(final_reads);
+        run
+    }
+
+    fn find_writes(&mut self) {
+        let mut is_written = vec![false; self.writers.len()];
+        for (place, transaction) in self.transactions.all.iter().enumerate() {
+            let is_unknown = match transaction.kind {
+                Kind::Ok => is_altered(transaction),
+                kind => kind != Kind::Info,
+            };
+            for (step, operation) in transaction.steps().iter().enumerate().filter(|_| !is_unknown)
+            {
+                let Access::Write(value) = operation.access else { continue };
+                let place = StepId { transaction: place, step };
+                let is_first = !std::mem::replace(&mut is_written[value], true);
+                self.writers[value] = is_first.then_some(place);
+                let writes = &mut self.writes[operation.key];
+                let is_overwritten = |last: &mut Write| {
+                    self.objects == Objects::Registers
+                        && last.place.transaction == place.transaction
+                };
+                writes.pop_if(is_overwritten);
+                writes.push(Write { place, value });
+            }
+        }
+    }
+
+    fn find_reads(&mut self, final_reads: &BTreeMap<KeyId, Vec<StepId>>) {
+        let mut is_kept = vec![false; self.writers.len()];
+        for value in final_reads.values().flatten().flat_map(|read| self.shown(*read)) {
+            is_kept[*value] = true;
+        }
+        let all = &self.transactions.all;
+        for (place, ok) in self.transactions.ok() {
+            for (step, operation) in ok.steps().iter().enumerate() {
+                let (values, is_read) = match &operation.access {
+                    Access::Read(shown) => (&**shown, true),
+                    Access::Write(value) => (std::slice::from_ref(value), false),
+                };
+                for &value in values {
+                    let writer = self.writers[value].filter(|writer| writer.transaction != place);
+                    if let Some(writer) = writer.filter(|_| is_read) {
+                        let seen = &mut self.seen[writer.transaction];
+                        *seen = seen.iter().copied().chain(ok.completed).min();
+                    }
+                    if is_kept[value] {
+                        let step = StepId { transaction: place, step };
+                        let first = self.known.entry((value, ok.node)).or_insert(step);
+                        if all[first.transaction].completed > ok.completed {
+                            *first = step;
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    /// What a read returned: nothing, if that was null.
+    fn shown(&self, read: StepId) -> &'a [ValueId] {
+        let Transactions { known, .. } = self.transactions;
+        match &self.transactions.micro_operation(read).access {
+            Access::Read(shown) if !shown.iter().all(|value| known.is_initial(*value)) => shown,
+            _ => &[],
+        }
+    }
+
+    /// Whether a transaction had surely been carried out before that event: it ended ok, or somebody had read what
+    /// it wrote.
+    fn had_happened(&self, transaction: usize, event: usize) -> bool {
+        self.transactions.all[transaction].kind == Kind::Ok
+            || self.seen[transaction].is_some_and(|seen| seen <= event)
+    }
+
+    /// The events that ended these reads.
+    fn ends(&self, reads: &[StepId]) -> impl Iterator<Item = usize> {
+        reads.iter().filter_map(|read| self.transactions.all[read.transaction].completed)
+    }
+
+    /// Whether no transaction of unknown outcome can have been carried out between these reads of a key.
+    fn is_certain(&self, reads: &[StepId]) -> bool {
+        let first = self.ends(reads).min().unwrap_or_default();
+        let mut writers = reads.iter().flat_map(|read| self.shown(*read));
+        writers.all(|value| {
+            self.writers[*value].is_none_or(|writer| self.had_happened(writer.transaction, first))
+        })
+    }
+
+    /// The last acknowledged write that is gone, though its node knew what these reads of the key returned.
+    fn lost_write(&self, key: KeyId, reads: Vec<StepId>) -> Option<Evidence> {
+        let all = &self.transactions.all;
+        let kept = self.shown(reads[0]);
+        let writes = self.writes[key].iter().rev();
+        let mut writes = writes.filter(|write| all[write.place.transaction].kind == Kind::Ok);
+        let (lost, known) = match (self.objects, kept) {
+            // Everybody knows null, and nothing that was appended goes away.
+            (Objects::Lists, _) | (_, []) => {
+                (writes.find(|write| !kept.contains(&write.value))?.place, None)
+            }
+            (Objects::Registers, [kept, ..]) => {
+                let writer = self.writers[*kept]?;
+                writes.filter(|write| write.value != *kept).find_map(
+                    |Write { place, .. }| {
+                        let later = &all[place.transaction];
+                        let known = self.known.get(&(*kept, later.node)).filter(|known| {
+                            let known = &all[known.transaction];
+                            known
+                                .completed
+                                .is_some_and(|known| self.is_earlier(known, later.invoked))
+                        });
+                        let is_its_own = place.transaction == writer.transaction;
+                        let known = if is_its_own { Some(writer) } else { known.copied() };
+                        known.map(|known| (*place, Some(known)))
+                    },
+                )?
+            }
+        };
+        Some(Evidence::LostWrite { key, lost, known, reads })
+    }
+
+    /// Whether an event came before another one. At the same moment, no clock could tell.
+    fn is_earlier(&self, event: usize, other: usize) -> bool {
+        let events = self.history.events();
+        events[event].time < events[other].time
+    }
+
+    /// Who wrote what these reads of a register returned, and so came after all others that had written it.
+    fn last_write(&self, key: KeyId, reads: &[StepId]) -> Vec<Dependency> {
+        let writes = &self.writes[key];
+        let kept = self.shown(reads[0]).first().filter(|_| self.objects == Objects::Registers);
+        let Some(last) = kept.and_then(|kept| {
+            let writer = self.writers[*kept]?;
+            writes.iter().find(|write| write.place == writer)
+        }) else {
+            return vec![];
+        };
+        let end = self.ends(reads).max().unwrap_or_default();
+        let others = writes.iter().filter(|write| write.place != last.place);
+        let others = others.filter(|write| self.had_happened(write.place.transaction, end));
+        let relation = Relation::WriteWrite;
+        others
+            .map(|write| Dependency { relation, before: write.place, after: last.place })
+            .collect()
+    }
+}
+
+/// Transactions that each wrote a key before the next one did, in a circle.
+fn write_cycles(transactions: &Transactions, orders: Vec<Dependency>) -> Vec<Evidence> {
+    let transactions = transactions.all.len();
+    let mut graph = Graph::new();
+    let nodes: Vec<_> = (0..transactions).map(|_| graph.add_node(())).collect();
+    let ends = |link: &Dependency| (link.before.transaction, link.after.transaction);
+    for link in &orders {
+        let (before, after) = ends(link);
+        graph.add_edge(nodes[before], nodes[after], Some(link.relation));
+    }
+    // The first link between each two.
+    let links = LazyCell::new(|| {
+        orders.iter().rev().map(|link| (ends(link), *link)).collect_compact::<BTreeMap<_, _>>()
+    });
+    let cycles = cycles::find(&graph, transactions, None, &|_| (CycleKind::Writes, None));
+    let evidence = cycles.found.into_iter().map(|cycle| {
+        let next = cycle.iter().cycle().skip(1);
+        let links =
+            cycle.iter().zip(next).filter_map(|(before, after)| links.get(&(*before, *after)));
+        Evidence::Cycle(links.copied().collect())
+    });
+    evidence.collect()
+}

@@ -1,0 +1,121 @@
+//! The final phase (`--final-reads`): every node is asked for every key that the main phase named, and again for those
+//! on which the nodes still differ, for as long as that changes.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+use rand::rngs::StdRng;
+use serde_json::{Value as Json, json};
+
+use crate::compact::CollectCompact;
+use crate::record::history::{Event, History, Kind, Process, Value};
+use crate::workload::{FinalOperations, Request};
+
+/// How many transactions of a worker may fail in a row before it gives up.
+const MAX_FAILURES: u32 = 3;
+
+/// How long nodes that differ have before they are asked again.
+const PAUSE: Duration = Duration::from_secs(10);
+
+/// How often that happens at most. A node that sends one write after the other may have much to catch up on.
+const MAX_ROUNDS: u32 = 12;
+
+/// For each key, what each node returned last.
+type Returned = BTreeMap<i64, BTreeMap<usize, Json>>;
+
+/// What the nodes have yet to be asked.
+#[derive(Debug)]
+pub struct FinalReads {
+    /// The most reads of a transaction.
+    length: usize,
+    /// For each node, the transactions that none of its workers has begun.
+    unread: Vec<VecDeque<Json>>,
+    /// The last transaction of each worker, and how many have failed in a row.
+    asked: BTreeMap<usize, (Json, u32)>,
+    returned: Returned,
+    /// The keys on which the nodes differed after the last round.
+    differing: Returned,
+    rounds: u32,
+}
+
+impl FinalReads {
+    /// The final phase of that many nodes, in transactions of `length` reads at most.
+    pub fn new(nodes: usize, length: usize) -> FinalReads {
+        FinalReads {
+            length,
+            unread: vec![VecDeque::new(); nodes],
+            asked: BTreeMap::new(),
+            returned: BTreeMap::new(),
+            differing: BTreeMap::new(),
+            rounds: 0,
+        }
+    }
+
+    /// Has every node asked for these keys.
+    fn ask_for(&mut self, keys: impl Iterator<Item = i64>) {
+        let reads: Vec<Json> = keys.map(|key| json!(["r", key, null])).collect();
+        let transactions = reads.chunks(self.length).map(|reads| Json::from(reads.to_vec()));
+        self.unread.fill(transactions.collect());
+    }
+}
+
+/// The keys of a transaction, with their values.
+fn steps(event: &Event) -> impl Iterator<Item = (i64, &Json)> {
+    let steps = if let Value::Json(Json::Array(steps)) = &event.value { &**steps } else { &[] };
+    steps.iter().filter_map(|step| Some((step.get(1)?.as_i64()?, step.get(2)?)))
+}
+
+impl FinalOperations for FinalReads {
+    fn begin(&mut self, main_phase: &History) {
+        let is_asked = |event: &&Event| {
+            event.kind == Kind::Invoke && matches!(event.process, Process::Client(_))
+        };
+        let asked = main_phase.events().iter().filter(is_asked);
+        let keys: BTreeSet<i64> = asked.flat_map(steps).map(|(key, _)| key).collect_compact();
+        self.ask_for(keys.into_iter());
+    }
+
+    fn next(
+        &mut self,
+        worker: usize,
+        last: Option<&Event>,
+        _rng: &mut StdRng,
+    ) -> Option<(Duration, Request)> {
+        let node = worker % self.unread.len();
+        let mut failures = 0;
+        if let Some(last) = last
+            && let Some((transaction, before)) = self.asked.remove(&worker)
+        {
+            if last.kind == Kind::Ok {
+                for (key, value) in steps(last) {
+                    self.returned.entry(key).or_default().insert(node, value.clone());
+                }
+            } else {
+                self.unread[node].push_back(transaction);
+                failures = before + 1;
+            }
+        }
+        if failures == MAX_FAILURES {
+            return None;
+        }
+        let transaction = self.unread[node].pop_front()?;
+        self.asked.insert(worker, (transaction.clone(), failures));
+        Some((Duration::ZERO, Request { f: "txn", value: Some(transaction) }))
+    }
+
+    fn next_round(&mut self) -> Option<Duration> {
+        let mut differing = self.returned.clone();
+        differing.retain(|_, values| {
+            let mut values = values.values();
+            let first = values.next();
+            values.any(|value| Some(value) != first)
+        });
+        self.rounds += 1;
+        if differing.is_empty() || differing == self.differing || self.rounds > MAX_ROUNDS {
+            return None;
+        }
+        self.ask_for(differing.keys().copied());
+        self.differing = differing;
+        Some(PAUSE)
+    }
+}

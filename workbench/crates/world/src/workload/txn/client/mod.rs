@@ -1,0 +1,149 @@
+//! What clients ask, as Elle draws it for Maelstrom, and what a reply must look like.
+
+mod final_reads;
+
+use rand::RngExt;
+use rand::rngs::StdRng;
+use serde_json::value::RawValue;
+use serde_json::{Value as Json, json};
+
+use self::final_reads::FinalReads;
+use super::objects::Objects;
+use crate::excerpt::excerpt;
+use crate::json::fields::{Fields, raw};
+use crate::json::value::{JsonValue, Text, json_written_as};
+use crate::record::history::Value;
+use crate::time::Time;
+use crate::workload::client::{Exchange, fields, read_as, unreadable};
+use crate::workload::{
+    Client, FinalOperations, MalformedReply, Request, Session, SessionOptions, WorkloadOptions,
+};
+
+/// Draws transactions over a pool of keys. Each value is written to a key once, and a key that has been written
+/// often enough makes room for a new one.
+#[derive(Debug)]
+pub struct TransactionSession {
+    objects: Objects,
+    nodes: usize,
+    options: WorkloadOptions,
+    /// The keys in use. The last one is drawn half the time, the one before it a quarter, and so on.
+    pool: Vec<usize>,
+    /// How many writes each key has had, from key 0 on.
+    writes: Vec<u32>,
+}
+
+impl TransactionSession {
+    /// Clients that have not asked for anything yet.
+    pub fn new(objects: Objects, options: &SessionOptions) -> TransactionSession {
+        let SessionOptions { nodes, flags: options, .. } = options.clone();
+        let keys = options.key_count() as usize;
+        let (pool, writes) = ((0..keys).collect(), vec![0; keys]);
+        TransactionSession { objects, nodes, options, pool, writes }
+    }
+
+    fn micro_operation(&mut self, rng: &mut StdRng) -> Json {
+        loop {
+            let is_read = rng.random_bool(0.5);
+            let place = std::iter::repeat_with(|| rng.random_bool(0.5)).position(|is_here| is_here);
+            // Beyond the first key, it begins again.
+            let Some(place) = place.and_then(|place| self.pool.len().checked_sub(place + 1)) else {
+                continue;
+            };
+            let key = self.pool[place];
+            if is_read {
+                return json!(["r", key, null]);
+            }
+            if self.writes[key] < self.options.max_writes_per_key() {
+                self.writes[key] += 1;
+                return json!([self.objects.write(), key, self.writes[key]]);
+            }
+            self.pool[place] = self.writes.len();
+            self.writes.push(0);
+        }
+    }
+}
+
+impl Session for TransactionSession {
+    fn next(&mut self, _at: Time, rng: &mut StdRng) -> Request {
+        let (min, max) = (self.options.min_txn_length(), self.options.max_txn_length());
+        let length = rng.random_range(min.min(max)..=max);
+        let transaction = (0..length).map(|_| self.micro_operation(rng)).collect();
+        Request { f: "txn", value: Some(transaction) }
+    }
+
+    fn request(&mut self, f: &str, value: Option<&Json>) -> Result<Request, String> {
+        let write = self.objects.write();
+        let asked = |step: &Json| match step.as_array()?.as_slice() {
+            [f, key] if f == "r" => key.is_i64().then(|| json!([f, key, null])),
+            [f, key, value] if f == "r" => (key.is_i64() && value.is_null()).then(|| step.clone()),
+            [f, key, value] if f == write => (key.is_i64() && value.is_i64()).then(|| step.clone()),
+            _ => None,
+        };
+        let steps = value.and_then(Json::as_array);
+        let transaction = steps.and_then(|steps| steps.iter().map(asked).collect::<Option<Json>>());
+        match transaction {
+            Some(transaction) => Ok(Request { f: "txn", value: Some(transaction) }),
+            None => Err(format!(
+                "{f} takes a value: a list of reads and writes, such as [[\"r\", 1], [\"{write}\", 2, 5]]"
+            )),
+        }
+    }
+
+    /// One micro-operation alone, or all but one.
+    fn smaller(&self, request: &Request) -> Vec<Json> {
+        let steps = request.value.as_ref().and_then(Json::as_array).map_or(&[][..], Vec::as_slice);
+        let alone = steps.iter().map(|step| json!([step])).filter(|_| steps.len() > 1);
+        let without = (0..steps.len()).filter(|_| steps.len() > 2);
+        let without = without.map(|place| [&steps[..place], &steps[place + 1..]].concat().into());
+        alone.chain(without).collect()
+    }
+
+    fn client(&self) -> Box<dyn Client> {
+        Box::new(self.objects)
+    }
+
+    fn final_operations(&self) -> Option<Box<dyn FinalOperations>> {
+        let length = self.options.max_txn_length() as usize;
+        let reads = || Box::new(FinalReads::new(self.nodes, length)) as Box<dyn FinalOperations>;
+        self.options.final_reads.then(reads)
+    }
+}
+
+/// Sends a transaction, and takes what the node says it did.
+impl Exchange for Objects {
+    fn body(&self, request: &Request) -> Json {
+        json!({"type": "txn", "txn": request.value})
+    }
+
+    fn accept(&self, _f: &str, reply: Fields) -> Result<Value, MalformedReply> {
+        let [transaction] = fields(reply, "txn_ok", ["txn"])?;
+        let write = self.write();
+        let fits =
+            |f: &str, is_list| f == write || (f == "r" && (is_list || *self != Objects::Lists));
+        let is_step = |step: &Json| match step.as_array().map(Vec::as_slice) {
+            Some([Json::String(f), _, value]) => fits(f, value.is_null() || value.is_array()),
+            _ => false,
+        };
+        // Most replies are read once. The rest of this function is for the others, and says what is wrong.
+        if let Some(Json::Array(steps)) = json_written_as(transaction)
+            && steps.iter().all(is_step)
+        {
+            return Ok(Value::Json(Json::Array(steps)));
+        }
+        let should =
+            format!("\"txn\" should be an array like [[\"r\", 1, null], [\"{write}\", 2, 5]]");
+        let steps: Vec<(Text, &RawValue, &RawValue)> = read_as(transaction, should.as_str())?;
+        for (Text(f), _, value) in &steps {
+            let is_list = value.get() == "null" || value.get().starts_with('[');
+            if !fits(f, is_list) {
+                let value = excerpt(value.get());
+                let found = format!(", and has [\"{}\", …, {value}]", excerpt(&**f));
+                return Err(MalformedReply::new(should, found));
+            }
+        }
+        let text = JsonValue::read(raw(transaction)).map_err(|error| unreadable("txn", &error))?;
+        // Spaces between values mean nothing. Numbers that serde would change are kept as text.
+        let json: Json = serde_json::from_str(transaction).unwrap_or_default();
+        Ok(if JsonValue::of(&json) == text { Value::Json(json) } else { Value::from(text) })
+    }
+}

@@ -1,0 +1,362 @@
+//! Puts what shows an anomaly into sentences.
+
+mod story;
+
+use self::story::{AnomalyStory, ToldTransaction};
+use crate::names::NodeNames;
+use crate::record::history::{History, Kind};
+use crate::text::{ID, counted, cut, joined, listed};
+use crate::time::Time;
+use crate::workload::txn::check::analysis::Analysis;
+use crate::workload::txn::check::anomaly::{Anomaly, TransactionOrder};
+use crate::workload::txn::check::evidence::{Dependency, Evidence};
+use crate::workload::txn::check::graph::Relation;
+use crate::workload::txn::check::transaction::{
+    Access, KeyId, MicroOperation, StepId, Transactions, ValueId,
+};
+use crate::workload::txn::objects::Objects;
+
+/// How many transactions have a name. More are only counted.
+const MAX_TRANSACTIONS: usize = 8;
+
+/// Tells stories of one history.
+pub struct Explainer<'a> {
+    /// The nodes of the run.
+    pub nodes: &'a NodeNames,
+    /// The history.
+    pub history: &'a History,
+    /// What was found in it.
+    pub analysis: &'a Analysis,
+    /// What its transactions read and write.
+    pub objects: Objects,
+}
+
+impl Explainer<'_> {
+    /// Tells how an anomaly came about; none if all that is known is that it is there.
+    pub fn tell(&self, anomaly: Anomaly, evidence: &Evidence) -> Option<AnomalyStory> {
+        let involved = self.transactions().involved(evidence);
+        let named = &involved[..involved.len().min(MAX_TRANSACTIONS)];
+        let sentences = match evidence {
+            Evidence::Certain => return None,
+            Evidence::NeverShown { writer, reader } => {
+                let [writer, reader] = [*writer, *reader].map(|node| &self.nodes[node]);
+                vec![format!(
+                    "{reader} returned many values, and never one that {writer} had written"
+                )]
+            }
+            Evidence::Cycle(links) => {
+                let name = |step: StepId| name_of(named, step.transaction);
+                let links = links.iter().take(named.len());
+                links.map(|link| self.link(link, &name(link.before), &name(link.after))).collect()
+            }
+            Evidence::Seen { read, writer, .. } if read.transaction == *writer => {
+                let read = self.did(*read);
+                vec![format!(
+                    "T1 {read}, and was asked to overwrite that, of which its reply says nothing"
+                )]
+            }
+            Evidence::Seen { read, value, .. } => {
+                let (read, value, wrote) = (self.did(*read), self.value(*value), self.wrote());
+                vec![match anomaly {
+                    Anomaly::AbortedRead => {
+                        format!("T1 {read}; T2 {wrote} {value}, but had failed")
+                    }
+                    _ => format!("T1 {read}; T2 {wrote} {value}, but not as its last value"),
+                }]
+            }
+            Evidence::Unexpected { read, expected, is_end } => {
+                let expected = self.shown(self.transactions().micro_operation(*read).key, expected);
+                let end = if *is_end { "a list that ends with " } else { "" };
+                let read = self.did(*read);
+                vec![format!(
+                    "T1 {read}; by what it had read and written itself, that was {end}{expected}"
+                )]
+            }
+            Evidence::Early { read, element } => {
+                let (read, element) = (self.did(*read), self.value(*element));
+                vec![format!("T1 {read}, and appended {element} only after that")]
+            }
+            Evidence::Collision { key, value, transactions } => {
+                let names = joined((1..=named.len()).map(|index| format!("T{index}")), "and");
+                let (key, value, wrote) = (self.key(*key), self.shown(*key, value), self.wrote());
+                let others = if transactions.len() == 2 { "the other" } else { "the others" };
+                let mut sentences = vec![format!(
+                    "{names} each read {key} = {value} and then {wrote} to it, without what {others} {wrote}"
+                )];
+                if let more @ 1.. = transactions.len() - named.len() {
+                    sentences.push(format!("{} did the same", counted(more, "more transaction")));
+                }
+                sentences
+            }
+            Evidence::Versions { key, values } => {
+                let values = joined(values.iter().map(|value| self.value(*value)), "and");
+                let key = self.key(*key);
+                vec![format!(
+                    "The values {values} of {key} follow each other in a circle: each was written by a transaction that had read another of them"
+                )]
+            }
+            Evidence::Altered(transaction) => {
+                let transaction = &self.transactions().all[*transaction];
+                let steps = transaction.asked.iter().map(|step| self.did_what(step, Kind::Info));
+                vec![format!("T1 was to do something else: {}", listed(steps))]
+            }
+            Evidence::Unwritten(read) => {
+                vec![format!("T1 {}, which nobody had written", self.did(*read))]
+            }
+            Evidence::Missing { read, since, .. } => {
+                let read = self.did(*read);
+                vec![format!(
+                    "T1 {read}, though T2 had written it, of which this node could know since {since}"
+                )]
+            }
+            Evidence::Diverged { reads, .. } => {
+                vec![format!("In the end, {}", self.in_the_end(reads, named))]
+            }
+            Evidence::LostWrite { lost, known, reads, .. } => {
+                let (writer, wrote) = (name_of(named, lost.transaction), self.did(*lost));
+                let ends = format!("yet in the end, {}", self.in_the_end(reads, named));
+                match known.map(|known| (known.transaction, self.did(known))) {
+                    None => vec![format!("{writer} {wrote}, and was acknowledged; {ends}")],
+                    Some((earlier, did)) if earlier == lost.transaction => {
+                        vec![format!("{writer} {did}, and after that {wrote}; {ends}")]
+                    }
+                    Some((earlier, did)) => {
+                        let earlier = name_of(named, earlier);
+                        let node = &self.nodes[self.transactions().all[lost.transaction].node];
+                        vec![
+                            format!("{writer} {wrote} at {node}, after {earlier} {did} there"),
+                            format!("{writer} was acknowledged; {ends}"),
+                        ]
+                    }
+                }
+            }
+            Evidence::Repeated { read, elements } => {
+                let elements = elements.iter().map(|(value, _)| self.value(*value));
+                vec![format!(
+                    "T1 {}, which has {} more than once",
+                    self.did(*read),
+                    listed(elements)
+                )]
+            }
+            Evidence::Lists { key, lists } => {
+                let [first, second] = lists.each_ref().map(|list| self.shown(*key, list));
+                let key = self.key(*key);
+                vec![format!(
+                    "T1 read {key} = {first} and T2 read {second}: neither list continues the other"
+                )]
+            }
+            Evidence::Kept { key, values, .. } => {
+                let values = self.shown(*key, values);
+                vec![format!(
+                    "{} holds {values}: T1, which had failed, appended the first, and T2 the last",
+                    self.key(*key)
+                )]
+            }
+        };
+        let transactions =
+            named.iter().zip(1..).map(|(index, number)| self.transaction(*index, number));
+        Some(AnomalyStory::new(
+            anomaly,
+            transactions.collect(),
+            sentences,
+            self.final_reads(evidence),
+        ))
+    }
+
+    /// The final reads among the evidence: which node was asked, and when.
+    fn final_reads(&self, evidence: &Evidence) -> Vec<(String, Time)> {
+        let (Evidence::Diverged { reads, .. } | Evidence::LostWrite { reads, .. }) = evidence
+        else {
+            return vec![];
+        };
+        let told = reads.iter().map(|read| self.transaction(read.transaction, 0));
+        told.map(|told| (told.node, told.asked)).collect()
+    }
+
+    /// `n0 returns key 5 = 2, written by T1, and n1 returns key 5 = null`
+    fn in_the_end(&self, reads: &[StepId], named: &[usize]) -> String {
+        let transactions = self.transactions();
+        let mut values: Vec<(&MicroOperation, usize, Vec<String>)> = vec![];
+        for (index, read) in reads.iter().enumerate() {
+            let returned = transactions.micro_operation(*read);
+            let node = self.nodes[transactions.all[read.transaction].node].to_owned();
+            match values.iter_mut().find(|(other, ..)| *other == returned) {
+                Some((.., nodes)) => nodes.push(node),
+                None => values.push((returned, index, vec![node])),
+            }
+        }
+        let values = values.into_iter().map(|(MicroOperation { key, access }, index, nodes)| {
+            let Access::Read(shown) = access else { return String::new() };
+            let returns = if nodes.len() == 1 { "returns" } else { "return" };
+            let (nodes, value) = (joined(nodes.into_iter(), "and"), self.shown(*key, shown));
+            let writer = self
+                .transactions()
+                .writer(reads[index])
+                .filter(|_| self.objects == Objects::Registers);
+            let writer = writer.map(|writer| format!(", written by {}", name_of(named, writer)));
+            format!("{nodes} {returns} {} = {value}{}", self.key(*key), writer.unwrap_or_default())
+        });
+        values.collect::<Vec<_>>().join(", and ")
+    }
+
+    /// Whether a final read returned the value that was written there.
+    fn is_there_in_the_end(&self, written: StepId) -> bool {
+        let transactions = self.transactions();
+        let Access::Write(value) = transactions.micro_operation(written).access else {
+            return false;
+        };
+        let mut reads =
+            transactions.reads().filter(|(read, ..)| transactions.all[read.transaction].is_final);
+        reads.any(|(_, _, shown)| shown == [value])
+    }
+
+    /// Why a transaction comes before another.
+    fn link(&self, link: &Dependency, before: &str, after: &str) -> String {
+        // Two transactions that only come in order may have done nothing.
+        let (first, next) = (|| self.did(link.before), || self.did(link.after));
+        let written = |step: StepId| match &self.transactions().micro_operation(step).access {
+            Access::Write(value) => self.value(*value),
+            Access::Read(_) => String::new(),
+        };
+        match (link.relation, self.objects) {
+            (Relation::WriteRead, Objects::Registers) => {
+                format!("{after} {}, which {before} wrote", next())
+            }
+            (Relation::WriteRead, Objects::Lists) => {
+                format!("{after} {}, where {before} appended {}", next(), written(link.before))
+            }
+            (Relation::WriteWrite, Objects::Registers) => {
+                let stays = match self.is_there_in_the_end(link.after) {
+                    true => format!("; in the end, it is {}", written(link.after)),
+                    false => String::new(),
+                };
+                format!("{after} {}, over the {} of {before}{stays}", next(), written(link.before))
+            }
+            (Relation::WriteWrite, Objects::Lists) if !self.is_shown(&[link.after]) => {
+                let operation = self.transactions().micro_operation(link.after);
+                let (element, key) = (written(link.after), self.key(operation.key));
+                let last = written(link.before);
+                format!(
+                    "No read shows the {element} that {after} appended to {key}, so it counts as later than the {last} of {before}"
+                )
+            }
+            // Where lists disagree, the longest decides.
+            (Relation::WriteWrite, Objects::Lists)
+                if !self.is_shown(&[link.before, link.after]) =>
+            {
+                let last = written(link.before);
+                format!(
+                    "{after} {}; by the longest list that was read, that is later than the {last} of {before}",
+                    next()
+                )
+            }
+            (Relation::WriteWrite, Objects::Lists) => {
+                format!("{after} {}, after the {} of {before}", next(), written(link.before))
+            }
+            (Relation::ReadWrite, Objects::Registers) if self.shows(link.before, &[link.after]) => {
+                format!("{before} {}, and so did {after}, before it wrote that very value", first())
+            }
+            (Relation::ReadWrite, Objects::Registers) => {
+                format!(
+                    "{before} {}, which {after} overwrote with {}",
+                    first(),
+                    written(link.after)
+                )
+            }
+            (Relation::ReadWrite, Objects::Lists) if self.shows(link.before, &[link.after]) => {
+                let element = written(link.after);
+                format!(
+                    "{before} {}; by the longest list that was read, the {element} of {after} is later than its end",
+                    first()
+                )
+            }
+            (Relation::ReadWrite, Objects::Lists) => {
+                format!("{before} {}, to which {after} appended {}", first(), written(link.after))
+            }
+            (Relation::Ordered(TransactionOrder::Process), _) => {
+                format!(
+                    "The same client asked for {before} first, and for {after} once that had ended"
+                )
+            }
+            (Relation::Ordered(TransactionOrder::Realtime), _) => {
+                format!("{before} had ended before {after} began")
+            }
+        }
+    }
+
+    /// Whether any list that was read has the elements that were appended there, in that order.
+    fn is_shown(&self, appended: &[StepId]) -> bool {
+        self.transactions().reads().any(|(read, ..)| self.shows(read, appended))
+    }
+
+    /// Whether that one has.
+    fn shows(&self, read: StepId, appended: &[StepId]) -> bool {
+        let read = self.transactions().micro_operation(read);
+        let Access::Read(shown) = &read.access else { return false };
+        let mut rest = shown.iter();
+        appended.iter().map(|step| self.transactions().micro_operation(*step)).all(|write| {
+            write.key == read.key && rest.any(|element| write.access == Access::Write(*element))
+        })
+    }
+
+    fn transactions(&self) -> &Transactions {
+        &self.analysis.transactions
+    }
+
+    fn transaction(&self, index: usize, number: usize) -> ToldTransaction {
+        let transaction = &self.transactions().all[index];
+        let steps = 0..transaction.steps().len();
+        ToldTransaction {
+            name: format!("T{number}"),
+            node: self.nodes[transaction.node].to_owned(),
+            asked: self.history.events()[transaction.invoked].time,
+            outcome: transaction.kind.name(),
+            did: steps.map(|step| self.did(StepId { transaction: index, step })).collect(),
+        }
+    }
+
+    /// `read key 5 = 2`, `wrote key 5 = 3`, `appended 3 to key 5`. Of what did not end ok, reads are not known.
+    fn did(&self, step: StepId) -> String {
+        let kind = self.transactions().all[step.transaction].kind;
+        self.did_what(self.transactions().micro_operation(step), kind)
+    }
+
+    fn did_what(&self, MicroOperation { key, access }: &MicroOperation, kind: Kind) -> String {
+        let name = self.key(*key);
+        match (access, self.objects) {
+            (Access::Read(_), _) if kind != Kind::Ok => format!("asked for {name}"),
+            (Access::Read(shown), _) => format!("read {name} = {}", self.shown(*key, shown)),
+            (Access::Write(value), Objects::Registers) => {
+                format!("wrote {name} = {}", self.value(*value))
+            }
+            (Access::Write(value), Objects::Lists) => {
+                format!("appended {} to {name}", self.value(*value))
+            }
+        }
+    }
+
+    fn wrote(&self) -> &'static str {
+        if self.objects == Objects::Registers { "wrote" } else { "appended" }
+    }
+
+    fn key(&self, key: KeyId) -> String {
+        format!("key {}", cut(&self.transactions().known.keys[key].name, ID))
+    }
+
+    fn value(&self, value: ValueId) -> String {
+        cut(&self.transactions().known.values[value].name, ID)
+    }
+
+    /// `2`, `null` or, of a list, `[1, 2]`.
+    fn shown(&self, key: KeyId, shown: &[ValueId]) -> String {
+        let values = listed(shown.iter().map(|value| self.value(*value)));
+        let is_null = shown == [self.transactions().known.keys[key].initial];
+        if self.objects == Objects::Registers || is_null { values } else { format!("[{values}]") }
+    }
+}
+
+/// `T1`, the name of a transaction in the sentences.
+fn name_of(named: &[usize], transaction: usize) -> String {
+    let index = named.iter().position(|named| *named == transaction);
+    index.map_or_else(|| "another".to_owned(), |index| format!("T{}", index + 1))
+}

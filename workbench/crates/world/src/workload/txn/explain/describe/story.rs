@@ -1,0 +1,136 @@
+//! An anomaly told: the transactions that it takes, a sentence for each thing that happened, and the models
+//! that forbid it.
+
+use serde::Serialize;
+
+use crate::json::value::JsonValue;
+use crate::record::partitions::PartitionRecord;
+use crate::text::{joined, listed};
+use crate::time::Time;
+use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason, TextBox};
+use crate::workload::txn::check::anomaly::Anomaly;
+
+/// An anomaly, and how it came about.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct AnomalyStory {
+    /// Elle's name for it: `G1a`.
+    pub anomaly: &'static str,
+    /// What people call it: `aborted read`.
+    #[serde(skip)]
+    noun: &'static str,
+    /// Who forbids it, and who allows it, in a sentence.
+    pub models: String,
+    /// The transactions, by the names that the sentences use.
+    pub transactions: Vec<ToldTransaction>,
+    /// What happened, a sentence each.
+    pub sentences: Vec<String>,
+    /// The final reads that the sentences tell of: which node was asked, and when.
+    #[serde(skip)]
+    final_reads: Vec<(String, Time)>,
+}
+
+/// A transaction of a story.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct ToldTransaction {
+    /// `T1`
+    pub name: String,
+    /// The node that was asked.
+    pub node: String,
+    /// When it was asked.
+    pub asked: Time,
+    /// How it ended: `ok`, `fail` or `info`.
+    pub outcome: &'static str,
+    /// What it did, in order: `read key 5 = 2`.
+    pub did: Vec<String>,
+}
+
+impl AnomalyStory {
+    /// The story of an anomaly.
+    pub fn new(
+        anomaly: Anomaly,
+        transactions: Vec<ToldTransaction>,
+        sentences: Vec<String>,
+        final_reads: Vec<(String, Time)>,
+    ) -> AnomalyStory {
+        let (noun, models) = (anomaly.noun(), models(anomaly));
+        AnomalyStory { anomaly: anomaly.name(), noun, models, transactions, sentences, final_reads }
+    }
+
+    /// Which node each transaction was sent to, and when.
+    fn asked(&self) -> Vec<(String, Time)> {
+        self.transactions.iter().map(|told| (told.node.clone(), told.asked)).collect()
+    }
+}
+
+impl ToldTransaction {
+    /// `T1, n0 at 0.012 s`
+    fn title(&self) -> String {
+        let outcome = match self.outcome {
+            "ok" => "",
+            "fail" => ", failed",
+            _ => ", outcome unknown",
+        };
+        format!("{}, {} at {}{outcome}", self.name, self.node, self.asked)
+    }
+}
+
+/// Which models forbid an anomaly, and which one allows it: `Read-committed forbids this, read-uncommitted
+/// allows it`.
+fn models(anomaly: Anomaly) -> String {
+    let forbidden_by = anomaly.forbidden_by();
+    if forbidden_by.is_empty() {
+        return "Maelstrom does not ask, but the flags of this run do".to_owned();
+    }
+    let names = joined(forbidden_by.iter().map(|model| model.name()), "and");
+    let forbid = if forbidden_by.len() == 1 { "forbids" } else { "forbid" };
+    let weaker = forbidden_by.iter().flat_map(|model| model.weaker());
+    match weaker.copied().find(|model| !anomaly.is_forbidden_by(*model)) {
+        Some(weaker) => format!("{names} {forbid} this, {} allows it", weaker.name()),
+        None => format!("{names} {forbid} this, and it is the weakest model"),
+    }
+}
+
+impl Reason for AnomalyStory {
+    fn noun(&self) -> &'static str {
+        self.noun
+    }
+
+    fn to_json(&self) -> JsonValue {
+        JsonValue::of(self)
+    }
+
+    fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
+        let first = self.transactions.iter().map(|transaction| transaction.asked).min();
+        let heading = format!("The {} ({}): {}", self.noun, self.anomaly, self.models);
+        let mut paragraph = Paragraph::new(heading, first.unwrap_or(Time::ZERO));
+        self.sentences.iter().for_each(|sentence| paragraph.line(sentence.clone()));
+        for told in &self.transactions {
+            let did = match told.did.is_empty() {
+                true => "the reply was empty".to_owned(),
+                false => listed(told.did.iter()),
+            };
+            paragraph.line(format!("{}: {did}", told.title()));
+        }
+        // A sentence leads from each transaction to the next; that of a cycle's last one, to the first.
+        let mut arrows = self.sentences.iter().cloned();
+        let boxes = self.transactions.iter().map(|told| TextBox {
+            title: told.title(),
+            lines: told.did.clone(),
+            arrow: arrows.next(),
+        });
+        if self.transactions.len() > 1 {
+            paragraph.boxes = boxes.collect();
+        }
+        paragraph
+    }
+
+    fn focus(&self) -> Focus {
+        Focus { words: self.noun.to_owned(), messages: FocusMessages::AskedAt(self.asked()) }
+    }
+
+    fn suspects(&self) -> Vec<(String, Time)> {
+        [self.asked(), self.final_reads.clone()].concat()
+    }
+}

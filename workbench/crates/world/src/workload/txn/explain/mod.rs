@@ -1,0 +1,67 @@
+//! Which transactions it takes to bring about an anomaly.
+
+pub(super) mod describe;
+
+use super::check::evidence::Evidence;
+use super::check::transaction::{Access, MicroOperation, StepId, Transactions, ValueId};
+
+impl Transactions {
+    /// The transactions that it takes, in the order in which the sentences name them.
+    pub fn involved(&self, evidence: &Evidence) -> Vec<usize> {
+        let reader = |list: &[ValueId]| self.reads().find(|(_, _, shown)| *shown == list);
+        match evidence {
+            Evidence::Certain | Evidence::NeverShown { .. } => vec![],
+            Evidence::Cycle(links) => links.iter().map(|link| link.before.transaction).collect(),
+            Evidence::Seen { read, writer, .. } | Evidence::Missing { read, writer, .. } => {
+                let mut involved = vec![read.transaction, *writer];
+                involved.dedup();
+                involved
+            }
+            Evidence::Altered(transaction) => vec![*transaction],
+            Evidence::Unwritten(read)
+            | Evidence::Unexpected { read, .. }
+            | Evidence::Early { read, .. }
+            | Evidence::Repeated { read, .. } => vec![read.transaction],
+            Evidence::Collision { transactions, .. } => transactions.clone(),
+            Evidence::Kept { writers, .. } => writers.to_vec(),
+            Evidence::Lists { lists, .. } => {
+                lists.iter().filter_map(|list| Some(reader(list)?.0.transaction)).collect()
+            }
+            Evidence::Diverged { reads, .. } => self.writers(reads),
+            Evidence::LostWrite { lost, known, reads, .. } => {
+                let mut involved: Vec<usize> =
+                    known.iter().map(|known| known.transaction).collect();
+                for index in [lost.transaction].into_iter().chain(self.writers(reads)) {
+                    if !involved.contains(&index) {
+                        involved.push(index);
+                    }
+                }
+                involved
+            }
+            Evidence::Versions { values, .. } => {
+                let writes = |step: &MicroOperation| matches!(step.access, Access::Write(value) if values.contains(&value));
+                let writers = self.ok().filter(|(_, ok)| ok.steps().iter().any(writes));
+                writers.map(|(index, _)| index).collect()
+            }
+        }
+    }
+
+    /// Who wrote what these reads returned, in their order.
+    fn writers(&self, reads: &[StepId]) -> Vec<usize> {
+        let mut writers = vec![];
+        for writer in reads.iter().filter_map(|read| self.writer(*read)) {
+            if !writers.contains(&writer) {
+                writers.push(writer);
+            }
+        }
+        writers
+    }
+
+    /// Who wrote the value that a read returned: of a list, its last element.
+    pub fn writer(&self, read: StepId) -> Option<usize> {
+        let Access::Read(shown) = &self.micro_operation(read).access else {
+            return None;
+        };
+        self.known.values[*shown.last()?].asked
+    }
+}

@@ -1,0 +1,342 @@
+//! The workload `unique-ids`: no two generated IDs may be equal.
+//!
+//! The checker collects the ID of every `generate` that ended `ok`, sorts the IDs and looks for
+//! equal neighbours. It does not matter which node generated an ID, or when, and IDs need not
+//! increase. An operation that failed or timed out returned no ID, and only counts as an attempt.
+//!
+//! An ID can be any JSON value, and IDs are compared as values, not as text. Integers are exact at
+//! any size, an integer never equals a float, and the order of an object's fields is irrelevant:
+//!
+//! ```text
+//! n0 returns          n1 returns          result
+//! 1                   "1"                 distinct
+//! 2                   2.0                 distinct
+//! "n0-3"              "n0-3"              duplicate
+//! {"a": 1, "b": 2}    {"b": 2, "a": 1}    duplicate
+//! ```
+//!
+//! One duplicate makes the history invalid.
+//!
+//! The rules follow Jepsen's `jepsen.checker/unique-ids`, which Maelstrom uses. That checker cannot
+//! order IDs of mixed types, and reports an unknown verdict for them; this one accepts any mix.
+
+use std::cmp::Reverse;
+use std::io::{self, BufRead};
+use std::sync::Arc;
+
+use rand::rngs::StdRng;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value as Json, json};
+
+use crate::checker::{Finding, StatsResults, Verdict};
+use crate::compact::SortCompact;
+use crate::edn::Edn;
+use crate::json::fields::Fields;
+use crate::json::value::{JsonKey, JsonValue};
+use crate::names::NodeNames;
+use crate::record::history::{Event, History, Kind, Process, Value};
+use crate::record::outages::{Outage, OutageKind, outages};
+use crate::record::partitions::PartitionRecord;
+use crate::text::{ID, counted, cut, listed};
+use crate::time::Time;
+use crate::workload::client::{fields, read};
+use crate::workload::explanation::{
+    ENDS, Focus, FocusMessages, MAX_EXPLAINED, Paragraph, Reason, keep_ends,
+};
+use crate::workload::session::without_value;
+use crate::workload::{
+    Client, Exchange, Explanation, Input, MalformedReply, Request, Session, SessionOptions, Tile,
+    Workload, WorkloadResults,
+};
+
+/// A generator of ids.
+pub struct UniqueIds;
+
+impl Workload for UniqueIds {
+    fn name(&self) -> &'static str {
+        "unique-ids"
+    }
+
+    fn operations(&self) -> &'static [&'static str] {
+        &["generate"]
+    }
+
+    fn content(&self, body: &Fields) -> Option<JsonValue> {
+        JsonValue::read(body.get("id")?).ok()
+    }
+
+    fn session(&self, _options: &SessionOptions) -> Box<dyn Session> {
+        Box::new(IdClient)
+    }
+
+    fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
+        Arc::new(check(input.history))
+    }
+}
+
+/// Asks for ids; they may be of any JSON type.
+struct IdClient;
+
+const GENERATE: Request = Request { f: "generate", value: None };
+
+impl Session for IdClient {
+    fn next(&mut self, _at: Time, _rng: &mut StdRng) -> Request {
+        GENERATE
+    }
+
+    fn request(&mut self, f: &str, value: Option<&Json>) -> Result<Request, String> {
+        without_value(f, value).map(|()| GENERATE)
+    }
+
+    fn client(&self) -> Box<dyn Client> {
+        Box::new(IdClient)
+    }
+}
+
+impl Exchange for IdClient {
+    fn body(&self, _request: &Request) -> Json {
+        json!({"type": "generate"})
+    }
+
+    fn accept(&self, _f: &str, reply: Fields) -> Result<Value, MalformedReply> {
+        let [id] = fields(reply, "generate_ok", ["id"])?;
+        read("id", id)
+    }
+}
+
+/// Which generated ids were equal.
+#[derive(Debug, Clone, PartialEq)]
+pub struct UniqueIdsResults {
+    /// Invalid if an id was acknowledged twice.
+    pub verdict: Verdict,
+    /// Ids asked for.
+    pub attempted: usize,
+    /// Ids received.
+    pub acknowledged: usize,
+    /// Every id received more than once, in rising order, and how often it was.
+    pub duplicated: Vec<(JsonValue, usize)>,
+    /// The least and the greatest id; none if there was no id.
+    pub range: Option<(JsonValue, JsonValue)>,
+}
+
+fn check(history: &History) -> UniqueIdsResults {
+    let events = history.events().iter();
+    let generated = events.filter(|event| (event.kind, event.f) == (Kind::Ok, "generate"));
+    let ids: Vec<JsonValue> = generated.filter_map(|event| event.value.json()).collect();
+    let mut sorted: Vec<_> = ids.iter().map(|id| (JsonKey::from(id), id)).collect();
+    // Of equal ids, the first is shown.
+    sorted.sort_by(|(one, _), (other, _)| one.cmp(other));
+    let frequencies =
+        || sorted.chunk_by(|one, other| one.0 == other.0).map(|equal| (equal[0].1, equal.len()));
+    let ends = frequencies().next().zip(frequencies().next_back());
+    let range = ends.map(|((least, _), (greatest, _))| (least.clone(), greatest.clone()));
+    let repeated = frequencies().filter(|(_, count)| *count > 1);
+    let duplicated: Vec<_> = repeated.map(|(id, count)| (id.clone(), count)).collect();
+    UniqueIdsResults {
+        verdict: Verdict::from_bool(duplicated.is_empty()),
+        attempted: history.operations().len(),
+        acknowledged: ids.len(),
+        duplicated,
+        range,
+    }
+}
+
+/// At most so many duplicated ids are in `results.edn`, those received most often (Jepsen's limit).
+const MAX_DUPLICATES: usize = 48;
+
+impl WorkloadResults for UniqueIdsResults {
+    fn verdict(&self) -> Verdict {
+        self.verdict
+    }
+
+    fn findings(&self) -> Vec<Finding> {
+        (!self.duplicated.is_empty()).then_some(Finding("duplicated-ids")).into_iter().collect()
+    }
+
+    fn to_edn(&self) -> Edn {
+        let mut listed: Vec<_> = self.duplicated.iter().enumerate().collect();
+        listed.sort_compact_by_key(|(place, (_, count))| Reverse((*count, *place)));
+        listed.truncate(MAX_DUPLICATES);
+        listed.sort_compact_by_key(|(place, _)| *place);
+        let listed = listed.into_iter().map(|(_, (id, count))| (Edn::from(id), Edn::from(*count)));
+        let range = match &self.range {
+            Some((least, greatest)) => vec![Edn::from(least), Edn::from(greatest)],
+            None => vec![Edn::Nil, Edn::Nil],
+        };
+        Edn::map([
+            ("valid?", Edn::from(self.verdict)),
+            ("attempted-count", Edn::from(self.attempted)),
+            ("acknowledged-count", Edn::from(self.acknowledged)),
+            ("duplicated-count", Edn::from(self.duplicated.len())),
+            ("duplicated", Edn::Map(listed.collect())),
+            ("range", Edn::Vector(range)),
+        ])
+    }
+
+    fn success(&self, _stats: &StatsResults) -> String {
+        match self.acknowledged {
+            1 => "1 id".to_owned(),
+            ids => format!("{ids} ids, and no two of them equal"),
+        }
+    }
+
+    fn failure(&self) -> Option<String> {
+        let duplicated = self.duplicated.len();
+        let were = if duplicated == 1 { "was" } else { "were" };
+        let ids = counted(duplicated, "id");
+        (duplicated > 0).then(|| format!("{ids} {were} given out more than once"))
+    }
+
+    fn tiles(&self) -> Vec<Tile> {
+        let words = format!("{} duplicated", self.duplicated.len());
+        vec![Tile { label: "Ids", number: self.acknowledged.to_string(), words }]
+    }
+
+    fn rows(&self, _stats: &StatsResults) -> Vec<(&'static str, String)> {
+        let (attempted, acknowledged) = (self.attempted, self.acknowledged);
+        let duplicated = match self.duplicated.len() {
+            0 => "no two equal".to_owned(),
+            count => format!("{} given out more than once", counted(count, "id")),
+        };
+        let mut rows =
+            vec![("Ids", format!("{acknowledged} of {attempted} asked for, {duplicated}"))];
+        if !self.duplicated.is_empty() {
+            let times = self.duplicated.iter();
+            let times =
+                times.map(|(id, count)| format!("{} ({})", cut(id, ID), counted(*count, "time")));
+            rows.push(("", listed(times)));
+        }
+        if let Some((least, greatest)) = &self.range {
+            rows.push(("", format!("from {} to {}", cut(least, ID), cut(greatest, ID))));
+        }
+        rows
+    }
+
+    fn explain(
+        &self,
+        nodes: &NodeNames,
+        history: &History,
+        _journal: &mut dyn BufRead,
+    ) -> io::Result<Explanation> {
+        let duplicates: Vec<DuplicatedId> = explain(nodes, history, &self.duplicated);
+        Ok(Explanation::new(duplicates, [("duplicated id", self.duplicated.len())]))
+    }
+}
+
+/// An id that was given out more than once.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct DuplicatedId {
+    /// The id.
+    pub id: JsonValue,
+    /// How often it was given out.
+    pub count: usize,
+    /// Each time, in order; of many, the first four and the last four.
+    pub issues: Vec<Issued>,
+}
+
+/// One time that an id was given out.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct Issued {
+    /// When the answer came.
+    pub at: Time,
+    /// The name of the node that gave it.
+    pub node: String,
+    /// The client's process that asked.
+    pub process: u64,
+    /// The node's last kill, or else its last pause, since the time before this one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub outage: Option<Outage>,
+    /// Its very first id, as JSON, if it gave that out again first thing after that kill.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub began_again: Option<String>,
+}
+
+/// Finds who gave out the first of the `duplicated` ids, which are in rising order.
+fn explain(
+    nodes: &NodeNames,
+    history: &History,
+    duplicated: &[(JsonValue, usize)],
+) -> Vec<DuplicatedId> {
+    let first = &duplicated[..duplicated.len().min(MAX_EXPLAINED)];
+    let keys: Vec<JsonKey> = first.iter().map(|(id, _)| JsonKey::from(id)).collect();
+    let mut issues = vec![vec![]; first.len()];
+    let mut by_node: Vec<Vec<&Event>> = vec![vec![]; nodes.count()];
+    // Most runs have none, and a long history.
+    let operations = history.pairs().filter(|_| !first.is_empty());
+    for (operation, invocation, completion) in operations {
+        let Some(event) = completion.filter(|event| event.kind == Kind::Ok) else { continue };
+        let ("generate", Some(id), Process::Client(process)) =
+            (invocation.f, event.value.json(), event.process)
+        else {
+            continue;
+        };
+        by_node[operation.node].push(event);
+        if let Ok(place) = keys.binary_search(&JsonKey::from(&id)) {
+            keep_ends(&mut issues[place], (event.time, operation.node, process));
+        }
+    }
+    by_node.iter_mut().for_each(|given| given.sort_compact_by_key(|event| event.index));
+    let outages = outages(history);
+    let issue = |before: &mut Option<Time>, (at, node, process): (Time, usize, u64)| {
+        let outage = before.replace(at).and_then(|before| {
+            let of_node = outages.iter().filter(|outage| outage.node == nodes[node]);
+            let between = of_node.filter(|outage| outage.meets(before, at) && outage.from < at);
+            between.max_by_key(|outage| outage.kind == OutageKind::Killed).cloned()
+        });
+        let began_again = outage.as_ref().and_then(|outage| began_again(&by_node[node], outage));
+        Some(Issued { at, node: nodes[node].to_owned(), process, outage, began_again })
+    };
+    let explain = |((id, count), issues): (&(JsonValue, usize), Vec<_>)| DuplicatedId {
+        id: id.clone(),
+        count: *count,
+        issues: issues.into_iter().scan(None, issue).collect(),
+    };
+    first.iter().zip(issues).map(explain).collect()
+}
+
+/// The first of the ids that a node has `given` out, if it is also the first after that kill.
+fn began_again(given: &[&Event], outage: &Outage) -> Option<String> {
+    let (before, after) = given.split_at(given.partition_point(|event| event.time <= outage.from));
+    let first = &before.first()?.value;
+    (outage.kind == OutageKind::Killed && *first == after.first()?.value).then(|| first.to_string())
+}
+
+impl Reason for DuplicatedId {
+    fn noun(&self) -> &'static str {
+        "duplicated id"
+    }
+
+    fn to_json(&self) -> JsonValue {
+        JsonValue::of(self)
+    }
+
+    fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
+        let DuplicatedId { id, count, issues } = self;
+        let first = issues.first().map_or(Time::ZERO, |issue| issue.at);
+        let heading = format!("Who gave out id {} ({count} times)", cut(id, ID));
+        let mut paragraph = Paragraph::new(heading, first);
+        for (index, issue) in issues.iter().enumerate() {
+            if index == ENDS && *count > issues.len() {
+                paragraph.line(counted(count - issues.len(), "more time"));
+            }
+            let Issued { at, node, process, outage, began_again } = issue;
+            paragraph.lines.extend(outage.iter().map(Outage::in_words));
+            if let Some(first) = began_again {
+                paragraph.line(format!("{node} then counted from {} again", cut(first, ID)));
+            }
+            paragraph.line(format!("{node} at {at}, to process {process}"));
+        }
+        paragraph
+    }
+
+    fn suspects(&self) -> Vec<(String, Time)> {
+        vec![]
+    }
+
+    fn focus(&self) -> Focus {
+        let words = format!("who gave out id {}", cut(&self.id, ID));
+        let issues = self.issues.iter().map(|issue| (issue.node.clone(), issue.at));
+        Focus { words, messages: FocusMessages::Replies(self.id.clone(), issues.collect()) }
+    }
+}

@@ -1,0 +1,106 @@
+//! The end of a run: writes its files, renders its report, and prints its summary.
+
+use std::io::{self, IsTerminal};
+use std::path::{Path, PathBuf};
+
+use anstyle::{AnsiColor, Style};
+use indicatif::DecimalBytes;
+use runner::console::{self, Console};
+use world::checker::Verdict;
+use world::error::Error;
+use world::workload::Results;
+
+use crate::options::Options;
+use crate::output::print::{render_places, render_summary};
+use crate::output::run_info::{RunInfo, RunOutcome};
+use crate::report::REPORT;
+use crate::report::index::update_index_around;
+use crate::report::render::{render, render_report};
+use crate::run::FinishedRun;
+use crate::store::Store;
+use crate::store::lock::Lock;
+
+/// Writes the files of a run whose journal is in the store and, if it has a verdict, draws its report. Gives the
+/// summary to print, which is empty without a verdict.
+pub fn conclude(run: &FinishedRun, store: &Store, console: &Console) -> Result<String, Error> {
+    run.write_record(store)?;
+    let Some(results) = &run.results else { return Ok(String::new()) };
+    let explanation = console.patiently("explaining the results", || run.explain())?;
+    run.write_results(&explanation, store)?;
+    let report = draw_page(store, console, "run", || render(run, &explanation, store));
+    let report = report.map(|page| console::link(&page, io::stdout().is_terminal()));
+    let style = style(results.verdict);
+    Ok(render_summary(&run.info, results, &explanation, store.shown(), report.as_deref(), style))
+}
+
+/// Judges a stored run again, from its files. Gives the results and the summary that the run printed,
+/// with `path` as the path of its store.
+///
+/// Fails if there is no run at `path`, if it is damaged or has no verdict, or if the store cannot be written. Then all
+/// of its files stay as they are.
+pub fn judge_again(path: &Path, console: &Console) -> Result<(Results, String), Error> {
+    let store = Store::open(path)?;
+    if let RunOutcome::NoVerdict(why) = RunInfo::read(&store)?.outcome {
+        let path = path.display();
+        return Err(Error::Asked(format!(
+            "the run in {path} has no verdict and cannot get one, because it did not finish. \
+             It ended with:\n\n{why}"
+        )));
+    }
+    // Two checks of one run at a time would write the same files.
+    let _alone = Lock::wait(&store.path().join("journal.jsonl"));
+    let mut run = FinishedRun::read(&store)?;
+    let results = run.results.clone().unwrap_or_else(|| run.info.check(&run.history));
+    run.info.outcome = results.verdict.into();
+    let text = store.replace(|| conclude(&run, &store, console))?;
+    update_index_around(&store);
+    Ok((results, text))
+}
+
+fn style(verdict: Verdict) -> Style {
+    let colour = match verdict {
+        Verdict::Valid => AnsiColor::Green,
+        Verdict::Unknown => AnsiColor::Yellow,
+        Verdict::Invalid => AnsiColor::Red,
+    };
+    colour.on_default()
+}
+
+/// The largest journal, in bytes, that is drawn in about a second.
+const MAX_QUICKLY_DRAWN_BYTES: u64 = 30_000_000;
+
+/// Prints what a run without a verdict has left, and what can be done with it.
+pub fn print_what_is_left(store: &Store, error: &Error, options: &Options, console: &Console) {
+    let bytes = store.bytes("journal.jsonl");
+    let is_interrupted = matches!(error, Error::Interrupted);
+    // After Ctrl-C, do not make the user wait for a report.
+    let is_drawn = !is_interrupted || bytes <= MAX_QUICKLY_DRAWN_BYTES;
+    let draw = || draw_page(store, console, "run", || render_report(store));
+    let report = is_drawn.then(draw).flatten();
+    let report = report.map(|page| console::link(&page, io::stderr().is_terminal()));
+    let mut text = render_places(store.shown(), report.as_deref());
+    if !is_drawn {
+        text += &format!("\nTo draw its report: {}", options.draw_report(store.shown()));
+    }
+    if is_interrupted {
+        text += &format!("\nIt takes {}. To remove it: {}", DecimalBytes(bytes), store.removal());
+    }
+    console::print_stderr(&text);
+}
+
+/// Draws the page of a run or a sweep, which is `what`, and gives its path. A failure is printed and is not an
+/// error: the verdict does not depend on it.
+pub fn draw_page(
+    store: &Store,
+    console: &Console,
+    what: &str,
+    draw: impl FnOnce() -> Result<(), Error>,
+) -> Option<PathBuf> {
+    match console.patiently("drawing the report", draw) {
+        Ok(()) => Some(store.shown().join(REPORT)),
+        Err(error) => {
+            console::print_stderr(&format!("No report of this {what}: {error}"));
+            None
+        }
+    }
+}

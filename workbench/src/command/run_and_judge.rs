@@ -1,0 +1,131 @@
+//! From flags to a verdict: runs a cluster, judges the record, writes the files and prints a summary.
+
+use std::io::Write;
+use std::panic::resume_unwind;
+use std::sync::Arc;
+
+use runner::cluster::Cluster;
+use runner::cluster::watchdog::Watchdog;
+use runner::console::{self, Console, print};
+use runner::run::ctrl_c::CtrlC;
+use runner::run::{RunInputs, run};
+use tokio::task::spawn_blocking;
+use world::checker::Verdict;
+use world::error::Error;
+use world::record::journal::Journal;
+use world::record::recording::Recording;
+
+use super::conclude::{conclude, print_what_is_left};
+use crate::options::Options;
+use crate::output::panics::panics;
+use crate::output::print::render_no_verdict;
+use crate::report::index::update_index;
+use crate::run::{FinishedRun, KeptJournal, untried_restarts};
+use crate::store::Store;
+
+/// The most planned operations of a run that leaves a scenario: a longer file is not for people.
+const MAX_STEPS: f64 = 40_000.0;
+
+/// Finds out, given the store of a run and its seed, why the run may say little about its nodes.
+pub type FindCaveats = Box<dyn FnOnce(&Store, u64) -> Vec<String> + Send>;
+
+/// Runs a cluster and judges it. `start` starts the nodes, given the seed and the store.
+///
+/// Shows the progress of the run on stderr, and prints its summary to stdout when it is over. Gives the
+/// exit status: that of the verdict, or of the error that prevented one.
+pub async fn run_and_judge(
+    options: &Options,
+    console: Arc<Console>,
+    ctrl_c: &mut CtrlC,
+    watchdog: Watchdog,
+    start: impl FnOnce(u64, &Store) -> Result<Cluster, Error>,
+    caveats: FindCaveats,
+) -> u8 {
+    let seed = options.seed_or_random();
+    let options = &options.for_seed(seed);
+    let status = match execute(options, seed, console, ctrl_c, watchdog, start, caveats).await {
+        Ok(verdict) => verdict.exit_status(),
+        Err(error) => no_verdict(&error, seed),
+    };
+    update_index(&options.store);
+    status
+}
+
+/// Prints why there is no verdict. Gives the exit status.
+pub(crate) fn no_verdict(error: &Error, seed: u64) -> u8 {
+    console::print_stderr(&format!("\n{}", render_no_verdict(error, seed)));
+    error.exit_status()
+}
+
+async fn execute(
+    options: &Options,
+    seed: u64,
+    console: Arc<Console>,
+    ctrl_c: &mut CtrlC,
+    watchdog: Watchdog,
+    start: impl FnOnce(u64, &Store) -> Result<Cluster, Error>,
+    caveats: FindCaveats,
+) -> Result<Verdict, Error> {
+    let plan = options.plan(seed)?;
+    let store = Arc::new(Store::create(&options.store, options.workload.name())?);
+    console.line(&format!("{}, seed {seed}", options.introduction()));
+    options.without_effect().iter().for_each(|note| console.line(note));
+    // A program that cannot start must not leave a journal.
+    let cluster = start(seed, &store)?;
+    let journal = Journal::new(store.stream("journal.jsonl")?, &options.nodes);
+    let (shown, ctrl_c) = (console.clone(), &mut *ctrl_c);
+    let inputs = RunInputs { seed, plan, cluster, journal, console: shown, ctrl_c, watchdog };
+    let (recording, outcome) = run(&options.run_settings(), inputs).await;
+
+    let (options, written) = (options.clone(), store.clone());
+    // A long history takes long to judge, so Ctrl-C must work meanwhile.
+    let judging = spawn_blocking(move || {
+        write_and_judge(&options, seed, recording, outcome, &written, &console, caveats)
+    });
+    tokio::select! {
+        biased;
+        () = ctrl_c.pressed() => {
+            store.close();
+            let (shown, removal) = (store.shown().display(), store.removal());
+            console::print_stderr(&format!("What was written so far is in {shown}. To remove it: {removal}"));
+            Err(Error::Interrupted)
+        }
+        judged = judging => judged.unwrap_or_else(|failure| resume_unwind(failure.into_panic())),
+    }
+}
+
+/// Writes the record to files, and judges it. An error in `outcome` is why there can be no verdict.
+fn write_and_judge(
+    options: &Options,
+    seed: u64,
+    recording: Recording,
+    outcome: Result<(), Error>,
+    store: &Store,
+    console: &Console,
+    caveats: FindCaveats,
+) -> Result<Verdict, Error> {
+    // After a failed write, the journal is incomplete.
+    if !matches!(outcome, Err(Error::System { .. })) {
+        store.complete("journal.jsonl")?;
+    }
+    let (error, journal) = (outcome.as_ref().err(), KeptJournal::Stored(store));
+    let judge = || FinishedRun::new(options, seed, recording, error, journal);
+    let mut run = console.patiently("checking the record", judge);
+    // The record is kept in any case; a verdict needs a complete run.
+    if let Err(error) = outcome {
+        run.write_record(store)?;
+        print_what_is_left(store, &error, options, console);
+        return Err(error);
+    }
+    if options.rate * options.time_limit.as_secs_f64() <= MAX_STEPS {
+        let scenario = options.render_scenario(&options.whole_plan(seed)?, seed);
+        store.write("scenario.toml", |file| file.write_all(scenario.as_bytes()))?;
+    }
+    run.info.caveats = caveats(store, seed);
+    if options.scenario.is_none() {
+        run.info.caveats.extend(untried_restarts(&run));
+    }
+    run.info.panics = panics(store, &options.nodes);
+    print(&conclude(&run, store, console)?)?;
+    Ok(run.results.map_or(Verdict::Unknown, |results| results.verdict))
+}

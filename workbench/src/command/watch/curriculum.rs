@@ -1,0 +1,108 @@
+//! Which challenge a watched stage faces, and which one comes after it.
+
+use std::path::Path;
+
+use workbench_make::{Invocation, Variable};
+use world::error::Error;
+
+use crate::challenge::{
+    challenge_of, next_challenge, read_challenges, read_flags, set_challenge, stages_for,
+    watch_command,
+};
+
+/// The challenges of a stage, one after the other.
+#[derive(Debug)]
+pub struct Curriculum {
+    /// The name of the stage.
+    pub stage: String,
+    /// The name of the challenge that it faces now: its own has its own name. None if `flags` has all.
+    pub challenge: Option<String>,
+    /// Flags that are added to those of the challenge.
+    pub flags: Vec<String>,
+    /// Whether seeds draw the conditions of the challenge.
+    pub draws: bool,
+}
+
+/// What a round is about.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Lesson {
+    /// All flags of its runs.
+    pub flags: Vec<String>,
+    /// The tutorial's challenge that the stage faces, with what was added to it: `broadcast-3b with --loss
+    /// 0.2`. None if it is not known.
+    pub challenge: Option<String>,
+    /// The one after it, if there is one.
+    pub next: Option<NextChallenge>,
+}
+
+/// The challenge that comes next.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NextChallenge {
+    /// Its name.
+    pub name: String,
+    /// What to type to face it, if clients ask something else in it, which needs another server.
+    pub command: Option<String>,
+}
+
+impl Curriculum {
+    /// What the next round is about. Reads the challenges again: one may just have been edited.
+    ///
+    /// Fails if there is no such challenge.
+    pub fn lesson(&self) -> Result<Lesson, Error> {
+        let Some(name) = &self.challenge else {
+            return Ok(Lesson { flags: self.flags.clone(), ..Lesson::default() });
+        };
+        let mut flags = read_flags(Path::new(""), name, self.draws)?;
+        let challenges = read_challenges(Path::new(""))?;
+        let faced = challenges.iter().find(|challenge| challenge.name == *name);
+        let faced = faced.ok_or_else(|| Error::Asked(format!("there is no challenge `{name}`")))?;
+        let listed = challenge_of(&challenges, &faced.flags);
+        // A stage of your own may face another challenge by the time that somebody reproduces a run.
+        let lasting = listed.filter(|listed| listed.flags == faced.flags).unwrap_or(faced);
+        flags.extend(self.flags.iter().map(|word| self.with_challenge(word, &lasting.name)));
+        let Some(listed) = listed else { return Ok(Lesson { flags, ..Lesson::default() }) };
+        let more = faced.flags[listed.flags.len()..].split_whitespace().chain(self.typed());
+        let more: Vec<&str> = more.collect();
+        let with = if more.is_empty() { "" } else { " with " };
+        let next = next_challenge(&challenges, &listed.name).map(|next| {
+            let is_for_same_server = next.workload() == listed.workload();
+            let command = || watch_command(next, stages_for(&challenges, next).next());
+            NextChallenge { name: next.name.clone(), command: (!is_for_same_server).then(command) }
+        });
+        let challenge = Some(format!("{}{with}{}", listed.name, more.join(" ")));
+        Ok(Lesson { flags, challenge, next })
+    }
+
+    /// The flags that a person has added: not the seed, nor the command that reproduces a run.
+    fn typed(&self) -> impl Iterator<Item = &str> {
+        let mut words = self.flags.iter().map(String::as_str);
+        std::iter::from_fn(move || {
+            loop {
+                match words.next()? {
+                    "--seed" | "--reproduce-with" => drop(words.next()),
+                    word => return Some(word),
+                }
+            }
+        })
+    }
+
+    /// A word of the flags. If it is the command that reproduces a run, it names the challenge.
+    fn with_challenge(&self, word: &str, challenge: &str) -> String {
+        match Invocation::read(word) {
+            Some(command) if command.get(Variable::Stage) == Some(&self.stage) => {
+                command.facing(challenge).to_string()
+            }
+            _ => word.to_owned(),
+        }
+    }
+
+    /// Goes on to that challenge. A stage of your own keeps it, for all commands.
+    ///
+    /// Fails if its `Cargo.toml` cannot be read or written.
+    pub fn go_on_to(&mut self, challenge: &str) -> Result<(), Error> {
+        let is_kept = set_challenge(Path::new(""), &self.stage, challenge)?;
+        let name = if is_kept { &self.stage } else { challenge };
+        self.challenge = Some(name.to_owned());
+        Ok(())
+    }
+}

@@ -1,0 +1,109 @@
+//! The saved experiments of a stage: scenarios in its folder `experiments`, and the tests that are made of them.
+
+use std::fs::{self, File};
+use std::io::Write;
+use std::path::{Path, PathBuf};
+
+use workbench_make::own_stage::crate_name;
+use workbench_make::workspace::StageCrate;
+use world::compact::SortCompact;
+use world::error::Error;
+
+use crate::command::stage_program::stage_crate;
+
+/// How long a name may be.
+const MAX_NAME: usize = 60;
+
+/// Where the experiments of a stage are.
+#[derive(Debug)]
+pub struct ExperimentStore {
+    stage: String,
+    stage_crate: StageCrate,
+    folder: PathBuf,
+}
+
+impl ExperimentStore {
+    pub fn of(stage: &str) -> ExperimentStore {
+        let stage_crate = stage_crate(stage);
+        let folder = stage_crate.folder.join("experiments");
+        ExperimentStore { stage: stage.to_owned(), stage_crate, folder }
+    }
+
+    /// The name of a file for what was typed: `Late copy` becomes `late-copy`.
+    pub fn name(typed: &str) -> Result<String, Error> {
+        let words: Vec<&str> = typed.trim().trim_end_matches(".toml").split_whitespace().collect();
+        let name = words.join("-").replace('_', "-").to_ascii_lowercase();
+        let is_plain = name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
+        if is_plain && (1..=MAX_NAME).contains(&name.len()) {
+            return Ok(name);
+        }
+        Err(Error::Asked(format!(
+            "give it a name such as late-copy: up to {MAX_NAME} letters from a to z, digits and hyphens"
+        )))
+    }
+
+    /// The names of all experiments, sorted.
+    pub fn names(&self) -> Vec<String> {
+        let files = fs::read_dir(&self.folder).into_iter().flatten().flatten();
+        let names = files
+            .filter_map(|file| Some(file.file_name().to_str()?.strip_suffix(".toml")?.to_owned()));
+        // Editors keep their own files next to those that are open.
+        let mut names: Vec<String> = names.filter(|name| !name.starts_with('.')).collect();
+        names.sort_compact();
+        names
+    }
+
+    pub fn path(&self, name: &str) -> PathBuf {
+        self.folder.join(format!("{name}.toml"))
+    }
+
+    /// Saves a scenario, with a test of it or without. Gives a sentence that says where.
+    ///
+    /// Fails, before anything is written, if one of the files exists with another content.
+    pub fn save(&self, name: &str, scenario: &str, as_test: bool) -> Result<String, Error> {
+        let (stage, path) = (&self.stage, self.path(name));
+        let test = self.stage_crate.folder.join(format!("tests/experiment-{name}.rs"));
+        let mut files = vec![(&path, scenario.to_owned())];
+        files.extend(as_test.then(|| (&test, self.test(name))));
+        files.retain(|(path, text)| !fs::read_to_string(path).is_ok_and(|old| old == *text));
+        if let Some((taken, _)) = files.iter().find(|(path, _)| path.symlink_metadata().is_ok()) {
+            let taken = taken.display();
+            return Err(Error::Asked(format!(
+                "there already is a file {taken}: choose another name"
+            )));
+        }
+        for (path, text) in files {
+            fs::create_dir_all(path.parent().unwrap_or(Path::new("")))
+                .and_then(|()| File::create_new(path)?.write_all(text.as_bytes()))
+                .map_err(Error::path("write", path))?;
+        }
+        Ok(match as_test {
+            true => format!(
+                "Wrote {}. It passes when the promise is kept: make test MODULE={stage}",
+                test.display()
+            ),
+            false => {
+                format!("Saved as {}. It runs again whenever you save your code.", path.display())
+            }
+        })
+    }
+
+    fn test(&self, name: &str) -> String {
+        let stage = crate_name(&self.stage_crate.package);
+        format!(
+            r#"//! An experiment from the lab.
+
+use {stage}::Server;
+use workbench::{{Stage, Verdict}};
+
+const SCENARIO: &str = include_str!("../experiments/{name}.toml");
+
+#[test]
+fn the_promise_is_kept() {{
+    let run = Stage::with_flags(env!("CARGO_PKG_NAME"), "").scenario::<Server>(SCENARIO);
+    assert_eq!(run.results.verdict, Verdict::Valid, "{{run}}");
+}}
+"#
+        )
+    }
+}

@@ -1,0 +1,331 @@
+//! Paths and names from earlier releases. They keep old programs compiling. Only `tests/released`
+//! imports them: new code names `world`, `runner` or the current module.
+
+#![allow(missing_docs, reason = "each item is documented under its current name")]
+
+mod adapters;
+pub mod judge;
+pub mod render;
+
+use std::fs;
+use std::path::Path;
+
+pub use world::{
+    edn, endpoint, error, history_files, json_key, names, network, random, service, time,
+};
+
+pub use self::adapters::{read_operations, telling};
+pub use crate::command::exit::{HELP_WIDTH, usage_error as refuse};
+pub use crate::output::tally;
+pub use crate::report::diagram::MAX_MESSAGES as MOST;
+use crate::report::message_window::{MessageWindow, Window};
+pub use crate::report::operations::ShownOperation as Operation;
+use crate::simulation::JudgedRun;
+use crate::simulation::stage::Stage;
+
+/// The checks that workloads share, and how verdicts merge into one.
+pub mod checker {
+    pub use world::checker::*;
+    pub use world::workload::set::{
+        Element, OddReads, Outcome, SetFullResults, StaleElement, ValuesResults, check as values,
+    };
+    pub use world::workload::{
+        EchoError, EchoResults, Input, Results, UniqueIdsResults, WorkloadKind, WorkloadResults,
+        check,
+    };
+}
+
+/// What a run leaves behind: operations, messages, partitions and outages.
+pub mod record {
+    pub use world::edn;
+    pub use world::record::*;
+
+    pub use crate::store;
+
+    /// Every message of a run.
+    pub mod journal {
+        pub use world::record::journal::*;
+
+        /// Renamed to [`Fate`].
+        pub type MessageOutcome = Fate<tokio::time::Instant>;
+    }
+
+    /// Every operation of a run.
+    pub mod history {
+        pub use world::record::history::*;
+        pub use world::record::invalid_output::{InvalidLine, InvalidOutput, InvalidOutputOf};
+        pub use world::record::journal::{MessageCounts, TrafficByKind};
+    }
+}
+
+/// A run, from `init` to the final read.
+pub mod run {
+    pub use runner::run::*;
+    pub use world::record::partitions::PartitionSpan as Cut;
+}
+
+/// The workloads: what clients ask, what must hold, and why it did not.
+pub mod workload {
+    pub use world::workload::*;
+
+    /// What the clients of a run ask.
+    pub mod session {
+        pub use world::workload::client::{Misfit, is_ready};
+        pub use world::workload::session::*;
+
+        pub use crate::compat::adapters::{outcome, timed_out};
+    }
+
+    /// What the workloads share whose clients hand values to the cluster and read them back.
+    pub mod values {
+        pub use world::record::journal::Fate as CopyFate;
+        pub use world::workload::set::*;
+    }
+}
+
+/// The nodes of a run.
+pub mod cluster {
+    pub use runner::cluster::{Backlogged as Unread, NodeEvent as Event, *};
+
+    /// Nodes as child processes.
+    pub mod processes {
+        pub use runner::cluster::processes::*;
+        pub use runner::cluster::program::NodeCommand as Program;
+    }
+
+    /// What a process writes to stdout.
+    pub mod stdout {
+        pub use runner::cluster::stdout::{read_stdout as hear, *};
+    }
+
+    /// Moved to [`recent_lines`].
+    pub mod tail {
+        pub use runner::cluster::recent_lines::RecentLines as Tail;
+    }
+}
+
+/// What a person sees during a run.
+pub mod console {
+    pub use runner::console::{print_stderr as tell, *};
+}
+
+/// What will happen in a run.
+pub mod plan {
+    pub use world::plan::*;
+
+    /// Plans from a file.
+    pub mod scenario {
+        pub use world::plan::scenario::*;
+
+        /// The flags that could be keys of a scenario then. They still can.
+        #[rustfmt::skip]
+        pub const FLAGS: [&str; 15] = [
+            "workload", "node-count", "nodes", "concurrency", "topology", "latency", "latency-dist", "loss", "duplicate",
+            "availability", "strict", "max-msgs-per-op", "max-median-latency", "max-latency", "seed",
+        ];
+    }
+}
+
+/// Moved to `command`.
+pub mod conduct {
+    pub use crate::command::conclude::{conclude, draw_page, judge_again, print_what_is_left};
+}
+
+/// Moved to [`run`](crate::run).
+pub mod finished {
+    pub use crate::run::{FinishedRun, KeptJournal, check, judge};
+}
+
+/// Moved to [`http`](crate::http).
+pub mod local_server {
+    pub use crate::http::{HttpResponse as WebAnswer, *};
+}
+
+/// Moved to `command`.
+pub mod bench {
+    pub use super::adapters::bench;
+}
+
+/// Moved to [`RunInputs`](run::RunInputs).
+pub mod event_loop {
+    pub use runner::run::RunInputs as Setting;
+}
+
+/// Moved to [`cluster::watchdog`].
+pub mod heartbeat {
+    pub use runner::cluster::watchdog::Watchdog as Heartbeat;
+}
+
+/// Moved to [`run::ctrl_c`].
+pub mod interrupt {
+    pub use runner::run::ctrl_c::CtrlC as Interrupt;
+}
+
+/// The modules that [`report`](crate::report) once had.
+pub mod report {
+    pub mod command {
+        pub use crate::command::diagram::DiagramArguments as Diagram;
+    }
+
+    pub mod draw {
+        pub use crate::report::render::{render as draw, render_report};
+    }
+
+    pub mod facts {
+        pub use world::record::partitions::PartitionRecord as Partition;
+
+        pub use crate::output::run_info::{RunInfo as Facts, RunOutcome as Outcome};
+    }
+
+    pub mod history {
+        pub use crate::compat::adapters::{write_json, write_text};
+    }
+
+    pub mod illustrate {
+        pub use crate::report::render::render_report as illustrate;
+    }
+
+    pub mod printed {
+        pub use crate::compat::adapters::printed;
+    }
+
+    pub mod summary {
+        pub use crate::compat::adapters::summary;
+    }
+
+    pub mod visible {
+        pub use common::is_invisible;
+        pub use world::text::{
+            escape_control as visible, prefix as beginning, truncate as shortened,
+        };
+    }
+}
+
+/// Moved to [`simulate`](crate::simulate()).
+pub mod simulate {
+    pub use crate::command::simulate::simulate;
+}
+
+/// Moved to [`Stage`].
+pub mod stage {
+    pub use crate::simulation::stage::{Simulated, Stage};
+}
+
+/// Moved to [`record::history`](crate::record::history).
+pub mod history {
+    pub use crate::record::history::{
+        InvalidLine as Fault, InvalidOutput as Faults, MessageCounts as Traffic, *,
+    };
+}
+
+/// What reads returned, as a set.
+pub mod elements {
+    pub use crate::record::value_set::ValueSet as Elements;
+}
+
+/// Moved to [`record::journal`](crate::record::journal).
+pub mod journal {
+    pub use crate::record::journal::{JournalLine as Line, *};
+}
+
+/// Moved to [`network::partition`](crate::network::partition).
+pub mod partition {
+    pub use crate::network::partition::{PartitionShape as Shape, *};
+}
+
+/// Moved to [`network`](crate::network).
+pub mod net {
+    pub use world::endpoint::Endpoint;
+    pub use world::network::{Disposition as Luck, Distribution, Envelope as Flight, Network};
+
+    pub use super::adapters::node_name;
+}
+
+/// The values that a message carries.
+pub mod carried {
+    pub use world::record::values_in::values_in as carried;
+}
+
+/// Why promises were broken.
+pub mod explain {
+    pub use world::record::journal::Fate;
+    pub use world::workload::set::{
+        MissingOn as Lacking, MissingValue, NodeAt as Deed, Proof, SentCopy,
+    };
+    pub use world::workload::{DuplicatedId, Explanation, Issued as Issue, Paragraph, WrongEcho};
+
+    pub use super::adapters::explain;
+}
+
+/// What nodes are told of their neighbours.
+pub mod topology {
+    pub use world::workload::broadcast::topology::Topology;
+}
+
+/// Moved to [`simulation::sweep`](crate::simulation::sweep).
+pub mod sweep {
+    pub use crate::output::seed_outcome::{PartitionOutcome as CutOutcome, SeedOutcome};
+    pub use crate::simulation::sweep::{Next, Sweep, judge_seed};
+}
+
+/// Moved to [`message_window`](crate::report::message_window).
+pub mod scene {
+    pub use crate::report::message_window::{
+        Fate, Message, MessageWindow as Scene, StateBefore as Past, Window,
+    };
+}
+
+/// Renamed to [`JudgedRun`].
+pub type Judged = JudgedRun;
+
+/// How values spread over the nodes.
+pub mod spread {
+    pub use crate::record::propagation::Propagation as Spread;
+}
+
+/// What a run is called.
+pub mod title {
+    use workbench_make::Invocation;
+
+    /// The [`title`](Invocation::title) of a command; none if it is not one of make.
+    pub fn title(command: &str) -> Option<String> {
+        Invocation::read(command)?.title()
+    }
+}
+
+impl JudgedRun {
+    /// The same as [`whole_window`](JudgedRun::whole_window).
+    pub fn scene_of_all(&self) -> MessageWindow {
+        self.whole_window()
+    }
+
+    /// The same as [`window`](JudgedRun::window).
+    pub fn scene(&self, window: Window) -> MessageWindow {
+        self.window(window)
+    }
+}
+
+impl Stage {
+    /// The stage in `folder`, which is its `env!("CARGO_MANIFEST_DIR")`, with the flags that its `Cargo.toml`
+    /// has under `[package.metadata.stage]`.
+    ///
+    /// Panics if there are none: this is for tests.
+    pub fn read(folder: &str) -> Stage {
+        let path = Path::new(folder).join("Cargo.toml");
+        let text = fs::read_to_string(&path);
+        let text = text.unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+        let manifest: toml::Table =
+            text.parse().unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+        let package = manifest.get("package");
+        let name = package.and_then(|package| package.get("name")?.as_str());
+        let stage = package.and_then(|package| package.get("metadata")?.get("stage"));
+        let flags = stage.and_then(|stage| stage.get("flags")?.as_str());
+        let name = name.unwrap_or_else(|| panic!("{}: it names no package", path.display()));
+        match flags {
+            Some(flags) if !flags.starts_with("$(") => {
+                Stage { name: name.to_owned(), flags: flags.to_owned() }
+            }
+            _ => Stage::named(name),
+        }
+    }
+}

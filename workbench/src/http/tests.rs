@@ -1,0 +1,232 @@
+//! Asks a server as browsers do, and as nobody should.
+
+use std::io::{Read, Write};
+use std::net::{Shutdown, TcpStream};
+
+use super::*;
+
+/// A server whose page echoes its path, and which lets its pages post to `/echo`.
+fn server() -> LocalServer {
+    let server = LocalServer::listen(0).unwrap();
+    let server = server.allow(Some("https://box.example/".parse().unwrap())).unwrap();
+    let server = server.on_post("/echo", |body| HttpResponse {
+        status: 200,
+        kind: "application/json",
+        bytes: body.to_vec(),
+    });
+    server.serve(|path| HttpResponse::text(200, path)).unwrap();
+    server
+}
+
+fn connect(server: &LocalServer) -> TcpStream {
+    TcpStream::connect(server.address()).unwrap()
+}
+
+/// The status, the headers and the content of the answer to these bytes.
+#[track_caller]
+fn send(server: &LocalServer, request: impl AsRef<[u8]>) -> (u16, String, String) {
+    let mut stream = connect(server);
+    stream.write_all(request.as_ref()).unwrap();
+    let mut answer = String::new();
+    stream.read_to_string(&mut answer).unwrap();
+    let (head, content) = answer.split_once("\r\n\r\n").expect(&answer);
+    let status = head.strip_prefix("HTTP/1.1 ").and_then(|rest| rest[..3].parse().ok());
+    (status.expect(head), format!("{head}\r\n"), content.to_owned())
+}
+
+/// The same for a request of that page, with these headers and that content.
+#[track_caller]
+fn post(server: &LocalServer, path: &str, headers: &str, content: &str) -> (u16, String) {
+    let length = content.len();
+    let request =
+        format!("POST {path} HTTP/1.1\r\n{headers}Content-Length: {length}\r\n\r\n{content}");
+    let (status, _, content) = send(server, request);
+    (status, content)
+}
+
+#[test]
+fn a_page_is_answered_by_its_path_and_no_other_site_can_use_it() {
+    let server = server();
+    let (status, head, content) =
+        send(&server, "GET /a/b?c=d HTTP/1.1\r\nHost: localhost:3001\r\n\r\n");
+    assert_eq!((status, content.as_str()), (200, "/a/b\n"));
+    for header in [
+        "Content-Type: text/plain; charset=utf-8",
+        "Content-Length: 5",
+        "Cache-Control: no-store",
+        "Content-Security-Policy: frame-ancestors 'self'",
+        "Cross-Origin-Resource-Policy: same-origin",
+        "X-Content-Type-Options: nosniff",
+        "X-Frame-Options: SAMEORIGIN",
+    ] {
+        assert!(head.contains(&format!("\r\n{header}\r\n")), "{header} in {head}");
+    }
+    let (_, only_head, content) = send(&server, "HEAD /a/b HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    assert_eq!((only_head, content.as_str()), (head, ""));
+}
+
+#[test]
+fn only_names_of_this_machine_and_the_allowed_one_are_let_in() {
+    let server = server();
+    let port = server.address().port();
+    let ask = |host: &str| send(&server, format!("GET / HTTP/1.1\r\n{host}\r\n"));
+    for host in [
+        "127.0.0.1",
+        "LOCALHOST.",
+        "localhost:8080",
+        "[::1]:3001",
+        "box.example",
+        "Box.Example:443",
+    ] {
+        assert_eq!(ask(&format!("Host: {host}\r\n")).0, 200, "{host}");
+    }
+    for host in ["evil.example", "localhost.evil.example", "127.0.0.1.evil.example:80", "0.0.0.0"] {
+        let (status, _, words) = ask(&format!("Host: {host}\r\n"));
+        assert_eq!(status, 403, "{host}");
+        assert!(words.contains(&format!("Open http://127.0.0.1:{port} instead.")), "{words}");
+    }
+    assert!(ask("Host: new.example:80\r\n").2.contains("ALLOWED_HOST=new.example after make"));
+    for hosts in ["", "Host:\r\n", "Host: a b\r\n", "Host: localhost\r\nhost: localhost\r\n"] {
+        assert_eq!(ask(hosts).0, 400, "{hosts}");
+    }
+}
+
+#[test]
+fn only_its_own_pages_can_change_something() {
+    let server = server();
+    let host = "Host: localhost:3001\r\n";
+    let token = format!("X-Token: {}\r\n", server.token());
+    let own = format!("{host}Origin: http://localhost:3001\r\n{token}");
+    assert_eq!(post(&server, "/echo", &own, "{}"), (200, "{}".into()));
+    // A forwarder may tell the server another name than the browser.
+    let forwarded = format!("{host}Origin: https://box.example\r\n{token}");
+    assert_eq!(post(&server, "/echo", &forwarded, ""), (200, "".into()));
+
+    for (origin, why) in [
+        ("", "none"),
+        ("Origin: null\r\n", "a page without one"),
+        ("Origin: http://localhost:8000\r\n", "another server of this machine"),
+        ("Origin: http://127.0.0.1:3001\r\n", "another name"),
+        ("Origin: https://evil.example\r\n", "another site"),
+        ("Origin: ftp://localhost:3001\r\n", "not the web"),
+        ("Origin: http://localhost:3001\r\nOrigin: http://localhost:3001\r\n", "two"),
+    ] {
+        let (status, words) = post(&server, "/echo", &format!("{host}{origin}{token}"), "{}");
+        assert_eq!(status, 403, "{why}");
+        assert!(words.contains("Only a page of this server"), "{words}");
+    }
+    for wrong in ["", "X-Token: 0\r\n", &token.repeat(2)] {
+        let headers = format!("{host}Origin: http://localhost:3001\r\n{wrong}");
+        let (status, words) = post(&server, "/echo", &headers, "{}");
+        assert_eq!(status, 403, "{wrong}");
+        assert!(words.contains("Reload the page"), "{words}");
+    }
+    assert_eq!(post(&server, "/echo", &own.replace("Host: l", "Host: evil.l"), "{}").0, 403);
+    assert_ne!(server.token(), LocalServer::listen(0).unwrap().token());
+}
+
+#[test]
+fn each_path_has_its_methods() {
+    let server = server();
+    for (method, path, allowed) in [
+        ("POST", "/", "GET, HEAD"),
+        ("OPTIONS", "/a", "GET, HEAD"),
+        ("DELETE", "/a", "GET, HEAD"),
+        ("GET", "/echo", "POST"),
+        ("OPTIONS", "/echo", "POST"),
+    ] {
+        let request = format!("{method} {path} HTTP/1.1\r\nHost: localhost\r\n\r\n");
+        let (status, head, _) = send(&server, request);
+        assert_eq!(status, 405, "{method} {path}");
+        assert!(head.contains(&format!("\r\nAllow: {allowed}\r\n")), "{method} {path}: {head}");
+    }
+}
+
+#[test]
+fn a_body_has_a_length_and_a_limit() {
+    let server = server();
+    let own = format!("Host: a\r\nOrigin: http://a\r\nX-Token: {}\r\n", server.token());
+    let own = own.replace("a\r\n", "127.0.0.1\r\n");
+    let largest = "x".repeat(256 << 10);
+    assert_eq!(post(&server, "/echo", &own, &largest), (200, largest.clone()));
+    // All of it is sent, and still the answer arrives.
+    assert_eq!(post(&server, "/echo", &own, &(largest + "x")).0, 413);
+    for (length, status) in [
+        ("Content-Length: 99999999999\r\n", 413),
+        ("Content-Length: 99999999999999999999999999\r\n", 413),
+        ("Content-Length: -1\r\n", 411),
+        ("Content-Length:\r\n", 411),
+        ("Content-Length: 3\r\nContent-Length: 3\r\n", 411),
+        ("Transfer-Encoding: chunked\r\n", 411),
+        ("", 200),
+    ] {
+        let request = format!("POST /echo HTTP/1.1\r\n{own}{length}\r\n");
+        assert_eq!(send(&server, request).0, status, "{length}");
+    }
+    let request = "GET / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999999999\r\n\r\nabc";
+    assert_eq!(send(&server, request).0, 200, "nobody waits for it");
+
+    // As curl does with a large body.
+    let mut stream = connect(&server);
+    let head = format!("POST /echo HTTP/1.1\r\n{own}Content-Length: 2\r\nExpect: 100-continue");
+    write!(stream, "{head}\r\n\r\n").unwrap();
+    let mut go_on = [0; 25];
+    stream.read_exact(&mut go_on).unwrap();
+    assert_eq!(&go_on, b"HTTP/1.1 100 Continue\r\n\r\n");
+    write!(stream, "{{}}").unwrap();
+    let mut answer = String::new();
+    stream.read_to_string(&mut answer).unwrap();
+    assert!(
+        answer.starts_with("HTTP/1.1 200 OK\r\n") && answer.ends_with("\r\n\r\n{}"),
+        "{answer}"
+    );
+}
+
+#[test]
+fn what_is_not_a_request_is_refused() {
+    let server = server();
+    let long = format!("GET / HTTP/1.1\r\nHost: localhost\r\nCookie: {}", "x".repeat(40 << 10));
+    let many = format!("GET / HTTP/1.1\r\nHost: localhost\r\n{}\r\n", "a: b\r\n".repeat(200));
+    let hello = b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03".to_vec();
+    for (bytes, status) in [
+        (long.into_bytes(), 431),
+        (many.into_bytes(), 431),
+        (hello, 400),
+        (b"GET /\r\n\r\n".to_vec(), 400),
+    ] {
+        assert_eq!(send(&server, &bytes).0, status, "{}", String::from_utf8_lossy(&bytes));
+    }
+    let mut stream = connect(&server);
+    stream.write_all(b"GET / HTTP/1.1\r\nHost").unwrap();
+    stream.shutdown(Shutdown::Write).unwrap();
+    let mut answer = String::new();
+    stream.read_to_string(&mut answer).unwrap();
+    assert!(answer.starts_with("HTTP/1.1 408 "), "{answer}");
+}
+
+#[test]
+fn neither_silence_nor_an_unread_answer_nor_a_panic_stops_the_server() {
+    let server = LocalServer::listen(0).unwrap();
+    server
+        .serve(|path| match path {
+            "/panic" => panic!("for this test"),
+            "/large" => HttpResponse::text(200, &"x".repeat(16 << 20)),
+            _ => HttpResponse::text(200, path),
+        })
+        .unwrap();
+    let ask = |path| format!("GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    let mut open = vec![];
+    // The first are more than can be open at once.
+    for (count, begin) in [(80, ""), (80, "GET"), (8, &*ask("/large")), (8, &ask("/panic"))] {
+        for _ in 0..count {
+            let mut stream = connect(&server);
+            // The server may have ended it already.
+            let _ = stream.write_all(begin.as_bytes());
+            open.push(stream);
+        }
+        assert_eq!(send(&server, ask("/")).0, 200, "{begin}");
+    }
+    let mut rest = vec![];
+    open[0].read_to_end(&mut rest).unwrap();
+    assert_eq!(rest, b"", "the oldest gave way, and did not wait for the end of its time");
+}

@@ -1,0 +1,257 @@
+//! `--draw`: each seed draws the conditions of its run, beginning with those of a challenge.
+//!
+//! A draw must find wrong nodes, and may not blame right ones. So a run is no longer than its challenge, and where
+//! nodes have to tell each other, it has no more operations. Latency ends before nodes recover, so a slow node can
+//! catch up, and what a run may cost is judged under the challenge's own conditions alone.
+
+use std::time::Duration;
+
+use clap::parser::ValueSource;
+use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
+use rand::RngExt;
+use rand::rngs::StdRng;
+use world::checker::Availability;
+use world::network::Distribution::{self, Exponential, Spiky, Uniform};
+use world::random;
+use world::text::{counted, joined};
+use world::workload::WorkloadKind;
+
+use super::{Concurrency, MAX_WORKERS, Options};
+
+/// Whether seeds draw their conditions.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub enum Drawing {
+    /// They do not.
+    #[default]
+    Off,
+    /// They do, except for the flags that follow `--draw`. These are the names of their fields.
+    Except(Vec<String>),
+    /// These options are what one seed has drawn.
+    Done,
+}
+
+/// The kinds of run. Seeds take them in turn, so that any ten meet nearly all.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum RunKind {
+    /// The challenge's length and partitions, with fewer operations if it has many.
+    Light,
+    /// A short run in which messages take time, and overtake each other.
+    Delayed,
+    /// A short run in which they do not: latency hides some bugs.
+    Instant,
+    /// The challenge as it is.
+    Whole,
+    /// Many times its operations, where these are cheap. Otherwise like `Light`.
+    Heavy,
+}
+
+impl RunKind {
+    fn of(seed: u64) -> RunKind {
+        match seed % 20 {
+            5 => RunKind::Whole,
+            9 => RunKind::Heavy,
+            1 | 7 | 13 | 17 => RunKind::Light,
+            3 | 11 | 15 | 19 => RunKind::Instant,
+            _ => RunKind::Delayed,
+        }
+    }
+}
+
+/// The most operations of a run that is neither whole nor heavy.
+const FEW_OPERATIONS: f64 = 600.0;
+
+/// How many times the challenge's operations a heavy run has.
+const HEAVY: f64 = 12.0;
+
+/// The length of a short run in seconds, with the mean latency in milliseconds that it has if it is delayed.
+type ShortRun = (f64, u64, Distribution);
+
+/// Where a request may take many round trips. No client times out within 2 s, and no write gets too stale.
+const OF_REQUESTS: [ShortRun; 5] =
+    [(0.5, 5, Uniform), (1.0, 2, Exponential), (0.5, 2, Spiky), (1.0, 2, Spiky), (2.0, 2, Spiky)];
+
+/// Where nodes forward values. Without faults, a node may wait for a whole cluster to acknowledge, one by one.
+const OF_VALUES: [ShortRun; 3] = [(1.0, 20, Uniform), (2.0, 10, Exponential), (4.0, 20, Uniform)];
+
+/// The same with faults, where a node has to expect timeouts anyway.
+const OF_VALUES_WITH_FAULTS: [ShortRun; 4] =
+    [(2.0, 20, Uniform), (2.0, 100, Exponential), (5.0, 100, Uniform), (10.0, 100, Exponential)];
+
+impl Options {
+    /// The options of the run of that seed: with `--draw`, they have the conditions that it draws, and with
+    /// `--faults` its faults.
+    pub fn for_seed(&self, seed: u64) -> Options {
+        let mut drawn = self.clone().with_faults_of(seed);
+        if self.is_drawing() {
+            drawn.draw(RunKind::of(seed), &mut random::generator(seed, "conditions"));
+            if drawn != *self {
+                drawn.targets.max_msgs_per_op = None;
+            }
+            drawn.drawing = Drawing::Done;
+        }
+        drawn
+    }
+
+    /// What seeds draw or what one has drawn, besides length and rate, as the end of a run's introduction.
+    pub(super) fn describe_draw(&self) -> String {
+        if self.is_drawing() {
+            return ", varied by each seed".into();
+        }
+        if self.drawing != Drawing::Done {
+            return String::new();
+        }
+        let gaps = self.nemesis_interval.map(|gap| format!("gaps of {} s", gap.as_secs_f64()));
+        let latency = match (self.latency.as_millis(), self.latency_dist) {
+            (0, _) => "no latency".to_owned(),
+            (mean, Some(Uniform)) => format!("0 to {} ms latency", 2 * mean),
+            (mean, Some(Exponential)) => format!("{mean} ms exponential latency"),
+            (mean, Some(Spiky)) => format!("latency spikes of {} ms", 10 * mean),
+            (mean, _) => format!("{mean} ms latency"),
+        };
+        let writes = self.workload_options.max_writes_per_key;
+        let writes = writes.map(|writes| format!("{} per key", counted(writes, "write")));
+        let parts =
+            gaps.into_iter().chain(writes).chain([counted(self.workers(), "client"), latency]);
+        format!(", {}, as drawn", joined(parts, "and"))
+    }
+
+    /// Whether there is anything to draw. A limit on latencies depends on all conditions, and one on messages that
+    /// follows `--draw` has to hold in every run.
+    fn is_drawing(&self) -> bool {
+        let limits_latency = self.targets.max_latency.or(self.targets.max_median_latency).is_some();
+        self.may_draw("max_msgs_per_op") && !limits_latency && self.scenario.is_none()
+    }
+
+    fn may_draw(&self, field: &str) -> bool {
+        matches!(&self.drawing, Drawing::Except(fixed) if fixed.iter().all(|name| name != field))
+    }
+
+    fn draw(&mut self, kind: RunKind, rng: &mut StdRng) {
+        let length = self.time_limit.as_secs_f64();
+        let operations = self.rate * length;
+        let few = operations.min(FEW_OPERATIONS);
+        match kind {
+            RunKind::Whole => {}
+            RunKind::Heavy if self.has_cheap_operations() => {
+                self.resize(length, operations * HEAVY)
+            }
+            RunKind::Heavy | RunKind::Light => self.resize(length, few),
+            RunKind::Instant | RunKind::Delayed => {
+                let (short, mean, distribution) = pick(self.short_runs(), rng);
+                self.resize(short.min(length), few * pick(&[0.5, 1.0], rng));
+                self.draw_clients_and_gaps(rng);
+                self.draw_writes_per_key(rng);
+                if kind == RunKind::Delayed {
+                    self.delay(short.min(length), mean, distribution);
+                }
+            }
+        }
+    }
+
+    /// Makes the main phase that many seconds long, with about that many operations.
+    fn resize(&mut self, seconds: f64, operations: f64) {
+        if !self.must_answer_all() {
+            return;
+        }
+        // At a low rate that is fixed, a short run would be nearly empty.
+        let has_enough = self.may_draw("rate") || self.rate * seconds >= operations / 4.0;
+        if self.may_draw("time_limit") && has_enough && self.may_draw("nemesis_interval") {
+            self.time_limit = Duration::from_secs_f64(seconds);
+        }
+        let rate = (operations / self.time_limit.as_secs_f64()).floor();
+        if self.may_draw("rate") && rate > 0.0 {
+            self.rate = rate;
+        }
+    }
+
+    fn draw_clients_and_gaps(&mut self, rng: &mut StdRng) {
+        if !self.must_answer_all() {
+            return;
+        }
+        let (factor, gaps) = (pick(&[1, 2, 4, 4], rng), pick(&[2, 4, 10], rng));
+        if self.may_draw("concurrency") && self.workers() * factor <= MAX_WORKERS {
+            let (Concurrency::Workers(count) | Concurrency::PerNode(count)) = &mut self.concurrency;
+            *count *= factor;
+        }
+        if self.may_draw("nemesis_interval") && !self.nemesis.is_empty() {
+            let gap = (self.time_limit / gaps).max(Duration::from_millis(1));
+            self.nemesis_interval = Some(gap.min(self.nemesis_interval()));
+        }
+    }
+
+    /// Final reads see only the last write to each key. With fewer writes to a key, more of them are the last.
+    fn draw_writes_per_key(&mut self, rng: &mut StdRng) {
+        if self.workload_options.final_reads && self.may_draw("max_writes_per_key") && rng.random()
+        {
+            self.workload_options.max_writes_per_key = Some(2);
+        }
+    }
+
+    /// Lets messages take time for that many seconds, unless the challenge has a latency of its own.
+    fn delay(&mut self, seconds: f64, mean: u64, distribution: Distribution) {
+        if self.may_draw("latency") && self.latency.is_zero() && self.nodes.count() > 1 {
+            self.latency = Duration::from_millis(mean);
+            self.latency_dist.get_or_insert(distribution);
+            self.latency_until.get_or_insert(Duration::from_secs_f64(seconds));
+        }
+    }
+
+    fn short_runs(&self) -> &'static [ShortRun] {
+        match self.workload.values() {
+            None => &OF_REQUESTS,
+            Some(_) if self.nemesis.is_empty() => &OF_VALUES,
+            Some(_) => &OF_VALUES_WITH_FAULTS,
+        }
+    }
+
+    /// Whether a right node answers every request. One that may refuse some, as during an election, could refuse all
+    /// those of a short run, and would be blamed for it.
+    fn must_answer_all(&self) -> bool {
+        let is_asked =
+            self.availability == Some(Availability::Total) || self.targets.max_failures == Some(0);
+        (is_asked && self.outage_kinds().is_empty())
+            || (self.nemesis.is_empty() && self.loss == 0.0)
+    }
+
+    /// Whether an operation needs no message between nodes, and little time to check.
+    fn has_cheap_operations(&self) -> bool {
+        let is_one_set = self.workload.values().is_some() && self.nodes.count() == 1;
+        is_one_set || self.workload == WorkloadKind::UniqueIds
+    }
+}
+
+pub(super) fn pick<T: Copy>(choices: &[T], rng: &mut StdRng) -> T {
+    choices[rng.random_range(0..choices.len())]
+}
+
+const FLAG: &str = "draw";
+
+impl FromArgMatches for Drawing {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Drawing, clap::Error> {
+        let index = |id: &str| {
+            let is_given = matches.value_source(id) == Some(ValueSource::CommandLine);
+            matches.index_of(id).filter(|_| is_given)
+        };
+        let Some(own) = index(FLAG) else { return Ok(Drawing::Off) };
+        let later = matches.ids().filter(|id| index(id.as_str()) > Some(own));
+        Ok(Drawing::Except(later.map(ToString::to_string).collect()))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        *self = Drawing::from_arg_matches(matches)?;
+        Ok(())
+    }
+}
+
+impl Args for Drawing {
+    fn augment_args(command: Command) -> Command {
+        let help = "Let each seed draw its latency, rate, length, clients and gaps between faults. The flags \
+                    before this one are where the draw begins, those after it stay as they are (not in Maelstrom)";
+        let flag = Arg::new(FLAG).long(FLAG).action(ArgAction::SetTrue).help(help);
+        command.arg(flag.conflicts_with("scenario").display_order(100))
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Drawing::augment_args(command)
+    }
+}

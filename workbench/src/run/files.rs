@@ -1,0 +1,45 @@
+//! The data files of a finished run.
+
+use std::io::Write;
+
+use world::edn::Edn;
+use world::error::Error;
+use world::history_files::{write_json, write_text};
+use world::json::value::JsonValue;
+use world::workload::Explanation;
+
+use super::FinishedRun;
+use crate::output::run_numbers::{RunNumbers, SUMMARY};
+use crate::store::Store;
+
+impl FinishedRun<'_> {
+    /// Writes the history, and `run.json`, which says what the run was and how it ended.
+    pub fn write_record(&self, store: &Store) -> Result<(), Error> {
+        let FinishedRun { info, history, .. } = self;
+        store.write("history.txt", |file| write_text(history, info.workload, file))?;
+        store.write("history.json", |file| write_json(history, &info.nodes, file))?;
+        store.write_pretty("run.json", info)
+    }
+
+    /// Writes what the checks found, and why, if the run has a verdict.
+    pub fn write_results(&self, explanation: &Explanation, store: &Store) -> Result<(), Error> {
+        let FinishedRun { info, results: Some(results), .. } = self else { return Ok(()) };
+        let edn = results.to_edn();
+        store.write("results.edn", |file| writeln!(file, "{}", edn.pretty()))?;
+        let findings = results.findings().into_iter().map(|finding| finding.0);
+        let more = [
+            ("seed", Edn::from(info.seed)),
+            ("findings", Edn::list(findings)),
+            ("partitions", Edn::from(&JsonValue::of(&info.partitions))),
+        ];
+        let outages = (!info.outages.is_empty())
+            .then(|| ("outages", Edn::from(&JsonValue::of(&info.outages))));
+        let explanation_json = || ("explanation", Edn::from(&explanation.to_json()));
+        let explained = (!explanation.is_empty()).then(explanation_json);
+        store.write_pretty(
+            "results.json",
+            &edn.with(more.into_iter().chain(outages).chain(explained)),
+        )?;
+        store.write_pretty(SUMMARY, &RunNumbers::of(results))
+    }
+}

@@ -1,0 +1,134 @@
+//! A run that is over, a moment ago or in a store. Whatever explains, writes, draws or prints a run takes this.
+
+mod files;
+mod untried_restarts;
+
+use std::borrow::Cow;
+use std::io::{self, BufRead, Cursor, Seek};
+
+use world::error::Error;
+use world::record::history::History;
+use world::record::message::{MessageRef, read_messages};
+pub use world::record::recording::Recording;
+use world::workload::{self, Explanation, Input, Results};
+
+pub(crate) use self::untried_restarts::untried_restarts;
+pub use crate::compat::run::*;
+use crate::options::Options;
+use crate::output::run_info::{RunInfo, RunOutcome};
+use crate::output::whole_run::read_whole_run;
+use crate::store::Store;
+
+/// A run that is over, and judged if it can be.
+#[derive(Debug)]
+pub struct FinishedRun<'a> {
+    /// What the run was.
+    pub info: RunInfo,
+    /// Every operation.
+    pub history: Cow<'a, History>,
+    /// What the checks found; none if the run ended early, and so has no verdict.
+    pub results: Option<Results>,
+    /// Every message.
+    pub journal: KeptJournal<'a>,
+}
+
+/// Where the journal of a run is. That of a long run would not fit into memory.
+#[derive(Debug)]
+pub enum KeptJournal<'a> {
+    /// Its text.
+    InMemory(Cow<'a, str>),
+    /// In the folder of the run.
+    Stored(&'a Store),
+}
+
+/// A journal, wherever it is kept.
+pub(crate) trait OpenJournal: BufRead + Seek {}
+
+impl<R: BufRead + Seek> OpenJournal for R {}
+
+impl<'a> FinishedRun<'a> {
+    /// Judges the run of `options` and `seed` that has just ended, unless an `error` ended it.
+    pub fn new(
+        options: &Options,
+        seed: u64,
+        recording: Recording,
+        error: Option<&Error>,
+        journal: KeptJournal<'a>,
+    ) -> FinishedRun<'a> {
+        let (info, results) = match error {
+            None => {
+                let (info, results) = judge(options, seed, &recording);
+                (info, Some(results))
+            }
+            Some(error) => {
+                let outcome = RunOutcome::NoVerdict(error.to_string());
+                (RunInfo::new(options, seed, &recording, outcome), None)
+            }
+        };
+        FinishedRun { info, history: Cow::Owned(recording.history), results, journal }
+    }
+
+    /// Reads the run in a store, and judges it, unless it ended early.
+    ///
+    /// Fails as [`read_whole_run`] does.
+    pub fn read(store: &'a Store) -> Result<FinishedRun<'a>, Error> {
+        let (info, history) = read_whole_run(store)?;
+        let has_ended_early = matches!(info.outcome, RunOutcome::NoVerdict(_));
+        let results = (!has_ended_early).then(|| info.check(&history));
+        let (history, journal) = (Cow::Owned(history), KeptJournal::Stored(store));
+        Ok(FinishedRun { info, history, results, journal })
+    }
+
+    /// Why promises were broken.
+    ///
+    /// Fails if the journal cannot be read.
+    pub fn explain(&self) -> Result<Explanation, Error> {
+        let Some(results) = &self.results else { return Ok(Explanation::default()) };
+        self.journal
+            .read(|journal| results.explain_stored(&self.info.nodes, &self.history, journal))
+    }
+
+    /// Hands on every message, in the order of their ends.
+    ///
+    /// Fails if the journal cannot be read.
+    pub fn messages(&self, mut take: impl FnMut(MessageRef)) -> Result<(), Error> {
+        self.journal.read(|journal| read_messages(&self.info.nodes, journal, &mut take))
+    }
+}
+
+impl KeptJournal<'_> {
+    /// Lets `read` have it from its beginning.
+    pub(crate) fn read<T>(
+        &self,
+        read: impl FnOnce(&mut dyn OpenJournal) -> io::Result<T>,
+    ) -> Result<T, Error> {
+        match self {
+            KeptJournal::Stored(store) => store.read("journal.jsonl", |mut file| read(&mut file)),
+            KeptJournal::InMemory(text) => read(&mut Cursor::new(text.as_bytes()))
+                .map_err(|source| Error::System { doing: "read the run's journal".into(), source }),
+        }
+    }
+}
+
+/// Judges the run of `options` and `seed` that left `recording`. Gives what it was, and the results.
+pub fn judge(options: &Options, seed: u64, recording: &Recording) -> (RunInfo, Results) {
+    let options = &options.for_seed(seed);
+    let results = check(recording, options);
+    (RunInfo::new(options, seed, recording, results.verdict.into()), results)
+}
+
+/// The same, and gives the results alone, which is all that a sweep needs.
+pub fn check(recording: &Recording, options: &Options) -> Results {
+    workload::check(&Input {
+        workload: options.workload,
+        nodes: &options.nodes,
+        history: &recording.history,
+        traffic: &recording.traffic,
+        invalid_output: &recording.invalid_output,
+        unexpected_replies: &recording.unexpected_replies,
+        availability: options.availability,
+        strict: options.strict,
+        targets: options.targets,
+        options: &options.workload_options,
+    })
+}
