@@ -1,4 +1,6 @@
 //! A mutex that a panic does not poison.
+//!
+//! `parking_lot` has such a mutex too. These few lines save every stage that dependency.
 
 use std::sync::{MutexGuard, PoisonError};
 

@@ -1,4 +1,7 @@
 //! Reads lines of any length from a stream, in bounded memory.
+//!
+//! Tokio's `lines` has no limit on the length of a line, and fails on invalid UTF-8. A node must log
+//! such a line and continue.
 
 use std::io;
 

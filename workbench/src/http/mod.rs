@@ -1,6 +1,10 @@
 //! A small web server for this machine alone, which the pages of `make watch` and of `make book-serve` share.
 //!
 //! Its pages can read all that it serves, and ask it to change something. Pages of other sites can do neither.
+//!
+//! Only the parser is a library: httparse, which hyper uses too. hyper and axum would add several
+//! seconds to a reader's first build, and the small servers that we tried do not limit the size of a
+//! body or the duration of a request.
 
 mod connection;
 mod guard;

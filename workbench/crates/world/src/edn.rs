@@ -1,4 +1,7 @@
 //! EDN, the notation of Maelstrom's results, laid out as Maelstrom does.
+//!
+//! It is written by hand because `results.edn` has Maelstrom's line breaks and indentation, so that
+//! the two can be compared with `diff`. A general EDN library prints another layout.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Write};

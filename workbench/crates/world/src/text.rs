@@ -6,6 +6,10 @@ use std::fmt::{self, Display, Write};
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
+use textwrap::core::Word;
+use textwrap::{Options, WordSeparator, WordSplitter};
+
 use crate::excerpt::is_invisible;
 
 /// `1 run`, `2 runs`, `1.5 runs`.
@@ -30,46 +34,34 @@ pub fn plural(noun: &str) -> String {
 const LINE_WIDTH: usize = 80;
 
 /// Wraps `words` into lines, each with its line end. The first line begins with `first`, the others with
-/// `rest`. Only a word or a partition that is longer than a line is broken.
+/// `rest`. Only a word that is longer than a line is broken.
 pub fn wrap(first: &str, rest: &str, words: &str) -> String {
     wrap_to(LINE_WIDTH, first, rest, words)
 }
 
 /// The same with lines of that `width`.
 pub fn wrap_to(width: usize, first: &str, rest: &str, words: &str) -> String {
-    let mut text = String::new();
-    let mut line = first.to_owned();
-    let mut end_line = |line: &mut String| text += &(std::mem::replace(line, rest.into()) + "\n");
-    let room = width.saturating_sub(rest.chars().count());
-    for (index, word) in unbreakable_parts(words, room).into_iter().enumerate() {
-        let is_full = line.chars().count() + 1 + word.chars().count() > width;
-        if index > 0 && is_full && !line.trim().is_empty() {
-            end_line(&mut line);
-        } else if index > 0 {
-            line.push(' ');
-        }
-        for character in word.chars() {
-            if line.chars().count() == width {
-                end_line(&mut line);
-            }
-            line.push(character);
-        }
-    }
-    end_line(&mut line);
-    text
+    let options = Options::new(width)
+        .initial_indent(first)
+        .subsequent_indent(rest)
+        .word_separator(WordSeparator::Custom(unbreakable_parts))
+        .word_splitter(WordSplitter::NoHyphenation);
+    textwrap::fill(words, options) + "\n"
 }
 
-/// The words of a text. A partition such as `n2 | n0 n1` counts as one, if it is at most `room` long.
-fn unbreakable_parts(text: &str, room: usize) -> Vec<&str> {
-    let mut parts = vec![];
-    let mut rest = Some(text);
-    while let Some(text) = rest {
-        let word = text.find(' ').unwrap_or(text.len());
-        let end = partition_length(text).filter(|length| *length <= room).unwrap_or(word);
-        parts.push(&text[..end]);
-        rest = text.get(end + 1..);
-    }
-    parts
+/// The longest partition that is kept on one line. It fits next to the label of a summary's row.
+const MAX_UNBROKEN_PARTITION: usize = 60;
+
+/// The words of a text, each with the spaces after it. A partition such as `n2 | n0 n1` counts as one.
+fn unbreakable_parts(mut text: &str) -> Box<dyn Iterator<Item = Word<'_>> + '_> {
+    Box::new(std::iter::from_fn(move || {
+        let partition = partition_length(text).filter(|length| *length <= MAX_UNBROKEN_PARTITION);
+        let length = partition.or_else(|| text.find(' ')).unwrap_or(text.len());
+        let rest = text[length..].trim_start_matches(' ');
+        let part = &text[..text.len() - rest.len()];
+        text = rest;
+        (!part.is_empty()).then(|| Word::from(part))
+    }))
 }
 
 /// The length of the partition with which a text starts, with any punctuation after it.
@@ -122,15 +114,9 @@ impl fmt::Display for Escaped<'_> {
 
 /// A path as part of a URL, percent-encoded (RFC 3986).
 pub fn percent_encoded(path: &Path) -> String {
-    let mut url = String::new();
-    for &byte in path.as_os_str().as_bytes() {
-        if byte.is_ascii_alphanumeric() || b"/-._~".contains(&byte) {
-            url.push(byte.into());
-        } else {
-            url += &format!("%{byte:02X}");
-        }
-    }
-    url
+    const ESCAPED: &AsciiSet =
+        &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+    percent_encode(path.as_os_str().as_bytes(), ESCAPED).to_string()
 }
 
 /// A word as it is typed: quoted for the shell, if necessary.
@@ -247,10 +233,16 @@ mod tests {
     }
 
     #[test]
-    fn a_partition_is_wrapped_only_if_it_is_longer_than_a_line() {
+    fn a_partition_is_wrapped_only_if_it_is_long() {
         let text = "dropped by n2 | n0 n1; n0 waits";
         assert_eq!(wrap_to(16, "", "", text), "dropped by\nn2 | n0 n1; n0\nwaits\n");
-        assert_eq!(wrap_to(7, "", "", "n2 | n0 n1 n3"), "n2 | n0\nn1 n3\n");
+        let large = format!("n0 |{}", " n10".repeat(20));
+        assert_eq!(wrap("", "", &large), format!("{}\nn10\n", &large[..80]));
+    }
+
+    #[test]
+    fn the_width_of_a_line_is_counted_in_columns() {
+        assert_eq!(wrap_to(7, "", "", "日本 語 a"), "日本 語\na\n");
     }
 
     #[test]

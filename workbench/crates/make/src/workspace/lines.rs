@@ -1,4 +1,7 @@
 //! The file `challenges.mk`: lines `NAME = FLAGS`, in the notation of make.
+//!
+//! Readers' clones have lines in this released format, so it stays. Only the assignments of make are
+//! supported, which is too little to need a library.
 
 use std::fs;
 use std::io;

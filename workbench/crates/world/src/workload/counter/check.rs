@@ -37,7 +37,7 @@ use crate::text::{MAX_LISTED, joined};
 pub struct CounterResults {
     /// Invalid if a final read is wrong. What is read before the end is not checked.
     pub verdict: Verdict,
-    /// The final reads that returned what no order of the adds could have come to.
+    /// The final reads that returned what no subset of the adds could have come to.
     pub errors: Vec<WrongSum>,
     /// What the final reads returned, in the order of their completion.
     pub final_reads: Vec<i64>,
