@@ -14,9 +14,9 @@ pub struct ServerType {
     /// The crate that declares it.
     of_crate: &'static str,
     own_static: OnceLock<Option<String>>,
-    /// Runs share it, and an examination has it alone.
+    /// Runs share it, and a state leak probe has it alone.
     in_use: RwLock<()>,
-    /// What examinations have found, by workload and by whether nodes had processes.
+    /// What probes have found, by workload and by whether nodes had processes.
     findings: Mutex<BTreeMap<(&'static str, bool), Option<String>>>,
 }
 
@@ -38,7 +38,7 @@ impl ServerType {
         self.own_static.get_or_init(|| changeable_static(self.of_crate)).as_deref()
     }
 
-    /// Keeps examinations waiting until the guard is dropped.
+    /// Keeps state leak probes waiting until the guard is dropped.
     pub fn begin_run(&self) -> RwLockReadGuard<'_, ()> {
         self.in_use.read().unwrap_or_else(PoisonError::into_inner)
     }

@@ -1,5 +1,7 @@
 //! The workload `echo`: every echo must return the payload that was sent.
 //!
+//! This file has the whole workload: its client, checker, results and explanation.
+//!
 //! The checker pairs each invocation in the history with its completion, and checks each pair
 //! separately. An operation that ended `ok` must have returned its payload, compared as a JSON
 //! value and not as text. An operation that ended `fail` is an error too: the node definitely did

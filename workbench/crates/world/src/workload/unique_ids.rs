@@ -1,5 +1,7 @@
 //! The workload `unique-ids`: no two generated IDs may be equal.
 //!
+//! This file has the whole workload: its client, checker, results and explanation.
+//!
 //! The checker collects the ID of every `generate` that ended `ok`, sorts the IDs and looks for
 //! equal neighbours. It does not matter which node generated an ID, or when, and IDs need not
 //! increase. An operation that failed or timed out returned no ID, and only counts as an attempt.

@@ -1,5 +1,6 @@
-//! What reads returned that a correct node would not have. It has no part in the verdict: a value of
-//! another type does not count as returned, and one returned twice counts once.
+//! What reads returned that a correct node would not have. A value of another type does not count
+//! as returned, and one returned twice counts once. A value that no client sent makes the run
+//! invalid under `--strict`; otherwise these findings have no part in the verdict.
 
 use std::collections::{BTreeMap, BTreeSet};
 
