@@ -7,7 +7,6 @@ mod command;
 mod comparison;
 mod determinism;
 mod draw;
-mod earlier_stages;
 mod explain;
 mod known_bad;
 mod lab;

@@ -5,7 +5,7 @@ mod browser;
 pub mod check;
 mod child;
 pub mod compare;
-pub(crate) mod conclude;
+pub mod conclude;
 pub mod diagram;
 pub mod exit;
 mod lab;

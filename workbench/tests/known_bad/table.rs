@@ -5,7 +5,7 @@ use std::io::Write;
 
 use runner::cluster::tasks::Program;
 use runner::console::Console;
-use workbench::conduct::{conclude, judge_again};
+use workbench::command::conclude::{conclude, judge_again};
 use workbench::options::Options;
 use workbench::report::REPORT;
 use workbench::run::{FinishedRun, KeptJournal};

@@ -5,6 +5,7 @@
 
 mod auto_traits;
 mod damaged;
+mod earlier_stages;
 mod names;
 mod other_forms;
 mod seeds;
@@ -166,7 +167,7 @@ fn a_lost_value_of_the_first_version_is_explained() {
     for expected in [
         "Values          110: 94 stable",
         "Why value 17 was lost",
-        "dropped at 2.635 s by the partition\n    n2 | n0 n1 n3 n4;",
+        "dropped at 2.635 s by the partition\n    n2 | n0 n1 n3 n4\n",
         "Partitions      0.000 s to 17.507 s, one: n2 | n0 n1 n3 n4",
     ] {
         assert!(words.contains(expected), "{expected}: {words}");

@@ -228,8 +228,9 @@ mod tests {
         let more = wrap("> ", "  ", &words);
         assert_eq!(more, format!("> {}\n  word\n", ["word"; 15].join(" ")));
         let long = "x".repeat(100);
-        let expected = format!("    {}\nb {} y\n", &long[..76], &long[76..]);
-        assert_eq!(wrap("  ", "b ", &format!("  {long} y")), expected);
+        let expected = format!("a {}\nb {} y\n", &long[..78], &long[78..]);
+        assert_eq!(wrap("a ", "b ", &format!("{long} y")), expected);
+        assert_eq!(wrap("a ", "b ", "  indented"), "a   indented\n");
     }
 
     #[test]

@@ -9,14 +9,14 @@ use common::Mutex;
 use tokio::task::coop;
 
 /// A queue of events with one reader.
-pub struct EventQueue<T> {
+pub struct NodeEventQueue<T> {
     events: VecDeque<T>,
     reader: Option<Waker>,
     /// How many may wait. A handler that sends in a loop, and never waits, must not fill the memory.
     most: usize,
 }
 
-impl<T> EventQueue<T> {
+impl<T> NodeEventQueue<T> {
     /// From now on, there is room for so many events.
     pub fn allow(&mut self, most: usize) {
         self.most = most;
@@ -38,14 +38,14 @@ impl<T> EventQueue<T> {
 
 /// The reader of the queue. It takes all events at once, because a lock for each costs more than most of them do.
 pub struct Reader<T> {
-    pub unread: Arc<Mutex<EventQueue<T>>>,
+    pub unread: Arc<Mutex<NodeEventQueue<T>>>,
     taken: VecDeque<T>,
 }
 
 impl<T> Reader<T> {
     /// The reader of an empty queue with room for so many events.
     pub fn new(most: usize) -> Reader<T> {
-        let unread = EventQueue { events: VecDeque::new(), reader: None, most };
+        let unread = NodeEventQueue { events: VecDeque::new(), reader: None, most };
         Reader { unread: Arc::new(Mutex::new(unread)), taken: VecDeque::new() }
     }
 

@@ -12,7 +12,7 @@ use tokio::runtime::Handle;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep_until};
 
-use super::event_queue::EventQueue;
+use super::event_queue::NodeEventQueue;
 use super::inbox::Deliver;
 use super::node_log::NodeLog;
 use super::simulated_disk::SimulatedDisk;
@@ -44,7 +44,7 @@ pub struct NodeEnv {
 pub struct Wiring {
     /// The node's index.
     pub node: usize,
-    pub unread: Arc<Mutex<EventQueue<NodeEvent>>>,
+    pub unread: Arc<Mutex<NodeEventQueue<NodeEvent>>>,
     pub log: Arc<NodeLog>,
     pub disk: Arc<Mutex<SimulatedDisk>>,
     pub watchdog: Watchdog,

@@ -1,6 +1,6 @@
 //! Partitions: which node cannot reach which.
 
-mod draw;
+mod sample;
 
 use std::collections::BTreeMap;
 use std::fmt;
