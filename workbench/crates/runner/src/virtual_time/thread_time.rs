@@ -111,8 +111,7 @@ impl ThreadFiles {
 #[cfg(test)]
 mod tests {
     use std::hint::black_box;
-    use std::sync::mpsc::channel;
-    use std::thread::{self, sleep};
+    use std::thread::sleep;
 
     use super::*;
 
@@ -135,6 +134,9 @@ mod tests {
     #[cfg(target_os = "linux")]
     #[test]
     fn another_thread_sees_whether_it_sleeps() {
+        use std::sync::mpsc::channel;
+        use std::thread;
+
         let (files, its_files) = channel();
         let (wake, woken) = channel::<()>();
         let thread = thread::Builder::new().name("named) S (oddly".into()).spawn(move || {
