@@ -1,8 +1,8 @@
 # Times sweeps next to madsim and turmoil, and next to those of an earlier commit, if one is named:
 #
-#     sh workbench/benches/run.sh 26cbc7f
+#     sh workbench/benches/run.sh HEAD~1
 #
-# It builds for twenty minutes, and then measures for about three.
+# It builds for ten minutes or more, and then measures for about three.
 set -eu
 cd "$(dirname "$0")/../.."
 export CARGO_TARGET_DIR=target

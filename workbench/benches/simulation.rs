@@ -19,8 +19,8 @@ use tokio::time::Instant;
 use broadcast_3c::Server;
 use runner::cluster::tasks::Program;
 use serde_json::{Value as Json, json};
-use workbench::judge;
 use workbench::options::Options;
+use workbench::run::check;
 use workbench::simulation::simulate_run;
 use workbench::simulation::sweep::{Next, Sweep};
 use world::record::history::{History, Value};
@@ -148,7 +148,7 @@ fn messages(results: &Path) -> u64 {
 }
 
 /// Checks a history of 100,000 operations, of which 10,000 are broadcasts and the others reads.
-fn check() {
+fn long_history() {
     const OPERATIONS: usize = 100_000;
     forget_memory();
     let mut history = History::new();
@@ -169,7 +169,7 @@ fn check() {
     }
     let recording = Recording { history, ..Recording::default() };
     let start = Instant::now();
-    let verdict = judge::check(&recording, &options("-w broadcast")).verdict;
+    let verdict = check(&recording, &options("-w broadcast")).verdict;
     let millis = start.elapsed().as_millis();
     let memory = megabytes(memory("self"));
     println!(
@@ -194,7 +194,7 @@ fn hour() {
     let run = simulate_run(Program::of::<Server>(), &options, 1, journal);
     let (recording, outcome) = run.expect("a simulation");
     outcome.expect("a whole run");
-    let results = judge::check(&recording, &options);
+    let results = check(&recording, &options);
     assert_eq!(results.findings(), [], "a value was lost, or a node lacks it");
     let seconds = start.elapsed().as_secs_f64();
     let (operations, values) =
@@ -233,7 +233,7 @@ const PARTS: [(&str, fn()); 5] = [
     }),
     ("history", || {
         println!("\nA long history, checked:");
-        check();
+        long_history();
     }),
 ];
 
