@@ -128,7 +128,8 @@ not_optimised := $(foreach name,$(optimised),--config profile.dev.package.$(name
 # The tests of these three crates take seconds without the optimiser, and optimising them takes minutes.
 test_core = $(CARGO) test --no-fail-fast $(optimised:%=--package %) --tests $(not_optimised)
 
-# If a test fails, the others are still run.
+# If a test fails, the others are still run. The filters select the stages' two test modules, and the workbench's
+# known-bad nodes without their slow shrinking.
 test:
 	@$(pass_on)
 ifneq ($(tested_stage),)

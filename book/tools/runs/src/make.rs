@@ -75,11 +75,6 @@ impl Make {
         self.seed.unwrap_or(1)
     }
 
-    /// The stage that it is compared with, if FROM= names one.
-    pub fn from(&self) -> Option<&str> {
-        self.command.get(Variable::From)
-    }
-
     /// What the command prints on stdout, without the leading empty line and, for a sweep, without the
     /// path at the end; or, if there is no verdict, on stderr.
     ///

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! workbench-make GOAL 'ALL GOALS' 'NAMES OF TYPED VARIABLES' FOLDER_OF_THE_CALLER [WORDS OF FLAGS=]…
-//! workbench-make --exclusions      cargo's flags that leave out the stages of your own
+//! workbench-make --exclusions      cargo's flags that exclude the stages of your own
 //! workbench-make --stage-packages  cargo's flags that select the tutorial's stages
 //! workbench-make --package STAGE   the name of that stage's package
 //! workbench-make --last-stage      the name of the tutorial's last stage

@@ -8,7 +8,7 @@ use common::{Handler, Mutex, Node, Result};
 use serde::{Deserialize, Serialize};
 
 use super::Table;
-use super::design::{RPC_LIMIT, Twists, deliver, is_acknowledged, pause, twisted};
+use super::design::{RPC_TIMEOUT, Twists, deliver, is_acknowledged, pause, twisted};
 use Twist::*;
 
 pub fn add(table: &mut Table) {
@@ -267,7 +267,7 @@ impl Broadcast {
                 Once | Heartbeat => self.node.send(&peer, &gossip),
                 Tries(tries) => self.node.spawn(deliver(self.node.clone(), peer, gossip, tries)),
                 InTheHandler => {
-                    drop(self.node.rpc::<serde_json::Value>(&peer, &gossip, RPC_LIMIT).await?)
+                    drop(self.node.rpc::<serde_json::Value>(&peer, &gossip, RPC_TIMEOUT).await?)
                 }
                 Everything => {}
                 _ => self.queue(peer, &new),

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 /// How long a request to a node or a service may take.
-pub const RPC_LIMIT: Duration = Duration::from_secs(1);
+pub const RPC_TIMEOUT: Duration = Duration::from_secs(1);
 
 tokio::task_local! {
     static TWISTS: Box<dyn Any + Send>;
@@ -53,7 +53,7 @@ pub async fn pause(millis: u64) {
 
 /// Sends a request once, and says whether it was acknowledged.
 pub async fn is_acknowledged(node: &Node, peer: &str, request: &(impl Serialize + Sync)) -> bool {
-    node.rpc::<IgnoredAny>(peer, request, RPC_LIMIT).await.is_ok()
+    node.rpc::<IgnoredAny>(peer, request, RPC_TIMEOUT).await.is_ok()
 }
 
 /// Sends a request until it is acknowledged, at most that many times.
@@ -76,7 +76,7 @@ impl Store {
         struct ReadOk<T> {
             value: T,
         }
-        match self.0.rpc(self.1, &json!({"type": "read", "key": key}), RPC_LIMIT).await {
+        match self.0.rpc(self.1, &json!({"type": "read", "key": key}), RPC_TIMEOUT).await {
             Ok(ReadOk { value }) => Ok(Some(value)),
             Err(error) if error.code == ErrorCode::KeyDoesNotExist => Ok(None),
             Err(error) => Err(error),
@@ -85,13 +85,13 @@ impl Store {
 
     pub async fn write(&self, key: &str, value: impl Serialize) -> Result<()> {
         let write = json!({"type": "write", "key": key, "value": value});
-        self.0.rpc::<IgnoredAny>(self.1, &write, RPC_LIMIT).await.map(drop)
+        self.0.rpc::<IgnoredAny>(self.1, &write, RPC_TIMEOUT).await.map(drop)
     }
 
     /// Replaces `from` by `to`. False if the key has another value.
     pub async fn cas<T: Serialize>(&self, key: &str, from: T, to: T) -> Result<bool> {
         let cas = json!({"type": "cas", "key": key, "from": from, "to": to, "create_if_not_exists": true});
-        match self.0.rpc::<IgnoredAny>(self.1, &cas, RPC_LIMIT).await {
+        match self.0.rpc::<IgnoredAny>(self.1, &cas, RPC_TIMEOUT).await {
             Err(error) if error.code == ErrorCode::PreconditionFailed => Ok(false),
             answer => answer.map(|_| true),
         }

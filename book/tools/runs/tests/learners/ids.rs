@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use super::Table;
-use super::design::{RPC_LIMIT, Store, Twists, number, twisted};
+use super::design::{RPC_TIMEOUT, Store, Twists, number, twisted};
 use Scheme::*;
 
 pub fn add(table: &mut Table) {
@@ -97,7 +97,7 @@ impl Handler for Ids {
             }
             Sum => own + count,
             Blocks => own * 100_000 + count,
-            FromTheFirst if own > 0 => return self.node.rpc("n0", &request, RPC_LIMIT).await,
+            FromTheFirst if own > 0 => return self.node.rpc("n0", &request, RPC_TIMEOUT).await,
             Count | FromTheFirst => count,
             ReadThenWrite => {
                 let store = Store(self.node.clone(), "lin-kv");

@@ -7,7 +7,7 @@ use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
 use serde::{Deserialize, Serialize};
 
 use super::Table;
-use super::design::{RPC_LIMIT, Store, Twists, number, pause, twisted};
+use super::design::{RPC_TIMEOUT, Store, Twists, number, pause, twisted};
 use Twist::*;
 
 pub fn add(table: &mut Table) {
@@ -193,7 +193,7 @@ impl Logs {
     }
 
     async fn ask(&self, leader: &str, request: Request) -> Result<Response> {
-        self.node.rpc(leader, &request, RPC_LIMIT).await
+        self.node.rpc(leader, &request, RPC_TIMEOUT).await
     }
 
     async fn write(&self, key: String, value: serde_json::Value) -> Result<()> {

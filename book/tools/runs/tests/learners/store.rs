@@ -6,7 +6,7 @@ use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
 use serde::{Deserialize, Serialize};
 
 use super::Table;
-use super::design::{RPC_LIMIT, Twists, twisted};
+use super::design::{RPC_TIMEOUT, Twists, twisted};
 use Twist::*;
 
 pub fn add(table: &mut Table) {
@@ -68,7 +68,7 @@ impl Handler for Keys {
             _ => self.node.id().to_owned(),
         };
         if owner != self.node.id() {
-            match self.node.rpc(&owner, &request, RPC_LIMIT / 4).await {
+            match self.node.rpc(&owner, &request, RPC_TIMEOUT / 4).await {
                 Err(error) if error.code == ErrorCode::Timeout && self.twists.has(TakesOver) => {}
                 answer => return answer,
             }

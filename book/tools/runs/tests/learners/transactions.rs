@@ -7,7 +7,7 @@ use common::{Handler, Mutex, Node, Result};
 use serde::{Deserialize, Serialize};
 
 use super::Table;
-use super::design::{RPC_LIMIT, Twists, deliver, is_acknowledged, number, pause, twisted};
+use super::design::{RPC_TIMEOUT, Twists, deliver, is_acknowledged, number, pause, twisted};
 use Twist::*;
 
 const RETRIES: Twist = Tries(usize::MAX);
@@ -221,7 +221,9 @@ impl Registers {
                     Tries(tries) => {
                         self.node.spawn(deliver(self.node.clone(), peer.clone(), copy, tries))
                     }
-                    InTheHandler => drop(self.node.rpc::<Response>(peer, &copy, RPC_LIMIT).await?),
+                    InTheHandler => {
+                        drop(self.node.rpc::<Response>(peer, &copy, RPC_TIMEOUT).await?)
+                    }
                     _ => {}
                 }
             }

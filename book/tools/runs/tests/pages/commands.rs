@@ -24,7 +24,6 @@ const NOT_RUN: [&str; 6] = [
 fn every_simulation_on_a_page_is_run_by_a_test() {
     let mut known: Vec<&str> = RUNS.iter().map(|(_, command)| *command).collect();
     known.extend(COMPARISONS.iter().map(|(_, _, command)| *command));
-    known.extend(solutions::COMPARISONS.iter().map(|(_, command)| *command));
     known.extend(PICTURED);
     known.extend(SHRUNK);
     known.extend(crate::crashes::COMMANDS);

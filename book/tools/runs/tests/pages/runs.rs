@@ -41,7 +41,7 @@ pub const RUNS: &[(&str, &str)] = &[
 ];
 
 /// The output of a comparison, the stage before, and the command.
-pub const COMPARISONS: [(&str, &str, &str); 3] = [
+pub const COMPARISONS: [(&str, &str, &str); 7] = [
     ("compare-3b", "broadcast-3a", "make compare MODULE=broadcast-3b SEEDS=100"),
     ("compare-3c", "broadcast-3b", "make compare MODULE=broadcast-3c SEEDS=100"),
     (
@@ -49,6 +49,14 @@ pub const COMPARISONS: [(&str, &str, &str); 3] = [
         "broadcast-3b",
         "make compare MODULE=broadcast-3c WORKLOAD=broadcast-3b SEEDS=100",
     ),
+    (
+        "compare-3d",
+        "tree",
+        "make compare MODULE=broadcast-3d FROM=tree SEEDS=5 FLAGS=\"--topology tree4\"",
+    ),
+    ("compare-3e", "broadcast-3d", "make compare MODULE=broadcast-3e SEEDS=5"),
+    ("compare-5c", "kafka-5b", "make compare MODULE=kafka-5c SEEDS=2"),
+    ("compare-6c", "txn-6b", "make compare MODULE=txn-6c SEEDS=10 DRAW=yes"),
 ];
 
 #[test]

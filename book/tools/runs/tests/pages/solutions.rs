@@ -10,7 +10,6 @@ use common::Handler;
 use workbench::options::Options;
 use workbench::simulation::judge_run;
 use workbench::{Stage, Transcript};
-use workbench_make::workspace::StageCrate;
 
 use crate::{keep, make, page};
 
@@ -94,14 +93,6 @@ pub const RUNS: &[(&str, &str)] = &[
     ("broadcast-restart-sweep", "make sweep MODULE=broadcast-restart SEEDS=200 FAULTS=any"),
 ];
 
-/// Comparisons of two of them: the output, and the command.
-pub const COMPARISONS: [(&str, &str); 4] = [
-    ("compare-3d", "make compare MODULE=broadcast-3d FROM=tree SEEDS=5 FLAGS=\"--topology tree4\""),
-    ("compare-3e", "make compare MODULE=broadcast-3e SEEDS=5"),
-    ("compare-5c", "make compare MODULE=kafka-5c SEEDS=2"),
-    ("compare-6c", "make compare MODULE=txn-6c SEEDS=10 DRAW=yes"),
-];
-
 /// Runs the commands for the stages and solutions that `names` accepts.
 fn run(names: impl Fn(&str) -> bool) {
     let solutions = workspace().solutions().expect("an index");
@@ -164,19 +155,6 @@ fn is_log(name: &str) -> bool {
 
 fn is_txn(name: &str) -> bool {
     name.starts_with("txn-")
-}
-
-#[test]
-fn what_a_better_solution_buys_and_costs() {
-    let workspace = workspace();
-    for (name, command) in COMPARISONS {
-        let make = make(command);
-        let package = StageCrate::of_tutorial(workspace.root(), make.module()).package;
-        let before = workspace.stage_before(&workspace.canonical_name(&package)).expect("a stage");
-        let from = make.from().unwrap_or(before.trim_start_matches("stage-"));
-        let printed = make.compares((from, &named(from)), &named(make.module()));
-        keep(&format!("{name}.txt"), &printed);
-    }
 }
 
 #[test]
