@@ -5,11 +5,14 @@ use std::process::ExitCode;
 use clap::Parser;
 use runner::cluster::reaper;
 use workbench::command::arguments::parse;
+use workbench::command::challenges::ChallengesArguments;
 use workbench::command::check::CheckArguments;
 use workbench::command::compare::CompareArguments;
 use workbench::command::diagram::DiagramArguments;
 use workbench::command::exit::{HELP_WIDTH, exit, print_and_exit};
 use workbench::command::new::NewArguments;
+use workbench::command::process_shrink::ProcessShrinkArguments;
+use workbench::command::process_sweep::{ProcessOutcomesArguments, ProcessSweepArguments};
 use workbench::command::progress::ProgressArguments;
 use workbench::command::prune::PruneArguments;
 use workbench::command::remove::RemoveArguments;
@@ -36,16 +39,21 @@ The commands compare, watch, progress, new and remove work on Rust stages, in a 
 #[command(version = VERSION, after_help = AFTER_HELP, max_term_width = HELP_WIDTH)]
 enum Command {
     Test(Box<TestArguments>),
+    Sweep(Box<ProcessSweepArguments>),
+    Shrink(Box<ProcessShrinkArguments>),
+    Watch(WatchArguments),
+    Challenges(ChallengesArguments),
     Check(CheckArguments),
     Compare(CompareArguments),
     Prune(PruneArguments),
     Report(ReportArguments),
     Diagram(DiagramArguments),
     Trace(TraceArguments),
-    Watch(WatchArguments),
     Progress(ProgressArguments),
     New(NewArguments),
     Remove(RemoveArguments),
+    #[command(hide = true)]
+    Outcomes(Box<ProcessOutcomesArguments>),
     /// Kills the nodes of a workbench that was killed
     #[command(name = reaper::ARGUMENT, hide = true)]
     Reap {
@@ -57,6 +65,10 @@ enum Command {
 fn main() -> ExitCode {
     match parse() {
         Ok(Command::Test(arguments)) => exit(arguments.run()),
+        Ok(Command::Sweep(arguments)) => exit(arguments.run()),
+        Ok(Command::Shrink(arguments)) => exit(arguments.run()),
+        Ok(Command::Outcomes(arguments)) => exit(arguments.run()),
+        Ok(Command::Challenges(arguments)) => exit(arguments.run()),
         Ok(Command::Check(arguments)) => exit(arguments.run()),
         Ok(Command::Compare(arguments)) => arguments.run(),
         Ok(Command::Prune(arguments)) => print_and_exit(arguments.run()),

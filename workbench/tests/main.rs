@@ -12,6 +12,7 @@ mod draw;
 mod explain;
 mod known_bad;
 mod lab;
+mod node_state;
 mod outages;
 mod page;
 mod pictures;

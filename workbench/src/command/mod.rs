@@ -2,6 +2,7 @@
 
 pub mod arguments;
 mod browser;
+pub mod challenges;
 pub mod check;
 mod child;
 pub mod compare;
@@ -14,6 +15,8 @@ mod maelstrom;
 pub mod new;
 mod outcomes;
 mod own_stdout;
+pub mod process_shrink;
+pub mod process_sweep;
 pub mod progress;
 pub mod prune;
 pub mod remove;

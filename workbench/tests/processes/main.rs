@@ -4,6 +4,7 @@
 
 mod bad_nodes;
 mod bench;
+mod challenges;
 mod claims;
 #[path = "../command.rs"]
 mod command;
@@ -26,14 +27,17 @@ mod replies;
 mod report;
 mod restarts;
 mod services;
+mod shrinks;
 mod signals;
 mod simulated;
 mod statics;
 mod stored;
 mod surroundings;
+mod sweeps;
 mod transactions;
 mod unsimulated;
 mod watch;
+mod watch_program;
 #[path = "../outages/wrong/mod.rs"]
 mod wrong;
 
@@ -75,6 +79,9 @@ fn main() -> ExitCode {
     arguments.test_threads.get_or_insert(AT_ONCE);
     // The longest come first, so that the others do not have to wait for them in the end.
     let tests = [
+        shrinks::tests(),
+        sweeps::tests(),
+        watch_program::tests(),
         good_runs::tests(),
         signals::tests(),
         simulated::tests(),
@@ -101,6 +108,7 @@ fn main() -> ExitCode {
         services::tests(),
         transactions::tests(),
         flags::tests(),
+        challenges::tests(),
     ];
     libtest_mimic::run(&arguments, tests.into_iter().flatten().collect()).exit_code()
 }

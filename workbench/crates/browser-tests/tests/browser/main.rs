@@ -8,6 +8,8 @@ mod diagram;
 mod index;
 mod lab;
 mod looks;
+mod node_state;
+mod puzzles;
 mod replay;
 mod report;
 mod runs;

@@ -1,0 +1,1 @@
+//! The state of nodes, disks and services in a trace.

@@ -1,0 +1,5 @@
+//! Challenges by name.
+
+pub fn tests() -> Vec<libtest_mimic::Trial> {
+    vec![]
+}

@@ -1,0 +1,5 @@
+//! `workbench shrink`, with real processes.
+
+pub fn tests() -> Vec<libtest_mimic::Trial> {
+    vec![]
+}

@@ -1,0 +1,5 @@
+//! `workbench watch --bin`.
+
+pub fn tests() -> Vec<libtest_mimic::Trial> {
+    vec![]
+}
