@@ -37,7 +37,8 @@ make simulate MODULE=broadcast-3c     simulate the same run in virtual time
 make sweep MODULE=broadcast-3c        simulate many seeds (SEEDS=1000)
 make shrink MODULE=mine               find the smallest failing run
 make watch MODULE=broadcast-3c        sweep and show a run after every save
-make lab MODULE=broadcast-3b          inject faults by hand, in a browser
+make lab                              solve puzzles: break a server by hand
+make lab MODULE=broadcast-3b          inject faults into a stage, in a browser
 make report                           open the report of the latest run
 make diff MODULE=broadcast-3c         show what a stage adds to the previous one
 make compare MODULE=broadcast-3c      compare those two stages over 200 runs
@@ -71,9 +72,11 @@ For run, simulate, sweep, shrink and lab:
   SCENARIO=scenario.toml              follow the steps in a file, such as the
                                       scenario.toml in a run's folder
 
-For run:
+For run, sweep, shrink and watch:
   BIN=./node.py WORKLOAD=echo         run a program in any language; pass its
                                       arguments as FLAGS="-- arguments"
+
+For run:
   BENCH=maelstrom                     use the real Maelstrom, not the workbench
   MAELSTROM=/path/to/maelstrom        the location of the real Maelstrom
 
@@ -83,6 +86,7 @@ For watch, lab and book-serve:
                                       as behind a reverse proxy
 
 More commands:
+make lab PUZZLE=figure-8              open one puzzle
 make progress                         list the challenges that your own stages
                                       meet (SEEDS=100; 1000 with churn)
 make new MODULE=mine FROM=batches     start from the solution to an exercise

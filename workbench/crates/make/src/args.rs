@@ -2,9 +2,10 @@
 
 use crate::error::{MakeError, reject};
 use crate::goal::Variable::{
-    Bench, Bin, Challenge, Draw, Faults, Flags, From, Maelstrom, Scenario, Seed, Stage,
+    AllowedHost, Bench, Bin, Challenge, Draw, Faults, Flags, From, Maelstrom, Port, Scenario, Seed,
+    Stage,
 };
-use crate::goal::{Goal, Variable};
+use crate::goal::{Goal, PUZZLE, Variable};
 use crate::invocation::Invocation;
 use crate::shell;
 
@@ -25,6 +26,10 @@ impl MakeArgs<'_> {
     pub fn invocation(&self, goal: Goal) -> Result<Invocation, MakeError> {
         let mut invocation = Invocation::of(goal);
         for name in &self.names {
+            if *name == PUZZLE && self.goals.contains(&Goal::Lab.name()) {
+                invocation = invocation.with_puzzle(self.value(name).trim_ascii());
+                continue;
+            }
             let variable = self.with_effect(name)?;
             if *name != variable.name() && self.names.contains(&variable.name()) {
                 return reject(&format!(
@@ -72,6 +77,9 @@ impl MakeArgs<'_> {
                 }
                 taken += &format!(" {}=", variable.name());
             }
+            if Goal::named(goal) == Goal::Lab {
+                taken += &format!(" {PUZZLE}=");
+            }
         }
         let taken = if taken.is_empty() { " no variables" } else { &taken };
         reject(&format!("{name}= has no effect on `{command}`, which takes{taken}"))
@@ -90,8 +98,10 @@ impl MakeArgs<'_> {
         let is_maelstrom = goal == Goal::Run && self.value(Bench.name()) == "maelstrom";
         let is_overruled = match variable {
             _ if self.has(variable) => false,
+            Port | AllowedHost => false,
+            _ if goal == Goal::Lab && self.names.contains(&PUZZLE) => true,
             Stage => self.has(Bin),
-            Bin => self.has(Stage),
+            Bin => self.has(Stage) || (goal != Goal::Run && self.counts(goal, Stage)),
             Challenge => self.has(Scenario),
             Scenario => is_maelstrom || self.has(Challenge),
             Draw => is_maelstrom || self.counts(goal, Scenario),

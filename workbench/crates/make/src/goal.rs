@@ -70,6 +70,9 @@ named! {
     }
 }
 
+/// The variable that names a puzzle for `make lab`. [`Variable`] is closed, so an `Invocation` keeps it separately.
+pub(crate) const PUZZLE: &str = "PUZZLE";
+
 impl Goal {
     /// The goal of that name.
     pub fn named(name: &str) -> Goal {
@@ -83,11 +86,12 @@ impl Goal {
             Goal::Run => {
                 &[Stage, Challenge, Seed, Flags, Faults, Scenario, Bin, Bench, Maelstrom, Draw]
             }
-            Goal::Simulate | Goal::Shrink => {
-                &[Stage, Challenge, Seed, Flags, Faults, Scenario, Draw]
+            Goal::Simulate => &[Stage, Challenge, Seed, Flags, Faults, Scenario, Draw],
+            Goal::Shrink => &[Stage, Challenge, Seed, Flags, Faults, Scenario, Draw, Bin],
+            Goal::Sweep => &[Stage, Challenge, Seed, Seeds, Flags, Faults, Scenario, Draw, Bin],
+            Goal::Watch => {
+                &[Stage, Challenge, Seed, Seeds, Flags, Faults, Port, AllowedHost, Draw, Bin]
             }
-            Goal::Sweep => &[Stage, Challenge, Seed, Seeds, Flags, Faults, Scenario, Draw],
-            Goal::Watch => &[Stage, Challenge, Seed, Seeds, Flags, Faults, Port, AllowedHost, Draw],
             Goal::Lab => {
                 &[Stage, Challenge, Seed, Seeds, Flags, Faults, Port, AllowedHost, Draw, Scenario]
             }

@@ -4,7 +4,7 @@ use std::fmt;
 use std::path::Path;
 
 use crate::goal::Variable::{Bin, Challenge, Draw, Faults, Flags, Scenario, Seed, Stage};
-use crate::goal::{Goal, Variable};
+use crate::goal::{Goal, PUZZLE, Variable};
 use crate::shell;
 
 /// A command such as `make simulate MODULE=echo SEED=1`. Displayed, it can be pasted into a shell.
@@ -12,13 +12,14 @@ use crate::shell;
 pub struct Invocation {
     goal: Goal,
     values: [Option<String>; Variable::ALL.len()],
+    puzzle: Option<String>,
     other_words: Vec<String>,
 }
 
 impl Invocation {
     /// That goal, without variables.
     pub fn of(goal: Goal) -> Invocation {
-        Invocation { goal, values: Default::default(), other_words: vec![] }
+        Invocation { goal, values: Default::default(), puzzle: None, other_words: vec![] }
     }
 
     /// The command that is displayed like that, in `--reproduce-with`, a stored run or a page of the book. None if it
@@ -30,6 +31,8 @@ impl Invocation {
                 && let Some(variable) = Variable::named(name)
             {
                 read = read.with(variable, &value.replace("$$", "$"));
+            } else if let Some((PUZZLE, name)) = word.split_once('=') {
+                read = read.with_puzzle(name);
             } else if read.goal == Goal::Other && Goal::named(&word) != Goal::Other {
                 read.goal = Goal::named(&word);
             } else {
@@ -54,6 +57,11 @@ impl Invocation {
         self.values[variable as usize].as_deref().unwrap_or(default)
     }
 
+    /// The value of `PUZZLE=`, unless it is empty.
+    pub fn puzzle(&self) -> Option<&str> {
+        self.puzzle.as_deref().filter(|name| !name.is_empty())
+    }
+
     /// The words that [`read`](Invocation::read) knew neither as a goal nor as a variable.
     pub fn other_words(&self) -> &[String] {
         &self.other_words
@@ -68,6 +76,10 @@ impl Invocation {
     pub fn with(mut self, variable: Variable, value: &str) -> Invocation {
         self.values[variable as usize] = Some(value.to_owned());
         self
+    }
+
+    pub(crate) fn with_puzzle(self, name: &str) -> Invocation {
+        Invocation { puzzle: Some(name.to_owned()), ..self }
     }
 
     /// The same without that variable.
@@ -106,7 +118,8 @@ impl Invocation {
 
     /// The command that reproduces one of its runs, once a seed is added.
     pub fn single_run(&self) -> Invocation {
-        let goal = if self.goal == Goal::Run { Goal::Run } else { Goal::Simulate };
+        let has_processes = self.goal == Goal::Run || self.get(Bin).is_some();
+        let goal = if has_processes { Goal::Run } else { Goal::Simulate };
         let run = self.only(&[Stage, Bin, Challenge, Scenario, Faults, Flags]).with_goal(goal);
         if self.draws() { run.with(Draw, "yes") } else { run }
     }
@@ -142,6 +155,9 @@ impl fmt::Display for Invocation {
         f.write_str(format!("make {}", self.goal.name()).trim_end())?;
         for word in &self.other_words {
             write!(f, " {}", shell::word(word))?;
+        }
+        if let Some(name) = self.puzzle() {
+            write!(f, " {PUZZLE}={}", shell::word(&name.replace('$', "$$")))?;
         }
         for &variable in Variable::ALL {
             let Some(value) = self.get(variable) else { continue };

@@ -93,18 +93,22 @@ impl Context<'_> {
         Ok(one_of(Bench.name(), name, "test harness", &["workbench", "maelstrom"])? == "maelstrom")
     }
 
-    /// A relative `BIN=` is looked for where it was typed, and then in the workspace.
     pub(super) fn node(&self) -> Result<NodeProgram, MakeError> {
-        let Some(path) = self.asked.get(Bin) else {
-            return Ok(NodeProgram::OfPackage(self.package(self.stage()?)));
-        };
+        Ok(match self.asked.get(Bin) {
+            Some(path) => NodeProgram::At(self.program(path)?),
+            None => NodeProgram::OfPackage(self.package(self.stage()?)),
+        })
+    }
+
+    /// The program that `BIN=` names. A relative path is looked for where it was typed, and then in the workspace.
+    pub(super) fn program(&self, path: &str) -> Result<PathBuf, MakeError> {
         if self.asked.get(Stage).is_some() {
             return reject("BIN= replaces MODULE=: set only one of them");
         }
         let folder =
             if self.typed_in.join(path).exists() { self.typed_in } else { self.workspace.root() };
         let here = std::env::current_dir().map_err(MakeError::path("find", path))?;
-        Ok(NodeProgram::At(here.join(folder).join(path)))
+        Ok(here.join(folder).join(path))
     }
 
     /// Builds the workbench, with the nodes of these packages. Gives a call of it, and the folder that they are in.

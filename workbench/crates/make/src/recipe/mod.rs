@@ -3,6 +3,8 @@
 mod context;
 mod diff;
 mod maelstrom;
+mod processes;
+mod puzzles;
 mod runs;
 mod stages;
 
@@ -29,9 +31,14 @@ pub enum LastStep {
 pub fn follow(make: &Context) -> Result<LastStep, MakeError> {
     let make = &Context { asked: &with_canonical_names(make), ..*make };
     let start = |command| LastStep::Start(Box::new(command));
+    let has_bin = make.asked.get(Variable::Bin).is_some();
     Ok(match make.asked.goal() {
         Goal::Run if make.is_for_maelstrom()? => start(maelstrom::run(make)?),
         Goal::Run => start(runs::run(make)?),
+        Goal::Sweep if has_bin => start(processes::sweep(make)?),
+        Goal::Shrink if has_bin => start(processes::shrink(make)?),
+        Goal::Watch if has_bin => start(processes::watch(make)?),
+        Goal::Lab if puzzles::are_asked_for(make.asked) => start(puzzles::serve(make)?),
         Goal::Simulate => start(runs::simulate(make, &["test"], Profile::Dev)?),
         Goal::Sweep => start(runs::sweep(make)?),
         Goal::Shrink => start(runs::simulate(make, &["shrink"], Profile::Dev)?),

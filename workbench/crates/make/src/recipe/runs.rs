@@ -73,10 +73,7 @@ pub(super) fn watch(make: &Context) -> Result<Command, MakeError> {
     command
         .args(["watch", stage, "--challenge", challenge])
         .args(asked.draws().then_some("--draw"));
-    command.args(seeds(asked)).args(["--port", asked.get_or(Port, "3001")]);
-    if let Some(host) = asked.get(AllowedHost) {
-        command.args(["--allowed-host", host]);
-    }
+    command.args(seeds(asked)).args(page_flags(asked));
     command.args((asked.goal() == Goal::Lab).then_some("--lab"));
     if let Some(scenario) = asked.get(Scenario) {
         command.args(["--open", scenario]);
@@ -115,12 +112,18 @@ pub(super) fn progress(make: &Context) -> Result<Command, MakeError> {
 }
 
 /// `--seeds`, if `SEEDS=` is given. Otherwise the workbench chooses the number for each challenge.
-fn seeds(asked: &Invocation) -> impl Iterator<Item = &str> {
+pub(super) fn seeds(asked: &Invocation) -> impl Iterator<Item = &str> {
     asked.get(Seeds).into_iter().flat_map(|seeds| ["--seeds", seeds])
 }
 
+/// The flags that say where a page is served.
+pub(super) fn page_flags(asked: &Invocation) -> impl Iterator<Item = &str> {
+    let host = asked.get(AllowedHost).into_iter().flat_map(|host| ["--allowed-host", host]);
+    ["--port", asked.get_or(Port, "3001")].into_iter().chain(host)
+}
+
 /// The flags that say what happens in a run: a scenario, or else those of the challenge.
-fn what_happens(make: &Context) -> Result<Vec<String>, MakeError> {
+pub(super) fn what_happens(make: &Context) -> Result<Vec<String>, MakeError> {
     let Some(scenario) = make.asked.get(Scenario) else { return challenge_flags(make) };
     if make.asked.draws() {
         return reject("DRAW= has no effect with SCENARIO=: the scenario sets its own flags");
@@ -131,19 +134,19 @@ fn what_happens(make: &Context) -> Result<Vec<String>, MakeError> {
     Ok(vec!["--scenario".to_owned(), scenario.to_owned()])
 }
 
-fn challenge_flags(make: &Context) -> Result<Vec<String>, MakeError> {
+pub(super) fn challenge_flags(make: &Context) -> Result<Vec<String>, MakeError> {
     make.workspace.flags(make.challenge()?, FlagsFor::Workbench { draws: make.asked.draws() })
 }
 
 /// What reproduces a run of that command, also after its stage has gone on to another challenge.
-fn single_run(make: &Context, command: &Invocation) -> Result<Invocation, MakeError> {
+pub(super) fn single_run(make: &Context, command: &Invocation) -> Result<Invocation, MakeError> {
     Ok(match command.get(Scenario) {
         Some(_) => command.single_run(),
         None => command.single_run().facing(make.workspace.lasting_name(make.challenge()?)),
     })
 }
 
-fn last_flags(make: &Context, single_run: &Invocation) -> Vec<String> {
+pub(super) fn last_flags(make: &Context, single_run: &Invocation) -> Vec<String> {
     let mut flags = vec!["--reproduce-with".to_owned(), single_run.to_string()];
     flags.append(&mut make.asked.added_flags(make.more_flags));
     flags

@@ -39,6 +39,8 @@ fn each_goal_builds_only_what_it_needs() {
         ("sweep MODULE=echo SEEDS=10000", vec![Build::simulation("echo", Profile::Sweep)]),
         ("sweep MODULE=echo SEEDS=100000", vec![Build::simulation("echo", Profile::LongSweep)]),
         ("watch MODULE=echo", vec![workbench()]),
+        ("sweep BIN=node.py WORKLOAD=echo", vec![workbench()]),
+        ("lab", vec![Build::programs(&["book-puzzles"])]),
         ("compare MODULE=second-stage", vec![workbench(), dev("echo"), dev("second-stage")]),
         ("new MODULE=mine FROM=echo", vec![]),
         ("diff MODULE=mine", vec![]),

@@ -1,0 +1,41 @@
+//! `make sweep`, `shrink` and `watch` with `BIN=`: the workbench runs that program as real processes.
+
+use std::process::Command;
+
+use super::context::Context;
+use super::runs::{challenge_flags, last_flags, page_flags, seeds, single_run, what_happens};
+use crate::error::MakeError;
+use crate::goal::Variable::{Bin, Challenge};
+
+pub(super) fn sweep(make: &Context) -> Result<Command, MakeError> {
+    search(make, &["sweep"].into_iter().chain(seeds(make.asked)).collect::<Vec<_>>())
+}
+
+pub(super) fn shrink(make: &Context) -> Result<Command, MakeError> {
+    search(make, &["shrink"])
+}
+
+/// A call of the workbench that starts with these words.
+fn search(make: &Context, words: &[&str]) -> Result<Command, MakeError> {
+    let mut flags = what_happens(make)?;
+    flags.extend(last_flags(make, &single_run(make, make.asked)?));
+    let mut command = with_program(make, words)?;
+    command.args(flags);
+    Ok(command)
+}
+
+pub(super) fn watch(make: &Context) -> Result<Command, MakeError> {
+    let (asked, challenge) = (make.asked, make.challenge()?);
+    challenge_flags(make)?;
+    let mut command = with_program(make, &["watch"])?;
+    command.args(["--challenge", challenge]).args(seeds(asked)).args(page_flags(asked));
+    command.args(last_flags(make, &asked.single_run().without(Challenge)));
+    Ok(command)
+}
+
+fn with_program(make: &Context, words: &[&str]) -> Result<Command, MakeError> {
+    let program = make.program(make.asked.get_or(Bin, ""))?;
+    let (mut command, _) = make.workbench(&[])?;
+    command.args(words).arg("--bin").arg(program);
+    Ok(command)
+}

@@ -1,0 +1,38 @@
+//! `make lab` without a stage: the puzzles.
+
+use std::process::Command;
+
+use super::context::Context;
+use super::runs::page_flags;
+use crate::build::Build;
+use crate::error::{MakeError, reject};
+use crate::goal::{Goal, PUZZLE, Variable};
+use crate::invocation::Invocation;
+
+/// The package that serves the puzzles, and its program.
+const PACKAGE: &str = "book-puzzles";
+
+/// Whether this `make lab` names a puzzle, or nothing that belongs to a stage's lab.
+pub(super) fn are_asked_for(lab: &Invocation) -> bool {
+    lab.puzzle().is_some() || stage_variable(lab).is_none()
+}
+
+pub(super) fn serve(make: &Context) -> Result<Command, MakeError> {
+    if let Some(variable) = stage_variable(make.asked) {
+        let name = variable.name();
+        return reject(&format!(
+            "{name}= has no effect with {PUZZLE}=: a puzzle has its own server and flags"
+        ));
+    }
+    let folder = make.builder.build(&Build::programs(&[PACKAGE]))?;
+    let mut command = Command::new(folder.join(PACKAGE));
+    command.args(page_flags(make.asked)).args(make.asked.puzzle());
+    Ok(command)
+}
+
+/// A variable that is set, and has no meaning for puzzles.
+fn stage_variable(lab: &Invocation) -> Option<Variable> {
+    let is_for_page = |variable| matches!(variable, Variable::Port | Variable::AllowedHost);
+    let mut variables = Goal::Lab.takes().iter().copied();
+    variables.find(|&variable| !is_for_page(variable) && lab.get(variable).is_some())
+}
