@@ -110,6 +110,17 @@ impl Handler for Same {
 }
 
 #[test]
+fn a_run_without_latency_fills_the_width() {
+    let (_, picture) = explained(&simulate("--node-count 5 --nemesis partition"));
+    let width_after = |start: &str| -> f64 {
+        let (_, element) = picture.split_once(start).unwrap();
+        element.split(" width=\"").nth(1).unwrap().split('"').next().unwrap().parse().unwrap()
+    };
+    let (moment, whole) = (width_after("<rect class=\"wide\""), width_after("<svg"));
+    assert!(moment > whole * 0.6, "{moment} of {whole}");
+}
+
+#[test]
 fn a_duplicate_id_is_drawn_each_time_it_is_given_out() {
     let options = "-w unique-ids --node-count 3 --time-limit 1 --rate 5".parse().unwrap();
     let run = judge_run(Program::of::<Same>(), &options, 1).unwrap();

@@ -45,6 +45,7 @@ struct Moment {
     ends: BTreeMap<usize, Place>,
     /// Where each step begins, from the moment's left edge.
     steps: Vec<f64>,
+    slot: f64,
     slant: f64,
     width: f64,
 }
@@ -65,10 +66,16 @@ impl Moments {
         for time in times(selection) {
             moments.insert(time, Moment::new(time, selection));
         }
-        let wide: f64 = moments.values().map(|moment| moment.width).sum();
+        let mut wide: f64 = moments.values().map(|moment| moment.width).sum();
         let (from, to) = (selection.window.from, selection.window.to);
         let length = (to.nanos() - from.nanos()).max(1) as f64;
         let least = LEAST.min(LEAST_EACH * (moments.len() + 1) as f64);
+        // If no message takes time, there is nothing to see between the moments, so they get the spare width.
+        let spare = WHOLE - least - wide;
+        if wide > 0.0 && spare > 0.0 && selection.messages.iter().all(DiagramMessage::is_instant) {
+            moments.values_mut().for_each(|moment| moment.stretch(1.0 + spare / wide));
+            wide += spare;
+        }
         Moments { from, to, scale: (WHOLE - wide).max(least) / length, moments }
     }
 
@@ -118,7 +125,7 @@ fn times(selection: &Selection) -> BTreeSet<Time> {
 
 impl Moment {
     fn new(time: Time, selection: &Selection) -> Moment {
-        let mut moment = Moment::default();
+        let mut moment = Moment { slot: SLOT, ..Moment::default() };
         // Messages that have arrived at this moment, and the step of each.
         let mut arrived: Vec<(usize, &DiagramMessage)> = vec![];
         let mut slots = Slots::default();
@@ -198,6 +205,11 @@ impl Moment {
         }
     }
 
+    fn stretch(&mut self, factor: f64) {
+        let lengths = [&mut self.slot, &mut self.slant, &mut self.width];
+        lengths.into_iter().chain(&mut self.steps).for_each(|length| *length *= factor);
+    }
+
     fn slant_of(&self, place: &Place) -> f64 {
         if place.slanted { self.slant } else { 0.0 }
     }
@@ -211,7 +223,7 @@ impl Moment {
     }
 
     fn offset(&self, place: &Place) -> f64 {
-        self.steps[place.step] + place.slot as f64 * SLOT + self.slant_of(place)
+        self.steps[place.step] + place.slot as f64 * self.slot + self.slant_of(place)
     }
 }
 

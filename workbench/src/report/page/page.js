@@ -80,6 +80,7 @@ if (document.getElementById("history-data")) {
     const from = page * PAGE;
     const visible = shown.slice(from, from + PAGE);
     body.replaceChildren();
+    frame.scrollTop = 0;
     for (const row of visible) {
       const line = body.insertRow();
       if (row[NODE] === "") line.className = "nemesis";
