@@ -1,19 +1,27 @@
-// The element <packed-lab>: a lab without a server, for the book. It knows the answer to each single fault.
+// The element <packed-lab>: a lab without a server, for the book. It knows the answer to some choices of faults.
 //
-// It holds a script of JSON with `steps` and their `run`, and `answers`: for each fault its step, and the fields in
-// which its run differs.
+// It holds a script of JSON with `steps` and their `run`; `faults`, the steps that can be added; and `answers`: for each
+// choice the indexes of its faults, and the fields in which its run differs.
 
-const PACKED_WELCOME = "Click a node, a link or a message. Which single fault breaks the guarantee?";
+const PACKED_WELCOME = "Keep the number from a server: click a message, a link or a node.";
+
+/** Equal for two steps that do the same to the same message or links. */
+const faultKey = ({ from, to, lost, links }) => (links ? links.map(String).sort().join(" ") : `${from} ${to} ${lost}`);
+
+const isDrop = (step) => step.do === "message";
 
 class PackedLab extends HTMLElement {
   connectedCallback() {
     if (this.board) return;
-    const { steps, run, answers } = JSON.parse(this.querySelector("script").textContent);
+    const { steps, run, faults, answers } = JSON.parse(this.querySelector("script").textContent);
     this.plain = new LabRun(run, steps);
-    const unpack = (step, changes) =>
-      new LabRun({ ...run, ...changes, trace: { ...run.trace, ...changes.trace } }, [...steps, step]);
-    this.answers = answers.map(([step, changes]) =>
-      ({ step, words: describeStep(step, this.plain), run: unpack(step, changes) }));
+    this.faults = faults;
+    this.answers = answers.map(([indexes, changes]) => {
+      const chosen = indexes.map((index) => faults[index]);
+      return { chosen, run: new LabRun({ ...run, ...changes, trace: { ...run.trace, ...changes.trace } }, [...steps, ...chosen]) };
+    });
+    const breaking = this.answers.filter(({ chosen, run }) => chosen.every(isDrop) && isBroken(run.verdict));
+    this.par = Math.min(...breaking.map(({ chosen }) => chosen.length));
     this.weak = labButton("Show weak spots", () => this.toggleWeakSpots(), { "aria-pressed": false });
     this.board = new Board(this, [this.weak, labButton("Start over", () => this.begin())]);
     this.classList.add("lab", "replay-colours");
@@ -23,6 +31,7 @@ class PackedLab extends HTMLElement {
   }
 
   begin() {
+    this.chosen = [];
     this.board.show(this.plain);
     this.board.clock.seek(this.plain.stopFor(0));
     this.board.say(PACKED_WELCOME);
@@ -33,35 +42,52 @@ class PackedLab extends HTMLElement {
     this.board.repaint();
   }
 
-  /** The answer to the same fault at the last recorded moment by which no more messages have arrived. */
-  answerTo(step) {
+  /** The same fault at the last recorded moment by which no more messages have arrived. */
+  recorded(step) {
     const { trace } = this.plain;
-    const words = describeStep(step, this.plain);
-    const isThen = ({ at }) => step.do === "message" || trace.endedBy(at) <= trace.endedBy(step.at);
-    return this.answers.findLast((answer) => answer.words === words && isThen(answer.step));
+    const isThen = ({ at }) => isDrop(step) || trace.endedBy(at) <= trace.endedBy(step.at);
+    return this.faults.findLast((fault) => fault.do === step.do && faultKey(fault) === faultKey(step) && isThen(fault));
+  }
+
+  /** The answer with that fault added, if it is recorded. Otherwise the fault replaces those chosen so far. */
+  answerTo(step) {
+    const fault = this.recorded(step);
+    const answerFor = (faults) =>
+      this.answers.find(({ chosen }) => chosen.length === faults.size && chosen.every((one) => faults.has(one)));
+    return fault && (answerFor(new Set([...this.chosen, fault])) ?? answerFor(new Set([fault])));
+  }
+
+  /** What to say about an answer, and what to try next. */
+  reactTo({ chosen, run }) {
+    if (!isBroken(run.verdict)) return "The number still reaches every server. Press Next to see how.";
+    if (!chosen.every(isDrop)) return "You broke it! Now start over, and do it by only dropping messages.";
+    const broke = `You broke it with ${chosen.length} dropped messages`;
+    return chosen.length > this.par ? `${broke}. Par is ${this.par}: start over?` : `${broke}, which is par!`;
   }
 
   // What the board asks of its host.
 
   offers(target) {
     const { run, moment } = this.board;
-    return offersFor(target, target.kind === "message" ? run : this.plain, moment).filter(({ step }) => this.answerTo(step));
+    return offersFor(target, run, moment).filter(({ step }) => this.answerTo(step));
   }
 
   extras() {
-    return [make("p", { class: "lab-small" }, "This page supports one fault at a time. For more, run make lab.")];
+    return [make("p", { class: "lab-small" }, "Here you can drop messages, or make one cut. For more, run make lab.")];
   }
 
   verdictOf(step) {
     return this.showsWeakSpots ? this.answerTo(step).run.verdict : undefined;
   }
 
-  take(chosen) {
-    const { step, words, run } = this.answerTo(chosen);
+  take(step) {
     const { board } = this;
-    board.show(run);
-    if (step.do !== "message") board.clock.seek(step.at);
-    board.say(`At ${seconds(board.clock.time)}: ${words}. ${VERDICTS[run.verdict.kind].words}. Press Play to watch.`);
+    const answer = this.answerTo(step);
+    const isReplacing = this.chosen.some((fault) => !answer.chosen.includes(fault));
+    this.chosen = answer.chosen;
+    board.show(answer.run);
+    if (!isDrop(step)) board.clock.seek(answer.chosen[0].at);
+    board.say(`${isReplacing ? "This replaces your earlier faults. " : ""}${this.reactTo(answer)}`);
   }
 }
 

@@ -21,6 +21,7 @@ mod set_full;
 mod shrinking;
 mod small_runs;
 mod solutions;
+mod start_here;
 mod tour;
 mod your_turn;
 

@@ -21,7 +21,7 @@ crate::tests![
 ];
 
 /// The folder of the built book.
-fn folder() -> Result<PathBuf> {
+pub fn folder() -> Result<PathBuf> {
     let folder = PathBuf::from(concat!(env!("CARGO_WORKSPACE_DIR"), "/book/book"));
     let words = |error| format!("{}: {error}. `make book` builds it", folder.display());
     Ok(fs::canonicalize(&folder).map_err(words)?)

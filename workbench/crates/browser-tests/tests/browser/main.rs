@@ -13,6 +13,7 @@ mod puzzles;
 mod replay;
 mod report;
 mod runs;
+mod start_here;
 mod watch;
 
 use std::process::ExitCode;
