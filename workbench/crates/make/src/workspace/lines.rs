@@ -25,8 +25,17 @@ pub fn challenges_file(root: &Path) -> PathBuf {
 /// package, so that both can be used.
 pub(super) fn read(root: &Path) -> Result<Vec<Definition>, MakeError> {
     let path = challenges_file(root);
+    parse(&read_text(&path)?, &path, &|stage| StageCrate::is_shadowed(root, stage))
+}
+
+/// Parses the text of the file. Errors name `path`.
+pub(super) fn parse(
+    text: &str,
+    path: &Path,
+    is_shadowed: &dyn Fn(&str) -> bool,
+) -> Result<Vec<Definition>, MakeError> {
     let mut definitions: Vec<Definition> = vec![];
-    for (number, line) in joined_lines(&read_text(&path)?) {
+    for (number, line) in joined_lines(text) {
         let line = line.replace("\\\r\n", " ").replace("\\\n", " ");
         let line = line.split('#').next().unwrap_or_default().trim_start_matches('\u{feff}').trim();
         if line.is_empty() {
@@ -41,7 +50,7 @@ pub(super) fn read(root: &Path) -> Result<Vec<Definition>, MakeError> {
         let mut new = Definition::new(name(left), Some(number));
         new.add(value);
         let stage = new.name.trim_end_matches(TARGETS);
-        if !new.is_own() && StageCrate::is_shadowed(root, stage) {
+        if !new.is_own() && is_shadowed(stage) {
             new.name.insert_str(0, PACKAGE_PREFIX);
         }
         match definitions.iter_mut().find(|earlier| earlier.name == new.name) {

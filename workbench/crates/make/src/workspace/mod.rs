@@ -65,6 +65,15 @@ impl Workspace {
         Ok(workspace)
     }
 
+    /// A workspace with only the challenges in `text`, the contents of a `challenges.mk`. It reads no file.
+    ///
+    /// Fails if a line is neither blank, nor a comment, nor `NAME = FLAGS`.
+    pub fn from_challenges(text: &str) -> Result<Workspace, MakeError> {
+        let root = PathBuf::new();
+        let definitions = lines::parse(text, &challenges_file(&root), &|_| false)?;
+        Ok(Workspace { root, definitions })
+    }
+
     /// Makes the names within definitions those of other definitions.
     ///
     /// `stage-counter` is called `counter`, unless a reader's stage shadows it. If one does,
