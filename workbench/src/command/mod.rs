@@ -1,7 +1,8 @@
 //! What a person types.
 
 pub mod arguments;
-mod browser;
+#[doc(hidden)]
+pub mod browser;
 pub mod challenges;
 pub mod check;
 mod child;

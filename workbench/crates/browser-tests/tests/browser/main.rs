@@ -56,6 +56,7 @@ fn main() -> Result<ExitCode> {
         watch::tests,
         lab::tests,
         book::tests,
+        start_here::tests,
     ];
     let tests = modules.iter().flat_map(|tests| tests(runtime.handle(), &browser)).collect();
     let conclusion = libtest_mimic::run(&arguments, tests);

@@ -9,7 +9,7 @@ use crate::error::{MakeError, reject};
 use crate::goal::{Goal, PUZZLE, Variable};
 use crate::invocation::Invocation;
 
-/// The package that serves the puzzles, and its program.
+/// The package that serves the puzzles.
 const PACKAGE: &str = "book-puzzles";
 
 /// Whether this `make lab` names a puzzle, or nothing that belongs to a stage's lab.
@@ -25,7 +25,7 @@ pub(super) fn serve(make: &Context) -> Result<Command, MakeError> {
         ));
     }
     let folder = make.builder.build(&Build::programs(&[PACKAGE]))?;
-    let mut command = Command::new(folder.join(PACKAGE));
+    let mut command = Command::new(folder.join("puzzles"));
     command.args(page_flags(make.asked)).args(make.asked.puzzle());
     Ok(command)
 }
