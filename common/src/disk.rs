@@ -6,6 +6,7 @@ use std::sync::Arc;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use crate::view::check_effect;
 use crate::{Error, ErrorCode, Mutex, Result};
 
 /// A node's disk. It holds one value, as JSON, and is empty when a run begins.
@@ -24,6 +25,7 @@ pub struct Disk(pub(crate) Arc<dyn Storage>);
 impl Disk {
     /// The value on the disk, or `None` if there has never been one. Fails if it is torn, or is not a `T`.
     pub fn load<T: DeserializeOwned>(&self) -> Result<Option<T>> {
+        check_effect("access the disk");
         let load = || Ok(self.0.read()?.map(|bytes| serde_json::from_slice(&bytes)).transpose()?);
         load().map_err(failed("load the value on the disk"))
     }
@@ -31,6 +33,7 @@ impl Disk {
     /// Replaces the value, and syncs it. A crash meanwhile leaves the old value or the new one, whole. Whatever the
     /// node sends after this call leaves only when the value is safe.
     pub fn save(&self, value: &impl Serialize) -> Result<()> {
+        check_effect("access the disk");
         let save = || self.0.save(serde_json::to_vec(value)?);
         save().map_err(failed("save to the disk"))
     }
@@ -38,6 +41,7 @@ impl Disk {
     /// Overwrites the value without syncing it, as [`std::fs::write`] does. That is fast, but a crash soon after it
     /// may leave an older value, or only the beginning of this one.
     pub fn write(&self, value: &impl Serialize) -> Result<()> {
+        check_effect("access the disk");
         let write = || self.0.write(serde_json::to_vec(value)?);
         write().map_err(failed("write to the disk"))
     }

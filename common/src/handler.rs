@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::{Error, ErrorCode, Node, Result};
+use crate::{Error, ErrorCode, Node, Result, View};
 
 /// A server: the requests it takes, the responses it gives, and how it handles one.
 ///
@@ -70,5 +70,27 @@ pub trait Handler: Send + Sync + Sized + 'static {
     ) -> impl Future<Output = Result<Self::Response>> + Send {
         let _ = src;
         self.handle(request)
+    }
+
+    /// Shows the server's state in the lab and in replays of simulated runs. By default it shows nothing.
+    ///
+    /// ```
+    /// # use {common::{Handler, Mutex, Node, View}, serde_json::Value};
+    /// # struct Server { count: Mutex<u64> }
+    /// # impl Handler for Server {
+    /// #     type Request = Value;
+    /// #     type Response = Value;
+    /// #     fn init(_: Node) -> Self { Server { count: Mutex::new(0) } }
+    /// fn show(&self, view: &mut View) {
+    ///     view.field("count", *self.count.lock());
+    /// }
+    /// # }
+    /// ```
+    ///
+    /// The simulator calls it after the node has run, while all tasks are waiting. Sweeps and real processes never
+    /// call it. It must only read the state. If it panics, locks a [`Mutex`](crate::Mutex) twice, or uses its
+    /// [`Node`] to send, log, spawn, choose at random or access the disk, the picture shows an error instead.
+    fn show(&self, view: &mut View) {
+        let _ = view;
     }
 }

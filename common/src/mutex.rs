@@ -2,7 +2,9 @@
 //!
 //! `parking_lot` has such a mutex too. These few lines save every stage that dependency.
 
-use std::sync::{MutexGuard, PoisonError};
+use std::sync::{MutexGuard, PoisonError, TryLockError};
+
+use crate::view::check_effect;
 
 /// The standard library's mutex, except that [`lock`](Mutex::lock) returns the guard itself.
 ///
@@ -61,6 +63,15 @@ impl<T> Mutex<T> {
     ///
     /// A thread that already holds the guard must not lock again: it would deadlock.
     pub fn lock(&self) -> MutexGuard<'_, T> {
+        self.0.try_lock().unwrap_or_else(|error| self.wait_for_lock(error))
+    }
+
+    #[cold]
+    fn wait_for_lock<'a>(&'a self, error: TryLockError<MutexGuard<'a, T>>) -> MutexGuard<'a, T> {
+        if let TryLockError::Poisoned(poisoned) = error {
+            return poisoned.into_inner();
+        }
+        check_effect("lock a mutex twice");
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

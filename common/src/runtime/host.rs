@@ -4,12 +4,14 @@ use std::env;
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 use std::task::{Context, Poll, Waker, ready};
 
+use super::catch_panic::catch_panic;
 use super::disk_file::DiskFile;
 use crate::disk::InMemory;
-use crate::{Disk, Mutex, Storage};
+use crate::view::read_only;
+use crate::{Disk, Message, Mutex, Storage, View};
 
 tokio::task_local! {
     static CURRENT: Host;
@@ -27,6 +29,17 @@ struct Inner {
     /// The tasks that would have run during the pause, in that order.
     overdue: Mutex<Vec<Waker>>,
     observer: OnceLock<Box<dyn Fn(bool) + Send + Sync>>,
+    /// The node's server, once `init` has created it.
+    server: OnceLock<Weak<dyn Inspect>>,
+}
+
+/// A server as a simulator inspects it.
+pub trait Inspect: Send + Sync {
+    /// The same as [`Handler::show`](crate::Handler::show).
+    fn show(&self, view: &mut View);
+
+    /// The same as [`Host::probe`].
+    fn probe(&self, request: &Message) -> Option<Message>;
 }
 
 impl Host {
@@ -55,14 +68,35 @@ impl Host {
     }
 
     fn with(storage: Option<Arc<dyn Storage>>, restarts: u32) -> Host {
-        let (is_paused, overdue, observer) = Default::default();
-        Host(Arc::new(Inner { storage, restarts, is_paused, overdue, observer }))
+        let (is_paused, overdue, observer, server) = Default::default();
+        Host(Arc::new(Inner { storage, restarts, is_paused, overdue, observer, server }))
     }
 
     /// Calls `observer` with `true` before each poll of one of the node's tasks, and with `false` after it. That
     /// tells a simulator whose code is running. Only the first observer counts.
     pub fn observe(&self, observer: impl Fn(bool) + Send + Sync + 'static) {
         self.0.observer.get_or_init(|| Box::new(observer));
+    }
+
+    /// Lets a simulator inspect the node's server.
+    pub(crate) fn attach(&self, server: Weak<dyn Inspect>) {
+        self.0.server.get_or_init(|| server);
+    }
+
+    /// What the server [shows](crate::Handler::show), as a JSON object or `null`. `None` if there is no server.
+    pub fn show(&self) -> Option<String> {
+        let (server, mut view) = (self.0.server.get()?.upgrade()?, View::new());
+        if let Err(panic) = read_only(|| catch_panic(|| server.show(&mut view))) {
+            view = View::new();
+            view.field("error", format!("show panicked: {}", panic.message));
+        }
+        Some(view.to_json())
+    }
+
+    /// Passes a request straight to the server's handler, and returns the reply instead of sending it. Any other effect
+    /// of the handler is real. `None` if there is no server, or if it does not reply without waiting.
+    pub fn probe(&self, request: &Message) -> Option<Message> {
+        self.0.server.get()?.upgrade()?.probe(request)
     }
 
     /// Runs a node on this host: a future that awaits [`serve`](crate::serve).

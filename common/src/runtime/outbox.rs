@@ -6,6 +6,7 @@ use std::sync::Arc;
 use serde::Serialize;
 
 use crate::protocol::message::Body;
+use crate::view::check_effect;
 use crate::{Error, ErrorCode, Message, MessageId, Result, excerpt};
 
 /// What a node writes: a message or a line of its log.
@@ -29,11 +30,13 @@ impl Outbox {
 
     /// Sends a message. Fails without sending anything if its body does not serialise to a JSON object.
     pub fn send(&self, src: &str, dest: &str, body: &Body<impl Serialize>) -> Result<()> {
+        check_effect("send a message");
         (self.0)(Output::Message(body.to_message(src, dest)?));
         Ok(())
     }
 
     pub fn log(&self, line: impl Display) {
+        check_effect("log or claim");
         (self.0)(Output::Log(line.to_string()));
     }
 

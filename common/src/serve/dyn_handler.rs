@@ -4,16 +4,18 @@
 
 use std::pin::Pin;
 use std::sync::Arc;
+use std::task::{Context, Waker};
 
 use crate::protocol::request;
-use crate::runtime::catch_panic::{Panic, catch_panic_async};
-use crate::runtime::outbox::{Outbox, ReplyTo};
-use crate::{Error, ErrorCode, Handler, Header, Message, Node, Result};
+use crate::runtime::catch_panic::{Panic, catch_panic, catch_panic_async};
+use crate::runtime::host::Inspect;
+use crate::runtime::outbox::{Outbox, Output, ReplyTo};
+use crate::{Error, ErrorCode, Handler, Header, Message, Mutex, Node, Result, View};
 
 pub type BoxFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
 
 /// A [`Handler`] with its types erased.
-pub trait DynHandler: Send + Sync {
+pub trait DynHandler: Inspect {
     /// Deserialises a request, and returns a future that handles it and sends the reply.
     ///
     /// Fails as [`request::read`] does.
@@ -53,6 +55,36 @@ impl<H: Handler> DynHandler for Adapter<H> {
             }
         }))
     }
+}
+
+impl<H: Handler> Inspect for Adapter<H> {
+    fn show(&self, view: &mut View) {
+        H::show(&self.handler, view);
+    }
+
+    fn probe(&self, request: &Message) -> Option<Message> {
+        reply_at_once(request, &|outbox| {
+            Arc::new(Adapter { handler: self.handler.clone(), outbox })
+        })
+    }
+}
+
+/// Polls a handler once, and returns its reply. `with_outbox` gives the server another outbox for replies.
+fn reply_at_once(
+    request: &Message,
+    with_outbox: &dyn Fn(Outbox) -> Arc<dyn DynHandler>,
+) -> Option<Message> {
+    let reply = Arc::new(Mutex::new(None));
+    let kept = reply.clone();
+    let server = with_outbox(Outbox::new(move |output| {
+        if let Output::Message(message) = output {
+            *kept.lock() = Some(message);
+        }
+    }));
+    let header = request.header().ok()?;
+    let mut handling = catch_panic(|| server.prepare(request, &header)).ok()?.ok()?;
+    let _ = handling.as_mut().poll(&mut Context::from_waker(Waker::noop()));
+    reply.lock().take()
 }
 
 /// Logs a panic and turns it into an error.

@@ -126,6 +126,7 @@ impl Running {
             node.close();
             panicked("server's init", panic, outbox)
         })?;
+        node.host().attach(Arc::<dyn DynHandler>::downgrade(&server));
         Ok(Running { server, node, outbox: outbox.clone(), handling: JoinSet::new() })
     }
 

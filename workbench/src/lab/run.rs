@@ -1,7 +1,6 @@
 //! The run of an experiment, with all that the page shows of it.
 
 use std::collections::BTreeMap;
-use std::io::{self, Cursor};
 
 use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
@@ -21,8 +20,8 @@ use crate::report::message_window::{MessageWindow, Window};
 use crate::report::page::verdict::VerdictWords;
 use crate::report::replay::trace::{in_order, trace};
 use crate::run::FinishedRun;
-use crate::simulation::caveat::compare;
 use crate::simulation::finish_run;
+use crate::simulation::held::SecondRun;
 
 /// How many broken promises are explained.
 const EXPLAINED: usize = 3;
@@ -67,6 +66,8 @@ pub struct LabVerdict {
 #[derive(Debug, Serialize)]
 struct LabReply {
     at: f64,
+    /// When the reply reached the client, or the client gave up; none if the run ended first.
+    until: Option<f64>,
     node: String,
     asked: String,
     told: String,
@@ -92,14 +93,12 @@ impl LabRun {
         let run = &finish_run(program.clone(), &options, seed)?;
         let failed = |source| Error::System { doing: "draw the run".into(), source };
         let all = Window { from: Time::ZERO, to: Time::MAX };
-        let window = MessageWindow::of(run, all, MAX_MESSAGES)?;
-        let caveats = match run.results {
-            Some(_) => {
-                let journal = run.journal.read(|journal| io::read_to_string(journal))?;
-                compare(program, &options, seed, Cursor::new(journal))?
-            }
-            None => vec![],
+        let SecondRun { held, caveats } = match run.results {
+            Some(_) => SecondRun::of(program, &options, run)?,
+            None => SecondRun::default(),
         };
+        let mut window = MessageWindow::of(run, all, MAX_MESSAGES)?;
+        window.held = held;
         Ok(LabRun {
             scenario: text,
             verdict: verdict(run),
@@ -169,6 +168,7 @@ fn replies(run: &FinishedRun) -> Vec<LabReply> {
         let has_failed = completed.is_some_and(|event| event.failure.is_some());
         LabReply {
             at: invoked.time.seconds(),
+            until: completed.map(|event| event.time.seconds()),
             node,
             asked,
             told,

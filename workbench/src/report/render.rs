@@ -36,7 +36,7 @@ pub fn render(run: &FinishedRun, explanation: &Explanation, store: &Store) -> Re
     let operations = operations(history, &info.nodes);
     let mut traffic = Traffic::new(info);
     let all = Window { from: Time::ZERO, to: info.end };
-    let mut message_window = MessageWindow::new(info.clone(), all, MESSAGES);
+    let mut message_window = MessageWindow::new(info.clone(), all, MESSAGES).with_states(history);
     run.messages(|message| {
         traffic.count(message);
         message_window.add(message);

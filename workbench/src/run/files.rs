@@ -9,16 +9,18 @@ use world::json::value::JsonValue;
 use world::workload::Explanation;
 
 use super::FinishedRun;
+use super::states_file::write_states;
 use crate::output::run_numbers::{RunNumbers, SUMMARY};
 use crate::output::whole_run::CONFLICT;
 use crate::store::Store;
 
 impl FinishedRun<'_> {
-    /// Writes the history, any conflict between claims, and `run.json`, which says what the run was and how it ended.
+    /// Writes the history, the nodes' states, any conflict between claims, and `run.json`, which says what the run was and how it ended.
     pub fn write_record(&self, store: &Store) -> Result<(), Error> {
         let FinishedRun { info, history, .. } = self;
         store.write("history.txt", |file| write_text(history, info.workload, file))?;
         store.write("history.json", |file| write_json(history, &info.nodes, file))?;
+        write_states(store, history.states())?;
         if let Some(conflict) = history.conflict() {
             store.write_pretty(CONFLICT, conflict)?;
         }

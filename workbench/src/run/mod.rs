@@ -1,7 +1,10 @@
 //! A run that is over, a moment ago or in a store. Whatever explains, writes, draws or prints a run takes this.
 
+pub(crate) mod abridge;
+pub(crate) mod contents;
 mod files;
 pub(crate) mod rejections;
+mod states_file;
 mod untried_restarts;
 
 use std::borrow::Cow;
@@ -13,6 +16,7 @@ use world::record::message::{MessageRef, read_messages};
 pub use world::record::recording::Recording;
 use world::workload::{self, Explanation, Input, Results};
 
+pub(crate) use self::states_file::read_states;
 pub(crate) use self::untried_restarts::untried_restarts;
 pub use crate::compat::run::*;
 use crate::options::Options;
@@ -74,6 +78,7 @@ impl<'a> FinishedRun<'a> {
     /// Fails as [`read_whole_run`] does.
     pub fn read(store: &'a Store) -> Result<FinishedRun<'a>, Error> {
         let (info, history) = read_whole_run(store)?;
+        let history = history.with_states(read_states(store)?);
         let has_ended_early = matches!(info.outcome, RunOutcome::NoVerdict(_));
         let results = (!has_ended_early).then(|| info.check(&history));
         let (history, journal) = (Cow::Owned(history), KeptJournal::Stored(store));

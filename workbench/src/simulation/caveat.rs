@@ -7,11 +7,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use common::Mutex;
-use runner::cluster::tasks::Program;
+use runner::cluster::tasks::{Inspection, Program};
 use runner::system::is_intercepted;
 use runner::virtual_time::tells_sleep_from_waiting;
 use world::error::Error;
 use world::record::journal::{Journal, JournalLine};
+use world::record::recording::Recording;
 use world::text::truncate;
 
 use super::{InMemory, simulate, simulate_run};
@@ -97,7 +98,8 @@ pub fn caveats(program: &Program, options: &Options, seed: u64) -> Result<Vec<Ca
     compare(program, options, seed, Cursor::new(written))
 }
 
-/// Simulates a seed again, and compares with the journal that it left before.
+/// Simulates a seed again, and compares with the journal that it left before. This time, servers do not show their
+/// state, so a `show` that changes the run is noticed too.
 ///
 /// Fails if the run cannot be started, or stalls.
 pub fn compare(
@@ -106,6 +108,16 @@ pub fn compare(
     seed: u64,
     journal: impl BufRead + Send + 'static,
 ) -> Result<Vec<Caveat>, Error> {
+    Ok(repeat(&program.inspected(Inspection::Off), options, seed, journal)?.1)
+}
+
+/// The same for a program that may be inspected. Also returns the record of the second run.
+pub(crate) fn repeat(
+    program: &Program,
+    options: &Options,
+    seed: u64,
+    journal: impl BufRead + Send + 'static,
+) -> Result<(Recording, Vec<Caveat>), Error> {
     let in_use = Arc::new(());
     let marked = program.marked(in_use.clone());
     let found = Arc::new(Mutex::new(None));
@@ -116,7 +128,7 @@ pub fn compare(
     let blocked = Caveat::blocked(&[again.slept]);
     let other_run = found.lock().take().map(Caveat::OtherRun);
     let thread = (Arc::strong_count(&in_use) > 1).then_some(Caveat::Thread);
-    Ok(blocked.into_iter().chain(thread).chain(other_run).collect())
+    Ok((again.recording, blocked.into_iter().chain(thread).chain(other_run).collect()))
 }
 
 /// Compares a journal with an earlier one while it is written, and refuses what follows a difference.

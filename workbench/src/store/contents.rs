@@ -8,7 +8,7 @@ use world::error::Error;
 use super::Store;
 
 /// The files of runs and sweeps, by any version.
-const FILES: [&str; 22] = [
+const FILES: [&str; 23] = [
     "conflict.json",
     "converged.svg",
     "history.json",
@@ -28,6 +28,7 @@ const FILES: [&str; 22] = [
     "spread.svg",
     "stable-max.svg",
     "stable-median.svg",
+    "states.json",
     "summary.json",
     "sweep.json",
     "trace.json",

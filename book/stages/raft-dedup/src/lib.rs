@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
+use common::{Error, ErrorCode, Handler, Mutex, Node, Result, View};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, oneshot};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
@@ -64,7 +64,7 @@ struct Raft {
     waiting: BTreeMap<usize, oneshot::Sender<Txn>>,
 }
 
-#[derive(PartialEq)]
+#[derive(PartialEq, Serialize)]
 enum Role {
     Follower,
     Candidate,
@@ -172,6 +172,12 @@ impl Handler for Server {
                 Ok(Response::AppendEntriesOk { term: raft.current_term, success, commit_index })
             }
         }
+    }
+
+    fn show(&self, view: &mut View) {
+        let raft = self.raft.lock();
+        view.field("role", &raft.role).field("term", raft.current_term);
+        view.log(&raft.log, raft.commit_index, |entry| (entry.term, &entry.txn));
     }
 }
 

@@ -12,11 +12,13 @@ use common::{Host, Message, Mutex, Output, Storage, excerpt};
 use tokio::runtime::Handle;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep_until};
-use world::record::activity::{ActivityKind, TORN_LOAD};
+use world::record::activity::{ActivityKind, ActivityLog, TORN_LOAD};
 use world::record::claims::{Claim, ClaimLog};
+use world::record::states::{StateKind, StateLog};
 
 use super::event_queue::NodeEventQueue;
 use super::inbox::Deliver;
+use super::inspector::Subject;
 use super::node_log::NodeLog;
 use super::recorder::Recorder;
 use super::simulated_disk::SimulatedDisk;
@@ -44,6 +46,7 @@ pub type StartNode = dyn Fn(Outbox, u64) -> (Deliver, NodeFuture) + Send + Sync;
 pub struct NodeEnv {
     pub outbox: Outbox,
     pub disk: Arc<DiskPort>,
+    pub states: Recorder<StateLog>,
     pub restarts: u32,
 }
 
@@ -55,12 +58,24 @@ pub struct Wiring {
     pub unread: Arc<Mutex<NodeEventQueue<NodeEvent>>>,
     pub log: Arc<NodeLog>,
     pub disk: Arc<Mutex<SimulatedDisk>>,
-    pub recorder: Recorder,
+    pub recorder: Recorder<ActivityLog>,
+    pub states: Recorder<StateLog>,
     pub claims: Arc<Mutex<ClaimLog>>,
     pub watchdog: Watchdog,
     pub uses: Uses,
     /// The thread of the simulation.
     pub thread: ThreadId,
+}
+
+impl Wiring {
+    /// Records what is on the disk after a change.
+    pub fn record_disk(&self) {
+        self.states.with(|log| {
+            for (time, json) in self.disk.lock().states(Instant::now()) {
+                log.set(self.node, StateKind::Disk, time, &json);
+            }
+        });
+    }
 }
 
 /// A node that has been started.
@@ -77,6 +92,8 @@ struct Ports {
     wiring: Wiring,
     runtime: Handle,
     is_killed: AtomicBool,
+    /// Whether the node has run since it was last inspected.
+    has_run: Arc<AtomicBool>,
     /// Whether the node has ever been paused, or has saved. Most never do, and their messages need not look at `held`.
     may_hold: AtomicBool,
     held: Mutex<Held>,
@@ -110,20 +127,30 @@ impl Incarnation {
         restarts: u32,
         node: impl FnOnce(NodeEnv) -> (Deliver, NodeFuture),
     ) -> Incarnation {
-        let ((is_killed, may_hold, held), runtime) = (Default::default(), Handle::current());
-        let ports = Arc::new(Ports { wiring: wiring.clone(), runtime, is_killed, may_hold, held });
+        let (is_killed, has_run, may_hold, held) = Default::default();
+        let (wiring, runtime) = (wiring.clone(), Handle::current());
+        let (index, states) = (wiring.node, wiring.states.clone());
+        let ports = Arc::new(Ports { wiring, runtime, is_killed, has_run, may_hold, held });
         let disk = Arc::new(DiskPort(ports.clone()));
         let host = Host::new(disk.clone(), restarts);
-        let index = wiring.node;
-        host.observe(move |is_running| system::set_current_node(is_running.then_some(index)));
+        let has_run = ports.has_run.clone();
+        host.observe(move |is_running| {
+            has_run.store(true, Ordering::Relaxed);
+            system::set_current_node(is_running.then_some(index));
+        });
         let (outbox, ending) = (ports.clone(), Ending(ports.clone()));
         let outbox = Box::new(move |output| outbox.put(output));
-        let (deliver, mut future) = node(NodeEnv { outbox, disk, restarts });
+        let (deliver, mut future) = node(NodeEnv { outbox, disk, states, restarts });
         let task = tokio::spawn(host.clone().run(poll_fn(move |context| {
             let Wiring { node, watchdog, .. } = &ending.0.wiring;
             watchdog.working(*node, || future.as_mut().poll(context))
         })));
         Incarnation { deliver, host, ports, task }
+    }
+
+    /// What an inspector needs of the node with that name.
+    pub fn subject(&self, name: &str) -> Subject {
+        Subject { name: name.into(), host: self.host.clone(), has_run: self.ports.has_run.clone() }
     }
 
     /// Adds a message to the inbox. Fails if that is full.
@@ -176,6 +203,8 @@ impl Ports {
     }
 
     fn put(&self, output: Output) {
+        // The host does not observe a task from `tokio::spawn`.
+        self.has_run.store(true, Ordering::Relaxed);
         match output {
             _ if self.is_killed() => {}
             Output::Log(line) => self.log(&line),
@@ -291,6 +320,7 @@ impl Storage for DiskPort {
         let ports = self.0.clone();
         ports.note_disk_write();
         let end = ports.wiring.disk.lock().save(bytes, Instant::now());
+        ports.wiring.record_disk();
         if ports.hold().sync_end.replace(end) != Some(end) {
             self.0.runtime.spawn(async move {
                 sleep_until(end).await;
@@ -305,6 +335,7 @@ impl Storage for DiskPort {
             self.0.note_disk_write();
             self.0.record(|| ActivityKind::Wrote(excerpt(&bytes)));
             self.0.wiring.disk.lock().write(bytes, Instant::now());
+            self.0.wiring.record_disk();
         }
         Ok(())
     }

@@ -5,6 +5,7 @@ mod event_queue;
 mod inbox;
 mod incarnation;
 mod inspected;
+mod inspector;
 mod marks;
 mod node_log;
 mod open_files;
@@ -34,6 +35,7 @@ use world::names::NodeNames;
 use world::network::Envelope;
 use world::record::activity::Activity;
 use world::record::claims::ClaimLog;
+use world::record::states::NodeTrack;
 
 use self::processes::Processes;
 use self::recent_lines::Pending;
@@ -124,6 +126,14 @@ impl Cluster {
         match self {
             Cluster::Processes(_) => None,
             Cluster::Tasks(tasks) => tasks.take_activity(origin),
+        }
+    }
+
+    /// Takes the recorded state of the nodes, with times relative to `origin`.
+    pub(crate) fn take_states(&self, origin: Instant) -> Vec<NodeTrack> {
+        match self {
+            Cluster::Processes(_) => vec![],
+            Cluster::Tasks(tasks) => tasks.take_states(origin),
         }
     }
 

@@ -1,22 +1,32 @@
-//! Records the activity of simulated nodes, if the run asks for it.
+//! Records the activity or the state of simulated nodes, if the run asks for it.
 
 use std::sync::{Arc, OnceLock};
 
 use common::Mutex;
-use world::record::activity::ActivityLog;
 
-/// An [`ActivityLog`] that all nodes of a run share. Until it is started, it does nothing, and takes no lock.
-#[derive(Clone, Default)]
-pub struct Recorder(Arc<OnceLock<Mutex<ActivityLog>>>);
+/// A log that all nodes of a run share. Until it is started, it does nothing, and takes no lock.
+pub struct Recorder<L>(Arc<OnceLock<Mutex<L>>>);
 
-impl Recorder {
-    /// Starts recording for that many nodes.
-    pub fn start(&self, nodes: usize) {
-        self.0.get_or_init(|| Mutex::new(ActivityLog::new(nodes)));
+impl<L> Recorder<L> {
+    /// Starts recording into `log`.
+    pub fn start(&self, log: L) {
+        self.0.get_or_init(|| Mutex::new(log));
     }
 
     /// Calls `action` with the log, if recording has started.
-    pub fn with<T>(&self, action: impl FnOnce(&mut ActivityLog) -> T) -> Option<T> {
+    pub fn with<T>(&self, action: impl FnOnce(&mut L) -> T) -> Option<T> {
         self.0.get().map(|log| action(&mut log.lock()))
+    }
+}
+
+impl<L> Clone for Recorder<L> {
+    fn clone(&self) -> Recorder<L> {
+        Recorder(self.0.clone())
+    }
+}
+
+impl<L> Default for Recorder<L> {
+    fn default() -> Recorder<L> {
+        Recorder(Arc::default())
     }
 }

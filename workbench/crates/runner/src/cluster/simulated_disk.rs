@@ -6,12 +6,16 @@ use std::time::Duration;
 use rand::RngExt;
 use rand::rngs::StdRng;
 use tokio::time::Instant;
+use world::record::states::UNKNOWN;
 
 /// How long a sync takes.
 const SYNC: Duration = Duration::from_millis(5);
 
 /// How long it takes until the system syncs a write by itself.
 const WRITE_BACK: Duration = Duration::from_secs(1);
+
+/// How many bytes a replay shows from each end of a long value.
+const EXCERPT_BYTES: usize = 20;
 
 /// The bytes on a disk, and those on their way to it.
 #[derive(Debug, Default)]
@@ -81,6 +85,21 @@ impl SimulatedDisk {
         damage
     }
 
+    /// The disk's state `now` and after its sync, as JSON for a replay.
+    pub fn states(&self, now: Instant) -> Vec<(Instant, String)> {
+        let state = |bytes, is_synced: bool, is_torn: bool| {
+            let text = serde_json::Value::from(both_ends(bytes));
+            format!(r#"{{"text":{text},"synced":{is_synced},"torn":{is_torn}}}"#)
+        };
+        match (self.unsynced.back(), &self.synced) {
+            (Some(Unsynced { bytes, synced_at, .. }), _) => {
+                vec![(now, state(bytes, false, false)), (*synced_at, state(bytes, true, false))]
+            }
+            (None, Some(bytes)) => vec![(now, state(bytes, true, self.is_synced_torn))],
+            (None, None) => vec![(now, UNKNOWN.to_owned())],
+        }
+    }
+
     fn add(&mut self, write: Unsynced, now: Instant) {
         self.settle(now);
         // Of the writes of one moment, only the last is kept: a loop must not fill the memory.
@@ -99,6 +118,15 @@ impl SimulatedDisk {
             self.is_synced_torn = false;
         }
     }
+}
+
+/// The bytes as text, without the middle if they are many. New entries are usually at the end.
+fn both_ends(bytes: &[u8]) -> String {
+    if bytes.len() <= 2 * EXCERPT_BYTES {
+        return String::from_utf8_lossy(bytes).into_owned();
+    }
+    let ends = [&bytes[..EXCERPT_BYTES], &bytes[bytes.len() - EXCERPT_BYTES..]];
+    ends.map(String::from_utf8_lossy).join("…")
 }
 
 #[cfg(test)]

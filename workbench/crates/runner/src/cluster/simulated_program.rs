@@ -9,6 +9,7 @@ use common::{Handler, serve_polling};
 
 use super::inbox::{self, Inbox};
 use super::incarnation::{Incarnation, NodeFuture, Outbox, StartNode, Wiring};
+use super::inspector::Inspection;
 use super::own_process;
 use super::server_type::ServerType;
 use crate::system::{self, Use, Uses};
@@ -27,6 +28,7 @@ pub struct Program {
     pub(super) uses: Uses,
     /// Counts the turns of those processes.
     turns: Arc<AtomicU64>,
+    pub(super) inspection: Inspection,
 }
 
 impl Program {
@@ -52,8 +54,16 @@ impl Program {
     }
 
     fn starting(start: Arc<StartNode>) -> Program {
-        let (uses, turns) = Default::default();
-        Program { start, server: None, is_main: false, has_processes: false, uses, turns }
+        let (uses, turns, inspection) = Default::default();
+        Program {
+            start,
+            server: None,
+            is_main: false,
+            has_processes: false,
+            uses,
+            turns,
+            inspection,
+        }
     }
 
     /// The whole of a `main`: calls `simulate`, whose nodes can then have processes of their own. In such a process,
@@ -101,6 +111,11 @@ impl Program {
     /// and each start adds its cost in turns. That measures the work of a run without a clock.
     pub fn counting_turns(&self, turns: Arc<AtomicU64>) -> Program {
         Program { turns, ..self.clone() }
+    }
+
+    /// The same program, whose state is recorded in another way.
+    pub fn inspected(&self, inspection: Inspection) -> Program {
+        Program { inspection, ..self.clone() }
     }
 
     pub(super) fn begin_life(&self, wiring: &Wiring, restarts: u32, seed: u64) -> Incarnation {

@@ -4,7 +4,7 @@ use std::fmt;
 use std::future::poll_fn;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use common::{Message, Mutex};
 use rand::RngExt;
@@ -14,19 +14,23 @@ use world::error::Error;
 use world::names::NodeNames;
 use world::network::Envelope;
 use world::random;
-use world::record::activity::Activity;
+use world::record::activity::{Activity, ActivityLog};
 use world::record::claims::ClaimLog;
+use world::record::states::{NodeTrack, StateLog};
 
 use super::event_queue::Reader;
 pub use super::inbox::Inbox;
 pub use super::incarnation::Outbox;
 use super::incarnation::{Incarnation, Wiring};
+pub use super::inspector::Inspection;
+use super::inspector::Inspector;
 use super::node_log::NodeLog;
 use super::recorder::Recorder;
 pub use super::simulated_program::Program;
 use super::{Backlogged, NodeEvent, RESTARTED, max_messages_at_once};
 use crate::cluster::watchdog::Watchdog;
 use crate::console::Console;
+use crate::system;
 
 /// Nodes as tasks of the current tokio runtime, which must have a single thread for runs to be
 /// reproducible.
@@ -35,7 +39,10 @@ pub struct Tasks {
     names: NodeNames,
     nodes: Vec<NodeTask>,
     events: Reader<NodeEvent>,
-    recorder: Recorder,
+    recorder: Recorder<ActivityLog>,
+    states: Recorder<StateLog>,
+    /// Set once states are recorded.
+    inspector: OnceLock<Arc<Mutex<Inspector>>>,
     pub(super) claims: Arc<Mutex<ClaimLog>>,
     /// The `src` and `dest` of messages that nodes have sent. Their memory serves for those that nodes get.
     spare_names: Vec<[String; 2]>,
@@ -69,7 +76,7 @@ impl Tasks {
         console: Option<Arc<Console>>,
     ) -> Result<Tasks, Error> {
         let events = Reader::new(2 * max_messages_at_once(names));
-        let recorder = Recorder::default();
+        let (recorder, states) = (Recorder::default(), Recorder::default());
         let claims = Arc::<Mutex<ClaimLog>>::default();
         let mut nodes = vec![];
         for (index, name) in names.iter().enumerate() {
@@ -79,6 +86,7 @@ impl Tasks {
                 log: Arc::new(NodeLog::create(name, logs, console.clone())?),
                 disk: Arc::default(),
                 recorder: recorder.clone(),
+                states: states.clone(),
                 claims: claims.clone(),
                 watchdog: watchdog.clone(),
                 uses: program.uses.clone(),
@@ -95,6 +103,8 @@ impl Tasks {
             nodes,
             events,
             recorder,
+            states,
+            inspector: OnceLock::new(),
             claims,
             spare_names: vec![],
         })
@@ -104,7 +114,12 @@ impl Tasks {
     pub fn kill(&mut self, node: usize) -> Option<&'static str> {
         let NodeTask { incarnation, rng, wiring, .. } = &mut self.nodes[node];
         incarnation.kill();
-        wiring.disk.lock().crash(Instant::now(), rng)
+        let damage = wiring.disk.lock().crash(Instant::now(), rng);
+        wiring.record_disk();
+        if let Some(inspector) = self.inspector.get() {
+            inspector.lock().replace(node, None);
+        }
+        damage
     }
 
     /// The same as [`Cluster::restart`](super::Cluster::restart).
@@ -114,6 +129,9 @@ impl Tasks {
         self.recorder.with(|log| log.restarted(node));
         *restarts += 1;
         *incarnation = self.program.begin_life(wiring, *restarts, rng.random());
+        if let Some(inspector) = self.inspector.get() {
+            inspector.lock().replace(node, Some(incarnation.subject(&self.names[node])));
+        }
     }
 
     /// The same as [`Cluster::set_paused`](super::Cluster::set_paused).
@@ -131,7 +149,32 @@ impl Tasks {
     }
 
     pub(super) fn record_activity(&self) {
-        self.recorder.start(self.nodes.len());
+        self.recorder.start(ActivityLog::new(self.nodes.len()));
+        if !matches!(self.program.inspection, Inspection::Off) {
+            self.record_states();
+        }
+    }
+
+    fn record_states(&self) {
+        self.states.start(StateLog::default());
+        let nodes = self.nodes.iter().zip(self.names.iter());
+        let subjects = nodes.map(|(node, name)| node.incarnation.subject(name));
+        let inspector =
+            Inspector::new(self.program.inspection.clone(), subjects, self.states.clone());
+        // The thread outlives the run, and must not keep its nodes.
+        let inspector = Arc::downgrade(self.inspector.get_or_init(|| Mutex::new(inspector).into()));
+        system::on_idle(move || {
+            if let Some(inspector) = inspector.upgrade() {
+                inspector.lock().visit();
+            }
+        });
+    }
+
+    pub(super) fn take_states(&self, origin: Instant) -> Vec<NodeTrack> {
+        if let Some(inspector) = self.inspector.get() {
+            inspector.lock().visit();
+        }
+        self.states.with(|log| log.take(origin)).unwrap_or_default()
     }
 
     pub(super) fn take_activity(&self, origin: Instant) -> Option<Vec<Activity>> {

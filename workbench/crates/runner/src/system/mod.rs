@@ -45,6 +45,7 @@ thread_local! {
     static SYSTEM: OnceCell<Rc<SimulatedSystem>> = const { OnceCell::new() };
     /// The node whose task is running. Unknown for a task from `tokio::spawn`.
     static CURRENT_NODE: Cell<Option<usize>> = const { Cell::new(None) };
+    static ON_IDLE: OnceCell<Box<dyn Fn()>> = const { OnceCell::new() };
 }
 
 static IS_STDERR_MUTED: AtomicBool = AtomicBool::new(false);
@@ -79,11 +80,19 @@ pub(crate) fn follow_clock(builder: &mut Builder) -> &mut Builder {
         let now = Instant::now();
         let elapsed = now - *start.get_or_init(|| now);
         with(|system| system.clocks.borrow_mut().advance_to(elapsed));
+        if is_parking {
+            ON_IDLE.with(|on_idle| on_idle.get().map(|action| action()));
+        }
         intercept::set_enabled(!is_parking);
     };
     let follow = std::sync::Arc::new(follow);
     let on_park = follow.clone();
     builder.on_thread_park(move || on_park(true)).on_thread_unpark(move || follow(false))
+}
+
+/// Calls `action` whenever all tasks of this thread's simulation are waiting. Only the first action counts.
+pub(crate) fn on_idle(action: impl Fn() + 'static) {
+    ON_IDLE.with(|on_idle| drop(on_idle.set(Box::new(action))));
 }
 
 /// The same future, which is not a node's and therefore uses the real system.

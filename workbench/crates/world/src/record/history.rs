@@ -9,6 +9,7 @@ use crate::excerpt::excerpt;
 use crate::json::value::JsonValue;
 use crate::record::activity::Activity;
 use crate::record::claims::Conflict;
+use crate::record::states::NodeTrack;
 use crate::record::value_set::ValueSet;
 use crate::time::Time;
 
@@ -220,6 +221,7 @@ pub struct History {
     events: Vec<Event>,
     operations: Vec<Operation>,
     activity: Option<Vec<Activity>>,
+    states: Vec<NodeTrack>,
     conflict: Option<Box<Conflict>>,
 }
 
@@ -236,6 +238,7 @@ impl History {
             events: Vec::with_capacity(2 * operations),
             operations: Vec::with_capacity(operations),
             activity: None,
+            states: vec![],
             conflict: None,
         }
     }
@@ -248,6 +251,16 @@ impl History {
     /// What simulated nodes did, in order. None for processes, for runs without a journal and for stored runs.
     pub fn activity(&self) -> Option<&[Activity]> {
         self.activity.as_deref()
+    }
+
+    /// The same history, with the state of simulated nodes over time.
+    pub fn with_states(self, states: Vec<NodeTrack>) -> History {
+        History { states, ..self }
+    }
+
+    /// The state of simulated nodes over time. Empty for processes and for runs without a journal.
+    pub fn states(&self) -> &[NodeTrack] {
+        &self.states
     }
 
     /// The same history, with the first conflict between the nodes' claims.

@@ -1,4 +1,4 @@
-//! What a run leaves behind: operations, messages, partitions, outages, claims and node activity.
+//! What a run leaves behind: operations, messages, partitions, outages, claims, and the nodes' activity and state.
 
 pub mod activity;
 pub mod bytes;
@@ -14,5 +14,6 @@ pub mod outages;
 pub mod partitions;
 pub mod propagation;
 pub mod recording;
+pub mod states;
 pub mod value_set;
 pub mod values_in;

@@ -109,6 +109,11 @@ impl KeyStore {
         reply
     }
 
+    /// The value of a key, if it has one.
+    pub fn get(&self, key: &JsonValue) -> Option<&JsonValue> {
+        self.0.get(key)
+    }
+
     /// How many keys there are.
     pub fn keys(&self) -> usize {
         self.0.len()

@@ -4,6 +4,7 @@
 use super::key_value::{KeyRequest, KeyStore};
 use super::{Reply, StateMachine};
 use crate::json::fields::Fields;
+use crate::json::value::JsonValue;
 
 /// The store.
 #[derive(Debug, Default)]
@@ -13,6 +14,10 @@ impl StateMachine for LinKv {
     fn answer(&mut self, _src: &str, request: &Fields) -> Option<Reply> {
         let request = KeyRequest::read(request)?;
         Some(request.map_or_else(|error| error, |request| self.0.carry_out(request)))
+    }
+
+    fn values(&self, key: &JsonValue) -> Vec<Option<&JsonValue>> {
+        vec![self.0.get(key)]
     }
 
     fn keys(&self) -> usize {

@@ -2,6 +2,7 @@
 
 use super::{Reply, StateMachine};
 use crate::json::fields::Fields;
+use crate::json::value::JsonValue;
 
 /// The next timestamp.
 #[derive(Debug, Default)]
@@ -14,6 +15,10 @@ impl StateMachine for LinTso {
             self.0 += 1;
             Reply::TsOk { ts }
         })
+    }
+
+    fn values(&self, _key: &JsonValue) -> Vec<Option<&JsonValue>> {
+        vec![]
     }
 
     fn keys(&self) -> usize {

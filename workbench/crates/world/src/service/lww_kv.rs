@@ -10,6 +10,7 @@ use rand::rngs::StdRng;
 use super::key_value::{KeyRequest, KeyStore};
 use super::{Reply, StateMachine};
 use crate::json::fields::Fields;
+use crate::json::value::JsonValue;
 use crate::random;
 
 /// The store.
@@ -35,6 +36,10 @@ impl StateMachine for LwwKv {
         let [one, other] = &mut self.replicas;
         let replica = if self.rng.random_bool(0.5) { one } else { other };
         Some(replica.carry_out(request))
+    }
+
+    fn values(&self, key: &JsonValue) -> Vec<Option<&JsonValue>> {
+        self.replicas.iter().map(|replica| replica.get(key)).collect()
     }
 
     fn keys(&self) -> usize {

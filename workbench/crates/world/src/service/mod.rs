@@ -12,6 +12,7 @@ mod seq_kv;
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::panic::{RefUnwindSafe, UnwindSafe};
 
 use serde::Serialize;
 use serde_json::value::{RawValue, to_raw_value};
@@ -69,12 +70,15 @@ impl Service {
 }
 
 /// What a service does with a request.
-trait StateMachine: fmt::Debug {
+trait StateMachine: fmt::Debug + Send + Sync + UnwindSafe + RefUnwindSafe {
     /// Carries out a request from `src` and gives the reply; none if its `type` is unknown.
     fn answer(&mut self, src: &str, request: &Fields) -> Option<Reply>;
 
     /// How many keys it holds.
     fn keys(&self) -> usize;
+
+    /// The newest value of a key on each replica.
+    fn values(&self, key: &JsonValue) -> Vec<Option<&JsonValue>>;
 }
 
 /// What a service replies, without `in_reply_to`.
@@ -116,6 +120,11 @@ impl Services {
     /// How many keys they hold.
     pub fn keys(&self) -> usize {
         self.keys
+    }
+
+    /// The newest value of a key on each replica of a service. Only `lww-kv` has two, and `lin-tso` has none.
+    pub fn values(&self, service: Service, key: &JsonValue) -> Vec<Option<&JsonValue>> {
+        self.states.get(&service).map_or(vec![], |state| state.values(key))
     }
 
     /// Carries out a request that a service gets from `src`, and gives the body of the reply. There is

@@ -105,6 +105,10 @@ impl StateMachine for SeqKv {
         Some(request.map_or_else(|error| error, |request| self.carry_out(src, request)))
     }
 
+    fn values(&self, key: &JsonValue) -> Vec<Option<&JsonValue>> {
+        vec![self.held(key, self.newest)]
+    }
+
     fn keys(&self) -> usize {
         self.values.len()
     }

@@ -22,7 +22,8 @@ pub fn live(start: &StartNode) -> io::Result<()> {
     end_with_the_simulation()?;
     let socket = UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?);
     let mut simulation = BufReader::new(socket.try_clone()?);
-    let Startup { restarts, seed, disk, clocks, is_stderr_muted } = turns::read(&mut simulation)?;
+    let Startup { restarts, seed, disk, clocks, is_stderr_muted, is_shown } =
+        turns::read(&mut simulation)?;
     let port =
         Arc::new(Port { actions: Mutex::new(BufWriter::new(socket)), disk: Mutex::new(disk) });
 
@@ -43,7 +44,8 @@ pub fn live(start: &StartNode) -> io::Result<()> {
     runtime.block_on(async {
         let (born, outbox) = (Instant::now(), port.clone());
         let (deliver, node) = start(Box::new(move |output| outbox.put(output)), seed);
-        let node = tokio::spawn(Host::new(port.clone(), restarts).run(node));
+        let (host, mut shown) = (Host::new(port.clone(), restarts), String::new());
+        let node = tokio::spawn(host.clone().run(node));
         while !node.is_finished() {
             let Turn { age, clocks, arrived } = turns::read(&mut simulation)?;
             set_clocks(clocks);
@@ -53,6 +55,13 @@ pub fn live(start: &StartNode) -> io::Result<()> {
                 let _ = deliver(unpacked(message)?);
             }
             all_wait.notified().await;
+            if is_shown
+                && let Some(json) = intercept::suspended(|| host.show())
+                && json != shown
+            {
+                port.tell(&NodeAction::Showed(json.clone()))?;
+                shown = json;
+            }
             let has_tasks = Handle::current().metrics().num_alive_tasks() > 1;
             port.tell(&NodeAction::Waits { has_tasks, effects: effects() })?;
             port.actions.lock().flush()?;

@@ -19,6 +19,7 @@ use rustix::io::Errno;
 use rustix::process::{Pid, Signal, kill_process_group};
 use tokio::time::{Instant, sleep};
 use world::error::Error;
+use world::record::states::StateKind;
 
 pub(super) use self::inside::live;
 use self::turns::{NodeAction, Startup, SystemEffects, Turn, packed, unpacked};
@@ -108,12 +109,14 @@ impl OwnProcess {
             disk: around.disk.contents(),
             clocks: clocks(),
             is_stderr_muted: system::is_stderr_muted(),
+            is_shown: around.states.with(|log| !log.is_closed()) == Some(true),
         };
         turns::write(&mut self.turns, &startup)?;
         loop {
             let messages = arrived.drain(..).map(packed).collect();
             let turn = Turn { age: born.elapsed(), clocks: clocks(), arrived: messages };
-            let has_tasks = watchdog.waiting_for(self.child.id(), || self.turn(&turn, around))?;
+            let has_tasks =
+                watchdog.waiting_for(self.child.id(), || self.turn(node, &turn, around))?;
             tokio::select! {
                 biased;
                 count = inbox.recv_many(&mut arrived, MAX_INBOX_MESSAGES) => if count == 0 {
@@ -125,7 +128,7 @@ impl OwnProcess {
     }
 
     /// Blocks the simulation until the node waits again. Gives whether it has tasks.
-    fn turn(&mut self, turn: &Turn, around: &NodeEnv) -> io::Result<bool> {
+    fn turn(&mut self, node: usize, turn: &Turn, around: &NodeEnv) -> io::Result<bool> {
         turns::write(&mut self.turns, turn)?;
         self.turns.flush()?;
         loop {
@@ -135,6 +138,11 @@ impl OwnProcess {
                 NodeAction::Loaded => drop(around.disk.read()?),
                 NodeAction::Saved(bytes) => around.disk.save(bytes)?,
                 NodeAction::Wrote(bytes) => around.disk.write(bytes)?,
+                NodeAction::Showed(json) => {
+                    around
+                        .states
+                        .with(|log| log.set(node, StateKind::Shown, Instant::now(), &json));
+                }
                 NodeAction::Waits { has_tasks, effects } => {
                     effects.into_iter().for_each(apply);
                     return Ok(has_tasks);

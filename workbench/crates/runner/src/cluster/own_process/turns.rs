@@ -20,6 +20,8 @@ pub struct Startup {
     pub disk: Option<Vec<u8>>,
     pub clocks: Option<ClockState>,
     pub is_stderr_muted: bool,
+    /// Whether the run records what its server shows.
+    pub is_shown: bool,
 }
 
 /// The process may work until it has to wait.
@@ -39,6 +41,8 @@ pub enum NodeAction {
     Loaded,
     Saved(Vec<u8>),
     Wrote(Vec<u8>),
+    /// Its server shows this JSON from now on.
+    Showed(String),
     /// The turn is over. Without tasks it has no timers, and only a message can wake it.
     Waits {
         has_tasks: bool,

@@ -182,6 +182,7 @@ impl EventLoop<'_> {
         self.read_clock();
         let now = self.moment;
         let activity = self.cluster.take_activity(self.origin);
+        let states = self.cluster.take_states(self.origin);
         let claims = self.cluster.claims();
         self.cluster.stop().await;
         // The last lines of a process's log are read while it stops.
@@ -197,7 +198,11 @@ impl EventLoop<'_> {
             bytes::record(&mut self.history, end, self.server_bytes, limit);
         }
         let recording = Recording {
-            history: self.history.with_activity(activity).with_conflict(conflict),
+            history: self
+                .history
+                .with_activity(activity)
+                .with_states(states)
+                .with_conflict(conflict),
             traffic: *self.journal.traffic(),
             failed_comparisons: self.services.failed_comparisons,
             partitions: self.partitions,

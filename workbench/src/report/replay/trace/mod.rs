@@ -25,11 +25,15 @@
 //! | `told` | by node, the values that it had been told before the window; differences |
 //! | `copies` | by value, the messages for nodes that carry it; differences |
 //! | `logs` | the logs that clients have heard of, if there are any: by name, `[message, node, offset, content]` for each first time that a node showed something. The message is -1 before the window; the node is -1 if a client's message was acknowledged; the content is `null` if clients have committed up to there |
+//! | `states` | if anything is known of the state of nodes, disks or services: objects with `of` (a node or a service, as in `routes`), `kind` and `changes`; see `states.rs` |
 //! | `left_out` | how many messages there were after the last one |
 //!
 //! A field's value that JavaScript would not give back as it was, such as a number of 20 digits, is
 //! `{"": "its text"}`. A body that is not worth a shape has the shape `[]`, and leaves one string
 //! open: its text, which is cut if it is very long.
+
+mod states;
+mod units;
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -46,12 +50,11 @@ use world::record::values_in::values_in;
 use world::service::Service;
 use world::time::Time;
 
+use self::states::{TraceTrack, states};
+use self::units::units;
 use super::body::{Field, shape};
 use super::logs::{TraceLogs, logs};
 use crate::report::message_window::{Message, MessageWindow};
-
-/// The nanoseconds of the unit of time.
-const UNIT: i64 = 100_000;
 
 #[derive(Serialize)]
 struct Trace<'a> {
@@ -80,6 +83,8 @@ struct Trace<'a> {
     copies: Vec<Vec<i64>>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     logs: TraceLogs,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    states: Vec<TraceTrack>,
     left_out: usize,
 }
 
@@ -168,6 +173,7 @@ pub fn trace(message_window: &MessageWindow) -> String {
         told: vec![],
         copies: vec![],
         logs: logs(message_window, &messages),
+        states: states(message_window, &services, to),
         left_out: message_window.left_out,
     };
     let (mut shapes, mut routes) = (NumberedRows::default(), NumberedRows::default());
@@ -260,10 +266,6 @@ impl<T: Clone + Ord> NumberedRows<T> {
         }
         place
     }
-}
-
-fn units(time: Time) -> i64 {
-    time.nanos().div_euclid(UNIT)
 }
 
 fn letter(fate: Fate) -> char {

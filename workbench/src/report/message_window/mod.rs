@@ -1,18 +1,23 @@
 //! What a picture of a run shows: its nodes, its partitions, and the messages of a window of time.
 
+mod revealed;
+
 use std::collections::BTreeSet;
 use std::io::{self, BufRead};
 
 use world::endpoint::Endpoint;
 use world::error::Error;
+use world::record::history::History;
 pub use world::record::journal::Fate;
 pub use world::record::message::Message;
 use world::record::message::{MessageRef, read_messages};
+use world::record::states::{NodeTrack, Track};
 use world::record::values_in::values_in;
 use world::time::Time;
 
+use self::revealed::Revealed;
 use crate::output::run_info::RunInfo;
-use crate::run::FinishedRun;
+use crate::run::{FinishedRun, read_states};
 use crate::store::Store;
 
 /// A part of a run, from one moment to another.
@@ -52,6 +57,12 @@ pub struct MessageWindow {
     pub left_out: usize,
     /// What the picture is about, if only some of the messages are.
     pub subject: Option<Subject>,
+    /// The disks of simulated nodes, and what their servers showed.
+    pub(crate) states: Vec<NodeTrack>,
+    /// What a read would have returned, by node. Empty unless the run was probed.
+    pub(crate) held: Vec<(usize, Track)>,
+    /// The state that the journal reveals.
+    pub(crate) revealed: Revealed,
     /// How many messages are kept: the first ones.
     most: usize,
     /// When the first of the others was sent.
@@ -89,10 +100,15 @@ impl MessageWindow {
     pub fn of(run: &FinishedRun, window: Window, most: usize) -> Result<MessageWindow, Error> {
         let mut message_window = MessageWindow::new(run.info.clone(), window, most);
         run.messages(|message| message_window.add(message))?;
-        Ok(message_window)
+        Ok(message_window.with_states(&run.history))
     }
 
-    /// The same from a journal alone: a picture needs no history.
+    /// The same window, with the disks and the shown state that a simulated run has recorded.
+    pub fn with_states(self, history: &History) -> MessageWindow {
+        MessageWindow { states: history.states().to_vec(), ..self }
+    }
+
+    /// The same as [`MessageWindow::of`] from a journal alone, which has no disks and no shown state.
     ///
     /// Fails as [`read_messages`] does.
     pub fn read(
@@ -114,11 +130,27 @@ impl MessageWindow {
             ..StateBefore::default()
         };
         let (messages, left_out, subject, left_out_from) = (vec![], 0, None, None);
-        MessageWindow { info, window, past, messages, left_out, subject, most, left_out_from }
+        let (states, held, revealed) = (vec![], vec![], Revealed::new(&info, window.from));
+        MessageWindow {
+            info,
+            window,
+            past,
+            messages,
+            left_out,
+            subject,
+            states,
+            held,
+            revealed,
+            most,
+            left_out_from,
+        }
     }
 
     /// Takes in the next message of the journal.
     pub(super) fn add(&mut self, message: MessageRef) {
+        if self.left_out == 0 && message.delivered().is_some_and(|at| at <= self.window.to) {
+            self.revealed.add(&self.info, message);
+        }
         let message = message.kept();
         if self.takes(&message) {
             self.messages.push(message);
@@ -153,7 +185,7 @@ impl MessageWindow {
         Window { from, to: self.left_out_from.map_or(to, |sent| sent.min(to)) }
     }
 
-    /// Another window, from the messages of this one; none if it may have others.
+    /// Another window for a diagram, from the messages of this one and without state; none if it may have others.
     pub(super) fn part(&self, window: Window) -> Option<MessageWindow> {
         let is_inside = self.window.from <= window.from && window.to <= self.window.to;
         if !is_inside || self.left_out_from.is_some_and(|sent| sent <= window.to) {
@@ -175,7 +207,8 @@ impl MessageWindow {
     ) -> Result<MessageWindow, Error> {
         let info = RunInfo::read(store)?;
         let window = window.unwrap_or(Window { from: Time::ZERO, to: info.end });
-        store.read("journal.jsonl", |journal| MessageWindow::read(info, window, most, journal))
+        let read = |journal| MessageWindow::read(info, window, most, journal);
+        Ok(MessageWindow { states: read_states(store)?, ..store.read("journal.jsonl", read)? })
     }
 
     /// The same window with the messages of `subject` alone, if there is one.

@@ -1,0 +1,71 @@
+//! What a server shows of its state in the lab and in replays.
+
+use std::cell::Cell;
+use std::fmt::Display;
+
+use serde::Serialize;
+use serde_json::Value;
+
+/// How many entries at the end of a log are shown.
+const LOG_TAIL: usize = 8;
+
+/// The state that [`Handler::show`](crate::Handler::show) shows: a few named values.
+#[derive(Debug)]
+pub struct View {
+    /// The fields so far, each followed by a comma.
+    fields: String,
+}
+
+impl View {
+    pub(crate) fn new() -> View {
+        View { fields: String::new() }
+    }
+
+    /// Shows a value under a name. The names `role` and `term` are drawn as Raft's role and term.
+    pub fn field(&mut self, name: impl Display, value: impl Serialize) -> &mut View {
+        self.fields.extend([&json(name.to_string()), ":", &json(value), ","]);
+        self
+    }
+
+    /// Shows the end of a replicated log whose first `committed` entries are committed. `describe` returns an entry's
+    /// term and command.
+    pub fn log<'a, E, C: Serialize>(
+        &mut self,
+        log: &'a [E],
+        committed: usize,
+        describe: impl Fn(&'a E) -> (u64, C),
+    ) -> &mut View {
+        let start = log.len().saturating_sub(LOG_TAIL);
+        let tail: Vec<_> = log[start..].iter().map(describe).collect();
+        self.field("log", tail).field("log_start", start).field("committed", committed)
+    }
+
+    /// The fields as a JSON object, or `null` if there are none.
+    pub(crate) fn to_json(&self) -> String {
+        self.fields.strip_suffix(',').map_or("null".into(), |fields| format!("{{{fields}}}"))
+    }
+}
+
+/// A value as JSON. If it does not serialise, the reason is shown instead.
+fn json(value: impl Serialize) -> String {
+    let not_json = |error| Value::from(format!("not JSON: {error}")).to_string();
+    serde_json::to_string(&value).unwrap_or_else(not_json)
+}
+
+thread_local! {
+    static IS_READ_ONLY: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Calls `show`, and makes it panic at its first effect, so that it cannot change a run. `show` must catch the panic.
+pub(crate) fn read_only<T>(show: impl FnOnce() -> T) -> T {
+    IS_READ_ONLY.set(true);
+    let result = show();
+    IS_READ_ONLY.set(false);
+    result
+}
+
+/// Call this before an effect, such as `send a message`. Panics inside [`read_only`].
+#[inline]
+pub(crate) fn check_effect(effect: &str) {
+    assert!(!IS_READ_ONLY.get(), "it must not {effect}");
+}

@@ -1,0 +1,139 @@
+//! Records the state of simulated servers, each time that virtual time is about to advance.
+//!
+//! At that moment all tasks are waiting, so no lock is held and no task's turn can be disturbed. The inspector
+//! visits only the nodes that have run since its last visit. It has two ways to learn a server's state:
+//!
+//! - It asks the server to *show* its state. That has no effect on the run.
+//! - It *probes* the server: it passes a client's read straight to the handler, and records the reply. That works for
+//!   any server, but a read may have effects. So the caller probes only a second simulation of a seed, and trusts the
+//!   replies only if both journals are equal.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use common::{Host, Message};
+use serde_json::value::RawValue;
+use tokio::time::Instant;
+use world::record::states::{StateKind, StateLog, UNKNOWN};
+
+use super::recorder::Recorder;
+
+/// How many bytes servers may show in one run, including those that have not changed.
+const MAX_SHOWN_BYTES: usize = 256 * 1024 * 1024;
+
+/// What a probe costs apart from its request and its reply, in bytes that take as long.
+const PROBE_OVERHEAD: usize = 50;
+
+/// A client that no run has.
+const PROBING_CLIENT: &str = "c1000000";
+
+/// Which state a simulation with a journal records.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub enum Inspection {
+    /// None.
+    Off,
+    /// Disks, and what servers show.
+    #[default]
+    Show,
+    /// Disks, and the servers' replies to probes. The probes may change the run.
+    Probe {
+        /// The bodies of the requests, each with a `msg_id`.
+        requests: Vec<Box<RawValue>>,
+        /// Probing stops after about this many bytes of requests and replies.
+        budget: usize,
+    },
+}
+
+/// One incarnation of a node.
+pub struct Subject {
+    pub name: String,
+    pub host: Host,
+    /// Set whenever the node runs.
+    pub has_run: Arc<AtomicBool>,
+}
+
+/// Visits the nodes of one run.
+pub struct Inspector {
+    inspection: Inspection,
+    /// By node; none while it is down.
+    subjects: Vec<Option<Subject>>,
+    log: Recorder<StateLog>,
+    /// The work so far, in bytes.
+    spent: usize,
+}
+
+impl Inspector {
+    /// An inspector of these nodes that records into `log`.
+    pub fn new(
+        inspection: Inspection,
+        subjects: impl Iterator<Item = Subject>,
+        log: Recorder<StateLog>,
+    ) -> Inspector {
+        Inspector { inspection, subjects: subjects.map(Some).collect(), log, spent: 0 }
+    }
+
+    /// Notes that a node has been killed or restarted, and so has lost its state.
+    pub fn replace(&mut self, node: usize, subject: Option<Subject>) {
+        self.subjects[node] = subject;
+        for kind in [StateKind::Shown, StateKind::Replies] {
+            self.record(node, kind, UNKNOWN);
+        }
+    }
+
+    /// Records the state of each node that has run since the last visit.
+    pub fn visit(&mut self) {
+        for (node, subject) in self.subjects.iter().enumerate() {
+            let Some(subject) = subject else { continue };
+            if !subject.has_run.load(Ordering::Relaxed)
+                || self.log.with(|log| log.is_closed()) != Some(false)
+            {
+                continue;
+            }
+            let (cost, budget) = match &self.inspection {
+                Inspection::Off => return,
+                Inspection::Show => (self.show(node, subject), MAX_SHOWN_BYTES),
+                Inspection::Probe { requests, budget } => {
+                    (self.probe(node, subject, requests), *budget)
+                }
+            };
+            subject.has_run.store(false, Ordering::Relaxed);
+            self.spent += cost;
+            if self.spent > budget {
+                self.log.with(StateLog::close);
+            }
+        }
+    }
+
+    /// Records what a server shows. Returns the cost.
+    fn show(&self, node: usize, subject: &Subject) -> usize {
+        // Reading a simulated clock would advance it.
+        let Some(json) = intercept::suspended(|| subject.host.show()) else { return 0 };
+        self.record(node, StateKind::Shown, &json);
+        json.len()
+    }
+
+    /// Records a server's replies. Returns the cost.
+    fn probe(&self, node: usize, subject: &Subject, requests: &[Box<RawValue>]) -> usize {
+        let ask = || {
+            let reply = |body: &RawValue| {
+                let (src, dest) = (PROBING_CLIENT.to_owned(), subject.name.clone());
+                let reply = subject.host.probe(&Message { src, dest, body: body.to_owned() })?;
+                Some(Box::<str>::from(reply.body))
+            };
+            let replies: Option<Vec<_>> = requests.iter().map(|body| reply(body)).collect();
+            replies.map_or(UNKNOWN.to_owned(), |replies| format!("[{}]", replies.join(",")))
+        };
+        let replies = ask();
+        // A read that changes the next read's result has an effect, even if no message reveals it.
+        if self.record(node, StateKind::Replies, &replies) && ask() != replies {
+            self.log.with(StateLog::discard);
+        }
+        replies.len() + requests.iter().map(|body| body.get().len() + PROBE_OVERHEAD).sum::<usize>()
+    }
+
+    /// Returns whether the state has changed.
+    fn record(&self, node: usize, kind: StateKind, json: &str) -> bool {
+        self.log.with(|log| log.set(node, kind, Instant::now(), json)) == Some(true)
+    }
+}

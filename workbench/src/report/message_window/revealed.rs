@@ -1,0 +1,140 @@
+//! The state that a journal reveals: what the services hold, and what nodes have told clients.
+//!
+//! A service is a deterministic state machine, so executing the journal's requests again gives its true contents.
+
+use std::collections::BTreeMap;
+
+use world::endpoint::Endpoint;
+use world::json::fields::{Fields, string};
+use world::json::value::JsonValue;
+use world::record::message::MessageRef;
+use world::record::outages::OutageKind;
+use world::record::states::{Track, UNKNOWN};
+use world::service::{Service, Services};
+use world::time::Time;
+
+use crate::output::run_info::RunInfo;
+use crate::run::abridge::KeyTable;
+use crate::run::contents::Contents;
+
+/// Follows the messages of a run from its start.
+#[derive(Debug)]
+pub(crate) struct Revealed {
+    /// Earlier values are forgotten.
+    from: Time,
+    services: Services,
+    stored: BTreeMap<Service, (KeyTable, Track)>,
+    /// By client: the body of the request for which it awaits a reply.
+    requests: BTreeMap<u64, String>,
+    nodes: Vec<Seen>,
+}
+
+/// What one node has told clients since its last start.
+#[derive(Debug, Default)]
+struct Seen {
+    contents: Contents,
+    track: Track,
+    /// When it will be killed, latest first.
+    kills: Vec<Time>,
+}
+
+impl Revealed {
+    /// Nothing yet, for a window that starts at `from`.
+    pub(super) fn new(info: &RunInfo, from: Time) -> Revealed {
+        let seen = |name| {
+            let outages = info.outages.iter().rev().filter(|outage| outage.node == name);
+            let kills = outages.filter(|outage| outage.kind == OutageKind::Killed);
+            Seen { kills: kills.map(|kill| kill.from).collect(), ..Seen::default() }
+        };
+        let (stored, requests) = Default::default();
+        let nodes = info.nodes.iter().map(seen).collect();
+        Revealed { from, services: Services::new(info.seed), stored, requests, nodes }
+    }
+
+    /// Takes in the next message of the journal.
+    pub(super) fn add(&mut self, info: &RunInfo, message: MessageRef) {
+        let Some(at) = message.delivered() else { return };
+        match (message.src, message.dest) {
+            (src, Endpoint::Service(service)) => {
+                self.serve(service, &info.nodes.of_endpoint(src), message, at);
+            }
+            (Endpoint::Client(client), _) => {
+                self.requests.insert(client, message.body.get().to_owned());
+            }
+            (Endpoint::Node(node), Endpoint::Client(client)) => {
+                let reply = message.body.get();
+                let request = self.requests.get(&client).filter(|request| answers(reply, request));
+                let (Some(request), Some(seen)) = (request, self.nodes.get_mut(node)) else {
+                    return;
+                };
+                while let Some(kill) = seen.kills.pop_if(|kill| *kill < at) {
+                    seen.contents = Contents::default();
+                    seen.track.set(kill, UNKNOWN);
+                }
+                if let Some(json) = seen.contents.learn(info.workload, request, reply) {
+                    seen.track.set(at, &json);
+                    seen.track.forget_before(self.from);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn serve(&mut self, service: Service, src: &str, request: MessageRef, at: Time) {
+        let Some(reply) = self.services.answer(service, src, request.body) else { return };
+        let (Ok(request), Ok(reply)) = (Fields::of(request.body), Fields::of(&reply)) else {
+            return;
+        };
+        let (table, track) =
+            self.stored.entry(service).or_insert_with(|| (KeyTable::default(), initial(service)));
+        if let Some(timestamp) = reply.text("ts") {
+            track.set(at, timestamp);
+        } else if reply.is("type", "write_ok") || reply.is("type", "cas_ok") {
+            let key = request.get("key").and_then(|key| JsonValue::read(key).ok());
+            let key = key.unwrap_or_else(|| JsonValue::of(&()));
+            let name = string(key.text()).unwrap_or(key.text().into());
+            match &self.services.values(service, &key)[..] {
+                [value] => table.set(&name, value.map(JsonValue::text)),
+                replicas => {
+                    for (number, value) in (1..).zip(replicas) {
+                        table
+                            .set(&format!("{name} (replica {number})"), value.map(JsonValue::text));
+                    }
+                }
+            }
+            track.set(at, &table.to_json());
+        }
+        track.forget_before(self.from);
+    }
+
+    /// What a service holds. For `lin-tso`, that is the last timestamp that it has issued.
+    pub fn service(&self, service: Service) -> Track {
+        self.stored.get(&service).map_or_else(|| initial(service), |(_, track)| track.clone())
+    }
+
+    /// What a node has last revealed to a client.
+    pub fn seen(&self, node: usize) -> Track {
+        let Seen { track, kills, .. } = &self.nodes[node];
+        let mut track = track.clone();
+        if let Some(&kill) = kills.last() {
+            track.set(kill, UNKNOWN);
+        }
+        track
+    }
+}
+
+/// The track of a service that has received nothing.
+fn initial(service: Service) -> Track {
+    let mut track = Track::default();
+    if service != Service::LinTso {
+        track.set(Time::ZERO, "{}");
+    }
+    track
+}
+
+fn answers(reply: &str, request: &str) -> bool {
+    let (Ok(reply), Ok(request)) = (Fields::read(reply), Fields::read(request)) else {
+        return false;
+    };
+    reply.text("in_reply_to") == request.text("msg_id")
+}

@@ -1,0 +1,11 @@
+//! A trace's unit of time: 100 µs.
+
+use world::time::Time;
+
+/// The nanoseconds of one unit.
+const UNIT: i64 = 100_000;
+
+/// A time in whole units, rounded down.
+pub(super) fn units(time: Time) -> i64 {
+    time.nanos().div_euclid(UNIT)
+}

@@ -1,0 +1,118 @@
+//! Shortens JSON values, so that they fit into a picture and a trace stays small.
+//!
+//! An array keeps its first elements, and ends in the string `… 7 more`. So does an object, under the name `…`.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use serde_json::Value as Json;
+use serde_json::value::RawValue;
+use world::compact::SortCompact;
+use world::json::fields::string;
+use world::text::cut;
+
+/// How many characters of a value are kept.
+const MAX_CHARS: usize = 32;
+
+/// How many elements of a list are kept.
+const MAX_ELEMENTS: usize = 8;
+
+/// How many keys of a [`KeyTable`] are shown.
+const MAX_KEYS: usize = 8;
+
+/// The most digits of an integer that JavaScript always represents exactly.
+const MAX_DIGITS: usize = 15;
+
+/// A JSON value that is short, and that JavaScript does not round. Anything else becomes an excerpt in a string.
+pub(crate) fn abridge(json: &str) -> String {
+    let is_exact = json.split(|c: char| !c.is_ascii_digit()).all(|run| run.len() <= MAX_DIGITS);
+    if json.len() <= MAX_CHARS && is_exact {
+        return json.to_owned();
+    }
+    match serde_json::from_str::<Vec<&RawValue>>(json) {
+        Ok(elements) if !elements.iter().any(|element| element.get().starts_with('[')) => {
+            array(elements.iter().map(|element| abridge(element.get())), MAX_ELEMENTS)
+        }
+        _ => quoted(&cut(string(json).as_deref().unwrap_or(json), MAX_CHARS)),
+    }
+}
+
+/// An array of at most `max` of these JSON values.
+pub(crate) fn array(elements: impl ExactSizeIterator<Item = String>, max: usize) -> String {
+    let omitted = more(elements.len().saturating_sub(max));
+    format!("[{}]", elements.take(max).chain(omitted).collect::<Vec<_>>().join(","))
+}
+
+/// An object of these names and JSON values, from which so many fields were omitted.
+pub(crate) fn object(fields: Vec<(&str, String)>, omitted: usize) -> String {
+    let fields = fields.into_iter().chain(more(omitted).map(|more| ("…", more)));
+    let fields = fields.map(|(name, value)| format!("{}:{value}", quoted(&cut(name, MAX_CHARS))));
+    format!("{{{}}}", fields.collect::<Vec<_>>().join(","))
+}
+
+/// A text as a JSON string.
+pub(crate) fn quoted(text: &str) -> String {
+    Json::from(text).to_string()
+}
+
+fn more(omitted: usize) -> Option<String> {
+    (omitted > 0).then(|| format!("\"… {omitted} more\""))
+}
+
+/// Keys and their values. Only the keys that changed last are shown.
+#[derive(Debug, Default)]
+pub(crate) struct KeyTable {
+    values: BTreeMap<String, String>,
+    /// The keys that are shown, in the order of their last changes.
+    recent: VecDeque<String>,
+}
+
+impl KeyTable {
+    /// Gives a key a JSON value, or removes the key.
+    pub fn set(&mut self, key: &str, value: Option<&str>) {
+        if self.values.get(key).map(String::as_str) == value {
+            return;
+        }
+        self.recent.retain(|other| other != key);
+        let Some(value) = value else { return drop(self.values.remove(key)) };
+        self.values.insert(key.to_owned(), value.to_owned());
+        self.recent.push_back(key.to_owned());
+        if self.recent.len() > MAX_KEYS {
+            self.recent.pop_front();
+        }
+    }
+
+    /// The table as an abridged JSON object.
+    pub fn to_json(&self) -> String {
+        let mut keys: Vec<&str> = self.recent.iter().map(String::as_str).collect();
+        keys.sort_compact();
+        let fields = keys.into_iter().map(|key| (key, abridge(&self.values[key])));
+        object(fields.collect(), self.values.len() - self.recent.len())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_values_and_large_integers_are_abridged() {
+        assert_eq!(abridge(r#"{"a":[1,2]}"#), r#"{"a":[1,2]}"#);
+        assert_eq!(abridge("12345678901234567890"), r#""12345678901234567890""#);
+        let list = Json::from_iter(0..20).to_string();
+        assert_eq!(abridge(&list), r#"[0,1,2,3,4,5,6,7,"… 12 more"]"#);
+        assert_eq!(abridge(&quoted(&"é".repeat(99))), quoted(&("é".repeat(31) + "…")));
+    }
+
+    #[test]
+    fn a_large_table_shows_the_keys_that_changed_last() {
+        let mut table = KeyTable::default();
+        (0..10).for_each(|key| table.set(&key.to_string(), Some("1")));
+        table.set("0", Some("2"));
+        table.set("1", Some("1"));
+        table.set("9", None);
+        assert_eq!(
+            table.to_json(),
+            r#"{"0":2,"3":1,"4":1,"5":1,"6":1,"7":1,"8":1,"…":"… 2 more"}"#
+        );
+    }
+}

@@ -1,0 +1,102 @@
+//! What a node's replies to clients reveal of its contents: a set, a sum, or the values of keys.
+
+use std::collections::BTreeSet;
+
+use serde_json::value::RawValue;
+use serde_json::{Value as Json, json};
+use world::compact::SortCompact;
+use world::json::fields::Fields;
+use world::record::history::{History, Value};
+use world::workload::WorkloadKind;
+
+use super::abridge::{KeyTable, abridge, array};
+
+/// How many elements of a set are shown.
+const MAX_ELEMENTS: usize = 24;
+
+/// The most keys that [`read_requests`] reads.
+const MAX_READ_KEYS: usize = 32;
+
+/// The code of the error `key-does-not-exist`.
+const KEY_DOES_NOT_EXIST: &str = "20";
+
+/// Requests that together read all of a node's contents in that run. Empty if its workload has no such reads, or if
+/// it has too many keys.
+pub(crate) fn read_requests(workload: WorkloadKind, history: &History) -> Vec<Json> {
+    use WorkloadKind::*;
+    let arguments = history.pairs().filter_map(|(_, invoked, _)| match &invoked.value {
+        Value::Json(Json::Array(argument)) => Some(argument),
+        _ => None,
+    });
+    let keys: BTreeSet<i64> = match workload {
+        Broadcast | GSet | GCounter | PnCounter => {
+            return vec![json!({"type": "read", "msg_id": 1})];
+        }
+        Echo | UniqueIds | Kafka => return vec![],
+        LinKv => arguments.filter_map(|argument| argument.first()?.as_i64()).collect(),
+        TxnRwRegister | TxnListAppend => {
+            arguments.flatten().filter_map(|operation| operation[1].as_i64()).collect()
+        }
+    };
+    if keys.is_empty() || keys.len() > MAX_READ_KEYS {
+        return vec![];
+    }
+    if workload == LinKv {
+        return keys.iter().map(|key| json!({"type": "read", "key": key, "msg_id": 1})).collect();
+    }
+    let reads: Json = keys.iter().map(|key| json!(["r", key, null])).collect();
+    vec![json!({"type": "txn", "txn": reads, "msg_id": 1})]
+}
+
+/// What one node has revealed so far.
+#[derive(Debug, Default)]
+pub(crate) struct Contents(KeyTable);
+
+impl Contents {
+    /// Learns from the reply to a request. Returns the contents as abridged JSON, unless the reply reveals nothing.
+    pub fn learn(&mut self, workload: WorkloadKind, request: &str, reply: &str) -> Option<String> {
+        use WorkloadKind::*;
+        let reply = Fields::read(reply).ok()?;
+        let read = |field| reply.text(field).filter(|_| reply.is("type", "read_ok"));
+        match workload {
+            Broadcast => return set(read("messages")?),
+            GSet => return set(read("value")?),
+            GCounter | PnCounter => return Some(abridge(read("value")?)),
+            Echo | UniqueIds | Kafka => return None,
+            LinKv => self.learn_key(&Fields::read(request).ok()?, &reply)?,
+            TxnRwRegister | TxnListAppend => self.learn_transaction(&reply)?,
+        }
+        Some(self.0.to_json())
+    }
+
+    fn learn_key(&mut self, request: &Fields, reply: &Fields) -> Option<()> {
+        let value = match reply.text("type")?.trim_matches('"') {
+            "read_ok" => Some(reply.text("value")?),
+            "write_ok" => Some(request.text("value")?),
+            "cas_ok" => Some(request.text("to")?),
+            "error" if reply.text("code")? == KEY_DOES_NOT_EXIST => None,
+            _ => return None,
+        };
+        self.0.set(request.text("key")?, value);
+        Some(())
+    }
+
+    fn learn_transaction(&mut self, reply: &Fields) -> Option<()> {
+        let txn = reply.text("txn").filter(|_| reply.is("type", "txn_ok"))?;
+        let operations: Vec<(&str, &RawValue, &RawValue)> = serde_json::from_str(txn).ok()?;
+        // An append does not reveal the rest of its list.
+        let mut revealing = operations.iter().filter(|(f, ..)| *f != "append").peekable();
+        revealing.peek()?;
+        for (_, key, value) in revealing {
+            self.0.set(key.get(), Some(value.get()).filter(|value| *value != "null"));
+        }
+        Some(())
+    }
+}
+
+/// The integers of a JSON array, in order and abridged.
+fn set(json: &str) -> Option<String> {
+    let mut values: Vec<i64> = serde_json::from_str(json).ok()?;
+    values.sort_compact();
+    Some(array(values.iter().map(|value| abridge(&value.to_string())), MAX_ELEMENTS))
+}

@@ -1,0 +1,85 @@
+//! What each node holds at each moment: what it would reply if a client read it then.
+//!
+//! The lab simulates every experiment twice, to check that the server is deterministic. In the second simulation, each
+//! node is *probed* whenever it has run: its handler gets a read that bypasses the network and the journal. If the two
+//! journals are equal, the probes had no effect, and their replies are true for the first run too.
+//!
+//! A read that asks a service or a leader does have an effect. The second simulation then ends at the first message
+//! that differs, and a third one, without probes, does the check.
+
+use std::io::{self, Cursor};
+use std::sync::Arc;
+
+use runner::cluster::tasks::{Inspection, Program};
+use serde_json::value::{RawValue, to_raw_value};
+use world::error::Error;
+use world::record::states::{StateKind, Track, UNKNOWN};
+use world::workload::WorkloadKind;
+
+use super::caveat::{Caveat, compare, repeat};
+use crate::options::Options;
+use crate::run::FinishedRun;
+use crate::run::contents::{Contents, read_requests};
+
+/// How many bytes of probes any run may have. A longer run gets as many more as its journal has, so probing takes a
+/// bounded share of a click's time.
+const BASE_BUDGET: usize = 32 * 1024;
+
+/// What simulating a run again has found.
+#[derive(Default)]
+pub(crate) struct SecondRun {
+    /// What a read would have returned, by node.
+    pub held: Vec<(usize, Track)>,
+    /// Why the run may say little about its nodes.
+    pub caveats: Vec<Caveat>,
+}
+
+impl SecondRun {
+    /// Simulates a run of `program` again. Fails if the simulation cannot start, or stalls.
+    pub fn of(program: &Program, options: &Options, run: &FinishedRun) -> Result<SecondRun, Error> {
+        let journal = run.journal.read(|journal| io::read_to_string(journal))?;
+        let journal: Arc<[u8]> = journal.into_bytes().into();
+        let (seed, requests) = (run.info.seed, probes(run));
+        if !requests.is_empty() {
+            let budget = BASE_BUDGET + journal.len();
+            let probed =
+                program.inspected(Inspection::Probe { requests: requests.clone(), budget });
+            if let Ok((recording, caveats)) =
+                repeat(&probed, options, seed, Cursor::new(journal.clone()))
+                && caveats.is_empty()
+            {
+                let tracks = recording.history.states().iter();
+                let held = tracks
+                    .filter(|track| track.kind == StateKind::Replies)
+                    .map(|track| (track.node, held(options.workload, &requests, &track.changes)));
+                return Ok(SecondRun { held: held.collect(), caveats });
+            }
+        }
+        Ok(SecondRun {
+            held: vec![],
+            caveats: compare(program, options, seed, Cursor::new(journal))?,
+        })
+    }
+}
+
+/// The requests with which to probe a run's nodes. Servers that show their state need none.
+fn probes(run: &FinishedRun) -> Vec<Box<RawValue>> {
+    if run.history.states().iter().any(|track| track.kind == StateKind::Shown) {
+        return vec![];
+    }
+    let requests = read_requests(run.info.workload, &run.history);
+    requests.iter().filter_map(|request| to_raw_value(request).ok()).collect()
+}
+
+/// A node's contents over time, from its replies. They are unknown while any probe fails.
+fn held(workload: WorkloadKind, requests: &[Box<RawValue>], replies: &Track) -> Track {
+    let (mut held, mut contents) = (Track::default(), Contents::default());
+    for (time, replies) in replies.changes() {
+        let replies: Vec<&RawValue> = replies.parse().unwrap_or_default();
+        let learned: Option<Vec<String>> = (requests.iter().zip(replies))
+            .map(|(request, reply)| contents.learn(workload, request.get(), reply.get()))
+            .collect();
+        held.set(*time, learned.unwrap_or_default().last().map_or(UNKNOWN, String::as_str));
+    }
+    held
+}
