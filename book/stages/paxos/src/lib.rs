@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
+use common::{Error, ErrorCode, Handler, Mutex, Node, Result, View};
 use serde::{Deserialize, Serialize};
 
 /// How long to wait for a peer's reply.
@@ -96,6 +96,15 @@ impl Handler for Server {
                 self.accept(key, proposal)?;
                 Ok(Response::AcceptOk)
             }
+        }
+    }
+
+    /// Shows the three newest keys.
+    fn show(&self, view: &mut View) {
+        for (key, register) in self.registers.lock().iter().rev().take(3) {
+            let Ballot { counter, node } = &register.promised;
+            view.field(format!("key {key}"), register.accepted.value);
+            view.field(format!("promised {key}"), (counter, node));
         }
     }
 }

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
+use common::{Error, ErrorCode, Handler, Mutex, Node, Result, View};
 use serde::{Deserialize, Serialize};
 
 /// How long to wait for a peer's reply.
@@ -83,6 +83,15 @@ impl Handler for Server {
                 self.update(key, write);
                 Ok(Response::UpdateOk)
             }
+        }
+    }
+
+    /// Shows the three newest keys.
+    fn show(&self, view: &mut View) {
+        for (key, register) in self.registers.lock().iter().rev().take(3) {
+            let Write { timestamp: Timestamp { counter, node }, value } = &register.latest;
+            view.field(format!("key {key}"), value);
+            view.field(format!("timestamp {key}"), (counter, node));
         }
     }
 }
