@@ -11,8 +11,11 @@ use world::workload::WorkloadKind;
 
 use super::abridge::{KeyTable, abridge, array};
 
-/// How many elements of a set are shown.
-const MAX_ELEMENTS: usize = 24;
+/// The largest set that is shown whole.
+const MAX_WHOLE_SET: usize = 16;
+
+/// How many elements of a larger set are shown. Its size says more than they do.
+const SAMPLE_ELEMENTS: usize = 3;
 
 /// The most keys that [`read_requests`] reads.
 const MAX_READ_KEYS: usize = 32;
@@ -98,5 +101,6 @@ impl Contents {
 fn set(json: &str) -> Option<String> {
     let mut values: Vec<i64> = serde_json::from_str(json).ok()?;
     values.sort_compact();
-    Some(array(values.iter().map(|value| abridge(&value.to_string())), MAX_ELEMENTS))
+    let shown = if values.len() <= MAX_WHOLE_SET { values.len() } else { SAMPLE_ELEMENTS };
+    Some(array(values.iter().map(|value| abridge(&value.to_string())), shown))
 }

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use common::{Handler, Node, Result};
+use common::{Handler, Node, Result, View};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use rustix::process::Signal;
@@ -22,6 +22,7 @@ crate::tests![
     nodes_do_not_share_a_static,
     a_server_with_a_static_can_be_right_and_its_seed_gives_the_same_run,
     in_a_process_the_standard_library_follows_the_run,
+    a_node_in_its_own_process_shows_its_state_in_the_report,
     in_a_process_tasks_of_tokio_are_paused_and_killed_on_time,
     state_in_a_file_is_refused_before_anything_is_stored,
     a_node_whose_process_exits_is_named,
@@ -87,6 +88,10 @@ impl Handler for Counts {
         };
         Ok(json!({"type": "generate_ok", "id": id}))
     }
+
+    fn show(&self, view: &mut View) {
+        view.field("count", COUNT.load(Ordering::Relaxed));
+    }
 }
 
 /// Logs its age every 300 ms.
@@ -130,6 +135,14 @@ fn a_kill_clears_a_static_even_if_no_reply_shows_it() {
     );
     let sweep = counting("hashed", &format!("sweep {KILLS} --seeds 3")).run();
     assert!(has_processes(&sweep) && sweep.code == Some(1), "{}{}", sweep.stderr, sweep.stdout);
+}
+
+fn a_node_in_its_own_process_shows_its_state_in_the_report() {
+    let flags = "-w unique-ids --node-count 2 --time-limit 1 --rate 10 --seed 1";
+    let finished = counting("saved", &format!("test {flags}")).run();
+    assert!(has_processes(&finished), "{}", finished.stderr);
+    let track = &finished.json("trace.json")["states"][0];
+    assert_eq!((&track["kind"], &track["changes"][1][1]), (&json!("shown"), &json!({"count": 1})));
 }
 
 fn nodes_do_not_share_a_static() {

@@ -2,7 +2,7 @@
 
 use book_runs::make::leave_out_set_up;
 use book_runs::{mutations, servers};
-use runner::cluster::tasks::Program;
+use runner::cluster::tasks::{Inspection, Program};
 use serde_json::Value as Json;
 use workbench::report::replay::trace;
 use workbench::simulation::JudgedRun;
@@ -111,4 +111,15 @@ fn the_commit_rule_leaves_the_elections_of_figure_8_but_removes_the_conflict() {
     assert_eq!(leaders(&run), LEADERS_IN_FIGURE_8);
     let printed = run.printed();
     assert!(!printed.contains("Two claims"), "{printed}");
+}
+
+#[test]
+fn showing_raft_state_leaves_the_journal_as_it_is() {
+    let program = mutations::named("raft-figure-8");
+    let hidden = run(program.inspected(Inspection::Off), FIGURE_8);
+    let shown = run(program, FIGURE_8);
+    assert_eq!(shown.journal, hidden.journal);
+    let commit = r#"[49590,{"role":"leader","term":4,"log":[[1,"append 1 1"]],"log_start":0,"committed":1}]"#;
+    assert!(trace(&shown.whole_window()).contains(commit));
+    assert!(!trace(&hidden.whole_window()).contains("role"));
 }

@@ -17,7 +17,7 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 use serde_json::value::RawValue;
-use world::json::fields::Fields;
+use world::json::fields::{Fields, string};
 use world::record::states::{StateKind, Track, UNKNOWN};
 use world::service::Service;
 use world::text::cut;
@@ -35,6 +35,9 @@ const MAX_FIELDS: usize = 12;
 
 /// How many characters of a log entry's label are kept.
 const MAX_LABEL_CHARS: usize = 20;
+
+/// How many characters are kept of the reason why `show` has failed.
+const MAX_ERROR_CHARS: usize = 120;
 
 /// One track of a trace.
 #[derive(Serialize)]
@@ -70,9 +73,11 @@ pub(super) fn states(
     for (node, track) in held {
         add(*node, "held", track, str::to_owned);
     }
-    // A server that shows its state says more than its replies do.
-    if !states.iter().any(|track| track.kind == StateKind::Shown) {
-        (0..nodes).for_each(|node| add(node, "seen", &revealed.seen(node), str::to_owned));
+    // Replies to clients are the last resort.
+    let is_shown = states.iter().any(|track| track.kind == StateKind::Shown);
+    let is_held = |node| held.iter().any(|(of, track)| *of == node && track.last() != UNKNOWN);
+    for node in (0..nodes).filter(|node| !is_shown && !is_held(*node)) {
+        add(node, "seen", &revealed.seen(node), str::to_owned);
     }
     for (number, service) in (nodes..).zip(services) {
         add(number, "service", &revealed.service(*service), str::to_owned);
@@ -110,6 +115,9 @@ fn shown(json: &str) -> String {
     let kept = fields.iter().take(MAX_FIELDS).map(|(name, value)| {
         let json = match name {
             "role" => abridge(&value.get().to_lowercase()),
+            "error" => {
+                quoted(&cut(string(value.get()).unwrap_or(value.get().into()), MAX_ERROR_CHARS))
+            }
             "log" => log(value).unwrap_or_else(|| abridge(value.get())),
             _ => abridge(value.get()),
         };
