@@ -1,7 +1,5 @@
 //! A run that is over, a moment ago or in a store. Whatever explains, writes, draws or prints a run takes this.
 
-pub(crate) mod abridge;
-pub(crate) mod contents;
 mod files;
 pub(crate) mod rejections;
 mod states_file;

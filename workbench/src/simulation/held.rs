@@ -13,15 +13,16 @@ use std::sync::Arc;
 use runner::cluster::tasks::{Inspection, Program};
 use serde_json::value::{RawValue, to_raw_value};
 use world::error::Error;
+use world::record::history::{History, Kind};
 use world::record::states::{StateKind, Track, UNKNOWN};
 use world::workload::WorkloadKind;
+use world::workload::contents::{Contents, read_requests};
 
 use super::caveat::{Caveat, compare, repeat};
 use crate::options::Options;
 use crate::run::FinishedRun;
-use crate::run::contents::{Contents, read_requests};
 
-/// How many bytes of probes any run may have. A longer run gets as many more as its journal has, so probing takes a
+/// How many bytes of probes any run may have. A longer run gets half as many more as its journal has, so probing takes a
 /// bounded share of a click's time.
 const BASE_BUDGET: usize = 32 * 1024;
 
@@ -41,7 +42,7 @@ impl SecondRun {
         let journal: Arc<[u8]> = journal.into_bytes().into();
         let (seed, requests) = (run.info.seed, probes(run));
         if !requests.is_empty() {
-            let budget = BASE_BUDGET + journal.len();
+            let budget = BASE_BUDGET + journal.len() / 2;
             let probed =
                 program.inspected(Inspection::Probe { requests: requests.clone(), budget });
             if let Ok((recording, caveats)) =
@@ -64,11 +65,21 @@ impl SecondRun {
 
 /// The requests with which to probe a run's nodes. Servers that show their state need none.
 fn probes(run: &FinishedRun) -> Vec<Box<RawValue>> {
-    if run.history.states().iter().any(|track| track.kind == StateKind::Shown) {
+    let is_shown = run.history.states().iter().any(|track| track.kind == StateKind::Shown);
+    if is_shown || reads_wait(&run.history) {
         return vec![];
     }
     let requests = read_requests(run.info.workload, &run.history);
     requests.iter().filter_map(|request| to_raw_value(request).ok()).collect()
+}
+
+/// Whether clients have read, and have always had to wait. Then a probe would get no reply.
+fn reads_wait(history: &History) -> bool {
+    let mut waits = history.pairs().filter_map(|(_, invoked, completed)| {
+        let completed = completed.filter(|event| event.f == "read" && event.kind == Kind::Ok)?;
+        Some(completed.time > invoked.time)
+    });
+    waits.next() == Some(true) && waits.all(|has_waited| has_waited)
 }
 
 /// A node's contents over time, from its replies. They are unknown while any probe fails.
@@ -77,7 +88,7 @@ fn held(workload: WorkloadKind, requests: &[Box<RawValue>], replies: &Track) -> 
     for (time, replies) in replies.changes() {
         let replies: Vec<&RawValue> = replies.parse().unwrap_or_default();
         let learned: Option<Vec<String>> = (requests.iter().zip(replies))
-            .map(|(request, reply)| contents.learn(workload, request.get(), reply.get()))
+            .map(|(request, reply)| contents.learn(workload, request, reply))
             .collect();
         held.set(*time, learned.unwrap_or_default().last().map_or(UNKNOWN, String::as_str));
     }

@@ -4,7 +4,9 @@
 
 use std::collections::BTreeMap;
 
+use serde_json::value::RawValue;
 use world::endpoint::Endpoint;
+use world::json::abridge::KeyTable;
 use world::json::fields::{Fields, string};
 use world::json::value::JsonValue;
 use world::record::message::MessageRef;
@@ -12,10 +14,9 @@ use world::record::outages::OutageKind;
 use world::record::states::{Track, UNKNOWN};
 use world::service::{Service, Services};
 use world::time::Time;
+use world::workload::contents::Contents;
 
 use crate::output::run_info::RunInfo;
-use crate::run::abridge::KeyTable;
-use crate::run::contents::Contents;
 
 /// Follows the messages of a run from its start.
 #[derive(Debug)]
@@ -25,7 +26,7 @@ pub(crate) struct Revealed {
     services: Services,
     stored: BTreeMap<Service, (KeyTable, Track)>,
     /// By client: the body of the request for which it awaits a reply.
-    requests: BTreeMap<u64, String>,
+    requests: BTreeMap<u64, Box<RawValue>>,
     nodes: Vec<Seen>,
 }
 
@@ -59,10 +60,10 @@ impl Revealed {
                 self.serve(service, &info.nodes.of_endpoint(src), message, at);
             }
             (Endpoint::Client(client), _) => {
-                self.requests.insert(client, message.body.get().to_owned());
+                self.requests.insert(client, message.body.to_owned());
             }
             (Endpoint::Node(node), Endpoint::Client(client)) => {
-                let reply = message.body.get();
+                let reply = message.body;
                 let request = self.requests.get(&client).filter(|request| answers(reply, request));
                 let (Some(request), Some(seen)) = (request, self.nodes.get_mut(node)) else {
                     return;
@@ -82,7 +83,7 @@ impl Revealed {
 
     fn serve(&mut self, service: Service, src: &str, request: MessageRef, at: Time) {
         let Some(reply) = self.services.answer(service, src, request.body) else { return };
-        let (Ok(request), Ok(reply)) = (Fields::of(request.body), Fields::of(&reply)) else {
+        let Ok(reply) = Fields::of(&reply) else {
             return;
         };
         let (table, track) =
@@ -90,7 +91,8 @@ impl Revealed {
         if let Some(timestamp) = reply.text("ts") {
             track.set(at, timestamp);
         } else if reply.is("type", "write_ok") || reply.is("type", "cas_ok") {
-            let key = request.get("key").and_then(|key| JsonValue::read(key).ok());
+            let request = Fields::of(request.body).ok();
+            let key = request.and_then(|request| JsonValue::read(request.get("key")?).ok());
             let key = key.unwrap_or_else(|| JsonValue::of(&()));
             let name = string(key.text()).unwrap_or(key.text().into());
             match &self.services.values(service, &key)[..] {
@@ -132,8 +134,8 @@ fn initial(service: Service) -> Track {
     track
 }
 
-fn answers(reply: &str, request: &str) -> bool {
-    let (Ok(reply), Ok(request)) = (Fields::read(reply), Fields::read(request)) else {
+fn answers(reply: &RawValue, request: &RawValue) -> bool {
+    let (Ok(reply), Ok(request)) = (Fields::of(reply), Fields::of(request)) else {
         return false;
     };
     reply.text("in_reply_to") == request.text("msg_id")

@@ -24,6 +24,9 @@ const MAX_SHOWN_BYTES: usize = 256 * 1024 * 1024;
 /// What a probe costs apart from its request and its reply, in bytes that take as long.
 const PROBE_OVERHEAD: usize = 50;
 
+/// Until probes have cost this many bytes, each new reply is confirmed by a second probe.
+const CONFIRMED_BYTES: usize = 16 * 1024;
+
 /// A client that no run has.
 const PROBING_CLIENT: &str = "c1000000";
 
@@ -126,7 +129,8 @@ impl Inspector {
         };
         let replies = ask();
         // A read that changes the next read's result has an effect, even if no message reveals it.
-        if self.record(node, StateKind::Replies, &replies) && ask() != replies {
+        let is_new = self.record(node, StateKind::Replies, &replies);
+        if is_new && self.spent < CONFIRMED_BYTES && ask() != replies {
             self.log.with(StateLog::discard);
         }
         replies.len() + requests.iter().map(|body| body.get().len() + PROBE_OVERHEAD).sum::<usize>()

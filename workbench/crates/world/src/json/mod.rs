@@ -5,6 +5,7 @@
 //! floats in the tagged enums of every program that links this crate. So these modules work on the
 //! text itself.
 
+pub mod abridge;
 pub mod fields;
 pub mod file;
 pub(crate) mod tokens;

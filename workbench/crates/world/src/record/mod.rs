@@ -14,6 +14,7 @@ pub mod outages;
 pub mod partitions;
 pub mod propagation;
 pub mod recording;
+pub mod shown;
 pub mod states;
 pub mod value_set;
 pub mod values_in;

@@ -5,6 +5,7 @@ mod bytes;
 mod claims;
 pub mod client;
 mod clock_notes;
+pub mod contents;
 mod costs;
 pub mod counter;
 mod duplicated_cas;

@@ -11,33 +11,21 @@
 //! | `disk` | an excerpt as `text`, and whether it is `synced` or `torn` |
 //! | `service` | an object of keys, or the last timestamp of `lin-tso` |
 //!
-//! Large values are [abridged](crate::run::abridge).
+//! Large values are [abridged](world::json::abridge).
 
 use std::collections::BTreeSet;
 
 use serde::Serialize;
-use serde_json::value::RawValue;
-use world::json::fields::{Fields, string};
+use world::record::shown::abridge_shown;
 use world::record::states::{StateKind, Track, UNKNOWN};
 use world::service::Service;
-use world::text::cut;
 use world::time::Time;
 
 use super::units::units;
 use crate::report::message_window::MessageWindow;
-use crate::run::abridge::{abridge, object, quoted};
 
 /// How large the tracks of one kind may be together. A track that has used up its share is unknown from then on.
 const MAX_BYTES_PER_KIND: usize = 2 * 1024 * 1024;
-
-/// How many fields of a shown object are kept.
-const MAX_FIELDS: usize = 12;
-
-/// How many characters of a log entry's label are kept.
-const MAX_LABEL_CHARS: usize = 20;
-
-/// How many characters are kept of the reason why `show` has failed.
-const MAX_ERROR_CHARS: usize = 120;
 
 /// One track of a trace.
 #[derive(Serialize)]
@@ -65,7 +53,7 @@ pub(super) fn states(
     };
     for track in states.iter().filter(|track| track.node < nodes) {
         match track.kind {
-            StateKind::Shown => add(track.node, "shown", &track.changes, shown),
+            StateKind::Shown => add(track.node, "shown", &track.changes, abridge_shown),
             StateKind::Disk => add(track.node, "disk", &track.changes, str::to_owned),
             _ => {}
         }
@@ -107,38 +95,4 @@ fn clip(
         }
     }
     clipped
-}
-
-/// What a server shows, in the form that the player draws.
-fn shown(json: &str) -> String {
-    let Ok(fields) = Fields::read(json) else { return UNKNOWN.to_owned() };
-    let kept = fields.iter().take(MAX_FIELDS).map(|(name, value)| {
-        let json = match name {
-            "role" => abridge(&value.get().to_lowercase()),
-            "error" => {
-                quoted(&cut(string(value.get()).unwrap_or(value.get().into()), MAX_ERROR_CHARS))
-            }
-            "log" => log(value).unwrap_or_else(|| abridge(value.get())),
-            _ => abridge(value.get()),
-        };
-        (name, json)
-    });
-    object(kept.collect(), fields.iter().count().saturating_sub(MAX_FIELDS))
-}
-
-/// A log of terms and commands, with a label for each command; none if it is something else.
-fn log(log: &RawValue) -> Option<String> {
-    let entries: Vec<(u64, &RawValue)> = serde_json::from_str(log.get()).ok()?;
-    let entry = |(term, command): &(u64, &RawValue)| format!("[{term},{}]", label(command.get()));
-    Some(format!("[{}]", entries.iter().map(entry).collect::<Vec<_>>().join(",")))
-}
-
-/// A command without JSON's punctuation, as a JSON string: `[["append",1,2],["r",1,null]]` is `append 1 2, r 1`.
-fn label(command: &str) -> String {
-    let words = |part: &str| {
-        let words = part.split(['[', ']', '{', '}', ',', ':', '"']);
-        words.filter(|word| !matches!(*word, "" | "null")).collect::<Vec<_>>().join(" ")
-    };
-    let parts: Vec<String> = command.split("],[").map(words).collect();
-    quoted(&cut(parts.join(", "), MAX_LABEL_CHARS))
 }

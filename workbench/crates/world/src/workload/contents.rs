@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use serde_json::value::RawValue;
 use serde_json::{Value as Json, json};
-use world::compact::SortCompact;
-use world::json::fields::Fields;
-use world::record::history::{History, Value};
-use world::workload::WorkloadKind;
 
-use super::abridge::{KeyTable, abridge, array};
+use super::WorkloadKind;
+use crate::compact::SortCompact;
+use crate::json::abridge::{KeyTable, abridge, array};
+use crate::json::fields::Fields;
+use crate::record::history::{History, Value};
 
 /// The largest set that is shown whole.
 const MAX_WHOLE_SET: usize = 16;
@@ -25,7 +25,7 @@ const KEY_DOES_NOT_EXIST: &str = "20";
 
 /// Requests that together read all of a node's contents in that run. Empty if its workload has no such reads, or if
 /// it has too many keys.
-pub(crate) fn read_requests(workload: WorkloadKind, history: &History) -> Vec<Json> {
+pub fn read_requests(workload: WorkloadKind, history: &History) -> Vec<Json> {
     use WorkloadKind::*;
     let arguments = history.pairs().filter_map(|(_, invoked, _)| match &invoked.value {
         Value::Json(Json::Array(argument)) => Some(argument),
@@ -53,20 +53,25 @@ pub(crate) fn read_requests(workload: WorkloadKind, history: &History) -> Vec<Js
 
 /// What one node has revealed so far.
 #[derive(Debug, Default)]
-pub(crate) struct Contents(KeyTable);
+pub struct Contents(KeyTable);
 
 impl Contents {
     /// Learns from the reply to a request. Returns the contents as abridged JSON, unless the reply reveals nothing.
-    pub fn learn(&mut self, workload: WorkloadKind, request: &str, reply: &str) -> Option<String> {
+    pub fn learn(
+        &mut self,
+        workload: WorkloadKind,
+        request: &RawValue,
+        reply: &RawValue,
+    ) -> Option<String> {
         use WorkloadKind::*;
-        let reply = Fields::read(reply).ok()?;
+        let reply = Fields::of(reply).ok()?;
         let read = |field| reply.text(field).filter(|_| reply.is("type", "read_ok"));
         match workload {
             Broadcast => return set(read("messages")?),
             GSet => return set(read("value")?),
             GCounter | PnCounter => return Some(abridge(read("value")?)),
             Echo | UniqueIds | Kafka => return None,
-            LinKv => self.learn_key(&Fields::read(request).ok()?, &reply)?,
+            LinKv => self.learn_key(&Fields::of(request).ok()?, &reply)?,
             TxnRwRegister | TxnListAppend => self.learn_transaction(&reply)?,
         }
         Some(self.0.to_json())

@@ -6,9 +6,10 @@ use std::collections::{BTreeMap, VecDeque};
 
 use serde_json::Value as Json;
 use serde_json::value::RawValue;
-use world::compact::SortCompact;
-use world::json::fields::string;
-use world::text::cut;
+
+use super::fields::string;
+use crate::compact::SortCompact;
+use crate::text::cut;
 
 /// How many characters of a value are kept.
 const MAX_CHARS: usize = 32;
@@ -42,11 +43,17 @@ pub(crate) fn array(elements: impl ExactSizeIterator<Item = String>, max: usize)
     format!("[{}]", elements.take(max).chain(omitted).collect::<Vec<_>>().join(","))
 }
 
-/// An object of these names and JSON values, from which so many fields were omitted.
-pub(crate) fn object(fields: Vec<(&str, String)>, omitted: usize) -> String {
-    let fields = fields.into_iter().chain(more(omitted).map(|more| ("…", more)));
-    let fields = fields.map(|(name, value)| format!("{}:{value}", quoted(&cut(name, MAX_CHARS))));
-    format!("{{{}}}", fields.collect::<Vec<_>>().join(","))
+/// An object of these fields, from which so many others were omitted.
+pub(crate) fn object<'a>(fields: impl Iterator<Item = &'a str>, omitted: usize) -> String {
+    let more = more(omitted).map(|more| format!("\"…\":{more}"));
+    let mut fields: Vec<&str> = fields.collect();
+    fields.extend(more.as_deref());
+    format!("{{{}}}", fields.join(","))
+}
+
+/// A name and a JSON value, as a field of an [`object`].
+pub(crate) fn field(name: &str, json: &str) -> String {
+    format!("{}:{json}", quoted(&cut(name, MAX_CHARS)))
 }
 
 /// A text as a JSON string.
@@ -60,10 +67,10 @@ fn more(omitted: usize) -> Option<String> {
 
 /// Keys and their values. Only the keys that changed last are shown.
 #[derive(Debug, Default)]
-pub(crate) struct KeyTable {
+pub struct KeyTable {
     values: BTreeMap<String, String>,
-    /// The keys that are shown, in the order of their last changes.
-    recent: VecDeque<String>,
+    /// The keys that are shown, in the order of their last changes, each with its abridged field.
+    recent: VecDeque<(String, String)>,
 }
 
 impl KeyTable {
@@ -72,10 +79,10 @@ impl KeyTable {
         if self.values.get(key).map(String::as_str) == value {
             return;
         }
-        self.recent.retain(|other| other != key);
+        self.recent.retain(|(other, _)| other != key);
         let Some(value) = value else { return drop(self.values.remove(key)) };
         self.values.insert(key.to_owned(), value.to_owned());
-        self.recent.push_back(key.to_owned());
+        self.recent.push_back((key.to_owned(), field(key, &abridge(value))));
         if self.recent.len() > MAX_KEYS {
             self.recent.pop_front();
         }
@@ -83,10 +90,9 @@ impl KeyTable {
 
     /// The table as an abridged JSON object.
     pub fn to_json(&self) -> String {
-        let mut keys: Vec<&str> = self.recent.iter().map(String::as_str).collect();
-        keys.sort_compact();
-        let fields = keys.into_iter().map(|key| (key, abridge(&self.values[key])));
-        object(fields.collect(), self.values.len() - self.recent.len())
+        let mut fields: Vec<&str> = self.recent.iter().map(|(_, field)| field.as_str()).collect();
+        fields.sort_compact();
+        object(fields.into_iter(), self.values.len() - self.recent.len())
     }
 }
 
