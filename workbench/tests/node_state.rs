@@ -252,10 +252,10 @@ fn services_show_their_contents_even_in_a_window_that_starts_later() {
     assert_eq!(at(&later, 3, "service", &[550, 600]), json!([{"sum": 1}, {"sum": 3}]));
 }
 
-/// Replicates writes, and keeps whichever arrives last.
-struct LastArrival(Node, Mutex<BTreeMap<String, Json>>);
+/// Replicates writes, and keeps whichever arrives last. If it `FORGETS`, a read deletes its key.
+struct LastArrival<const FORGETS: bool>(Node, Mutex<BTreeMap<String, Json>>);
 
-impl Handler for LastArrival {
+impl<const FORGETS: bool> Handler for LastArrival<FORGETS> {
     type Request = Json;
     type Response = Json;
 
@@ -269,6 +269,7 @@ impl Handler for LastArrival {
             let key = operation[1].to_string();
             if operation[0] == "r" {
                 operation[2] = json!(values.lock().get(&key));
+                values.lock().retain(|other, _| !FORGETS || *other != key);
                 continue;
             }
             values.lock().insert(key, operation[2].clone());
@@ -280,17 +281,25 @@ impl Handler for LastArrival {
     }
 }
 
+const CROSSING_WRITES: &str = r#"
+workload = "txn-rw-register"
+node-count = 2
+latency = 100
+steps = [
+  { at = 0, node = "n0", op = "txn", value = [["w", 7, 1]] },
+  { at = 0.05, node = "n1", op = "txn", value = [["w", 7, 2]] },
+]"#;
+
+#[test]
+fn a_read_with_an_effect_that_no_message_reveals_is_not_trusted() {
+    let trace = &in_the_lab(&Program::of::<LastArrival<true>>(), CROSSING_WRITES)["trace"];
+    assert_eq!(at(trace, 0, "held", &[0, 100]), json!([null, null]));
+    assert_eq!(at(trace, 0, "seen", &[0]), json!([{"7": 1}]));
+}
+
 #[test]
 fn the_lab_shows_two_replicas_diverge_when_their_writes_cross() {
-    let scenario = r#"
-        workload = "txn-rw-register"
-        node-count = 2
-        latency = 100
-        steps = [
-          { at = 0, node = "n0", op = "txn", value = [["w", 7, 1]] },
-          { at = 0.05, node = "n1", op = "txn", value = [["w", 7, 2]] },
-        ]"#;
-    let trace = &in_the_lab(&Program::of::<LastArrival>(), scenario)["trace"];
+    let trace = &in_the_lab(&Program::of::<LastArrival<false>>(), CROSSING_WRITES)["trace"];
     assert_eq!(at(trace, 0, "held", &[0, 149, 150]), json!([{"7": 1}, {"7": 1}, {"7": 2}]));
     assert_eq!(at(trace, 1, "held", &[0, 50, 100]), json!([{}, {"7": 2}, {"7": 1}]));
 }

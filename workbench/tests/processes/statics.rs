@@ -138,8 +138,7 @@ fn a_kill_clears_a_static_even_if_no_reply_shows_it() {
 }
 
 fn a_node_in_its_own_process_shows_its_state_in_the_report() {
-    let flags = "-w unique-ids --node-count 2 --time-limit 1 --rate 10 --seed 1";
-    let finished = counting("saved", &format!("test {flags}")).run();
+    let finished = counting("saved", &format!("test {KILLS}")).run();
     assert!(has_processes(&finished), "{}", finished.stderr);
     let track = &finished.json("trace.json")["states"][0];
     assert_eq!((&track["kind"], &track["changes"][1][1]), (&json!("shown"), &json!({"count": 1})));
