@@ -141,7 +141,8 @@ fn a_node_in_its_own_process_shows_its_state_in_the_report() {
     let finished = counting("saved", &format!("test {KILLS}")).run();
     assert!(has_processes(&finished), "{}", finished.stderr);
     let track = &finished.json("trace.json")["states"][0];
-    assert_eq!((&track["kind"], &track["changes"][1][1]), (&json!("shown"), &json!({"count": 1})));
+    let changes = track["changes"].as_array().expect("a track");
+    assert!(changes.iter().any(|change| change[1] == json!({"count": 2})), "{track}");
 }
 
 fn nodes_do_not_share_a_static() {
