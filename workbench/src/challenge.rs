@@ -1,4 +1,5 @@
-//! The way through the challenges: which one a stage faces, and which comes next. [`Workspace`] reads them.
+//! The challenges: their flags by name, which one a stage faces, and which comes next. [`Workspace`] reads them, from a
+//! clone or from the copy that is built into this program.
 
 use std::path::Path;
 
@@ -6,12 +7,74 @@ use workbench_make::workspace::{self, FlagsFor};
 pub use workbench_make::workspace::{Challenge, challenges_file};
 use workbench_make::{Goal, Invocation, MakeError, Variable, Workspace};
 use world::error::Error;
+use world::text::{escape_control, joined, wrap};
+
+const BUILT_IN: &str = include_str!("../challenges.mk");
 
 /// How many seeds a stage must pass.
 pub(crate) const SEEDS: u64 = 100;
 
 /// The same under `--churn`, whose runs are short, and whose bugs are rare.
 pub(crate) const CHURN_SEEDS: u64 = 1000;
+
+/// The challenges that `--challenge` can name. In the top folder of a clone, they are the clone's, which include the
+/// reader's own. Elsewhere, they are the built-in challenges.
+pub(crate) struct Catalogue(Workspace);
+
+impl Catalogue {
+    /// Fails if the clone's `challenges.mk` is invalid.
+    pub(crate) fn open() -> Result<Catalogue, Error> {
+        let here = Path::new("");
+        let workspace = match challenges_file(here).exists() {
+            true => Workspace::read(here),
+            false => Workspace::from_challenges(BUILT_IN),
+        };
+        workspace.map(Catalogue).map_err(from_make)
+    }
+
+    /// All names, in the order of the tutorial.
+    pub(crate) fn names(&self) -> Vec<&str> {
+        self.0.challenge_names()
+    }
+
+    /// All challenges, in the same order: see [`Workspace::challenges`].
+    pub(crate) fn challenges(&self) -> Result<Vec<Challenge>, Error> {
+        self.0.challenges().map_err(from_make)
+    }
+
+    /// The flags of a challenge, a word each. Fails, and suggests other names, if there is no such challenge.
+    pub(crate) fn flags(&self, name: &str, receiver: FlagsFor) -> Result<Vec<String>, Error> {
+        if self.names().contains(&name) {
+            return self.0.flags(name, receiver).map_err(from_make);
+        }
+        let unknown = format!("there is no challenge `{}`", escape_control(name));
+        let message = match self.similar(name).as_slice() {
+            [] => format!("{unknown}. Choose from: {}.", self.names().join(", ")),
+            similar => format!("{unknown}: did you mean {}?", joined(similar.iter(), "or")),
+        };
+        Err(Error::Asked(wrap("", "", &message).trim_end().to_owned()))
+    }
+
+    /// The challenges that someone may mean by `typed`, such as `Broadcast_3c`, `3c`, `kafka` or `g-counter`.
+    pub(crate) fn similar(&self, typed: &str) -> Vec<&str> {
+        let typed = typed.to_lowercase();
+        let parts: Vec<&str> =
+            typed.split(['-', '_', ' ']).filter(|part| !part.is_empty()).collect();
+        let shared = |name: &str| name.split('-').filter(|part| parts.contains(part)).count();
+        let mut names = self.names();
+        if let Some(name) = names.iter().find(|name| name.replace('-', "") == parts.concat()) {
+            return vec![name];
+        }
+        let most = names.iter().map(|name| shared(name)).max().filter(|most| *most > 0);
+        names.retain(|name| Some(shared(name)) == most);
+        names
+    }
+}
+
+/// The flags and targets of a challenge in the [`Catalogue`], a word each. If `draws`, they include `--draw`.
+pub(crate) fn flags(name: &str, draws: bool) -> Result<Vec<String>, Error> {
+    Catalogue::open()?.flags(name, FlagsFor::Workbench { draws })
+}
 
 /// The tutorial's challenge that these flags are, or to which they add more.
 pub fn challenge_of<'a>(challenges: &'a [Challenge], flags: &str) -> Option<&'a Challenge> {

@@ -28,27 +28,33 @@ const VERSION: &str = match option_env!("WORKBENCH_VERSION") {
 };
 
 const AFTER_HELP: &str = "\
-Nodes can be in any language:
-  workbench test -w echo --bin ./echo.py --time-limit 10
+A node is a program in any language that speaks Maelstrom's protocol:
+  workbench challenges                                    List the challenges
+  workbench test   --challenge echo --bin ./echo.py       Judge one run
+  workbench sweep  --challenge broadcast-3c --bin ./node  Try many seeds
+  workbench shrink --challenge broadcast-3c --bin ./node  Minimise a failure
+  workbench watch  --challenge broadcast-3c --bin ./node  Sweep on every change
 
-You don't need Rust for that: each release includes this program for Linux and macOS. \
-The commands compare, watch, progress, new and remove work on Rust stages, in a clone of the repository.";
+Runs are stored in store/. Open store/index.html to browse them.
+
+Virtual time, the lab and the commands compare, progress, new and remove need Rust and a clone of the repository. \
+Everything else needs only this program.";
 
 /// Runs Maelstrom nodes as a cluster, injects faults and checks the results.
 #[derive(Parser)]
 #[command(version = VERSION, after_help = AFTER_HELP, max_term_width = HELP_WIDTH)]
 enum Command {
+    Challenges(ChallengesArguments),
     Test(Box<TestArguments>),
     Sweep(Box<ProcessSweepArguments>),
     Shrink(Box<ProcessShrinkArguments>),
     Watch(WatchArguments),
-    Challenges(ChallengesArguments),
     Check(CheckArguments),
-    Compare(CompareArguments),
-    Prune(PruneArguments),
     Report(ReportArguments),
     Diagram(DiagramArguments),
     Trace(TraceArguments),
+    Prune(PruneArguments),
+    Compare(CompareArguments),
     Progress(ProgressArguments),
     New(NewArguments),
     Remove(RemoveArguments),

@@ -1,16 +1,95 @@
-//! `workbench challenges`: lists the built-in challenges.
+//! `workbench challenges`: lists the challenges, or shows one.
 
-use clap::Args;
+use clap::{Args, ValueEnum};
+use workbench_make::workspace::FlagsFor;
 use world::error::Error;
+use world::text::quoted;
 
-/// Lists the challenges
+use super::exit::{HELP_WIDTH, print};
+use crate::challenge::Catalogue;
+use crate::options::Options;
+
+const HEADINGS: [&str; 6] = ["CHALLENGE", "WORKLOAD", "NODES", "OPS/S", "LATENCY", "FAULTS"];
+
+/// Lists the challenges, or shows the flags and targets of one
 #[derive(Args)]
 #[non_exhaustive]
-pub struct ChallengesArguments {}
+pub struct ChallengesArguments {
+    /// The challenge to show [default: list them all]
+    name: Option<String>,
+}
 
 impl ChallengesArguments {
     /// Returns the exit status.
     pub fn run(self) -> Result<u8, Error> {
-        Err(Error::Asked("this command is not available yet".into()))
+        let catalogue = Catalogue::open()?;
+        print(&match &self.name {
+            Some(name) => details(&catalogue, name)?,
+            None => list(&catalogue),
+        })?;
+        Ok(0)
     }
+}
+
+fn list(catalogue: &Catalogue) -> String {
+    let mut rows = vec![HEADINGS.map(str::to_owned)];
+    rows.extend(catalogue.names().into_iter().map(|name| row(catalogue, name)));
+    let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max();
+    let widths: Vec<usize> = (0..HEADINGS.len()).filter_map(width).collect();
+    let mut text = String::new();
+    for row in &rows {
+        let cells = row.iter().zip(&widths).map(|(cell, width)| format!("{cell:width$}  "));
+        text += cells.collect::<String>().trim_end();
+        text.push('\n');
+    }
+    text + "\nFlags and targets:  workbench challenges NAME\n\
+            Judge a node:       workbench test --challenge NAME --bin PROGRAM\n"
+}
+
+/// A reader's challenge with invalid flags doesn't hide the others.
+fn row(catalogue: &Catalogue, name: &str) -> [String; HEADINGS.len()] {
+    let flags = catalogue.flags(name, FlagsFor::Workbench { draws: false }).ok();
+    let options = flags.and_then(|flags| Options::parse(flags.iter().map(String::as_str)).ok());
+    let Some(options) = options else {
+        return [name, "(invalid flags)", "", "", "", ""].map(str::to_owned);
+    };
+    let faults = options.nemesis.iter().filter_map(ValueEnum::to_possible_value);
+    let faults: Vec<String> = faults.map(|fault| fault.get_name().to_owned()).collect();
+    [
+        name.to_owned(),
+        options.workload.name().to_owned(),
+        options.nodes.count().to_string(),
+        options.rate.to_string(),
+        format!("{} ms", options.latency.as_millis()),
+        if faults.is_empty() { "none".to_owned() } else { faults.join(",") },
+    ]
+}
+
+fn details(catalogue: &Catalogue, name: &str) -> Result<String, Error> {
+    let flags = catalogue.flags(name, FlagsFor::Maelstrom)?;
+    let mut targets = catalogue.flags(name, FlagsFor::Workbench { draws: true })?;
+    // What remains after removing Maelstrom's flags, which are a subsequence.
+    let mut shared = flags.iter().peekable();
+    targets.retain(|word| shared.next_if_eq(&word).is_none() && word != "--draw");
+    Ok(format!(
+        "{}{}\n`workbench test --help` explains each flag. To judge a node:\n  \
+         workbench test --challenge {} --bin PROGRAM\n",
+        wrap_flags("Flags:", &flags),
+        wrap_flags("Targets:", &targets),
+        quoted(name),
+    ))
+}
+
+/// A label and its flags. A line never breaks between a flag and its value.
+fn wrap_flags(label: &str, words: &[String]) -> String {
+    const INDENT: usize = 9;
+    let mut lines = vec![format!("{label:INDENT$}")];
+    for flag in words.chunk_by(|_, next| !next.starts_with('-')) {
+        let flag: String = flag.iter().map(|word| format!(" {}", quoted(word))).collect();
+        match lines.last_mut() {
+            Some(line) if line.len() + flag.len() <= HELP_WIDTH => *line += &flag,
+            _ => lines.push(" ".repeat(INDENT) + &flag),
+        }
+    }
+    lines.join("\n") + if words.is_empty() { " none\n" } else { "\n" }
 }

@@ -1,13 +1,9 @@
-//! What to type in place of commands and flags that the workbench has not, but Maelstrom or a simulated stage.
-
-use std::path::Path;
+//! What to type in place of commands and flags that only Maelstrom has.
 
 use clap::Error;
 use clap::error::{ContextKind, ContextValue};
 
-use crate::challenge::challenges_file;
-
-/// What is said instead of an error about a command or flag that only Maelstrom or a simulated stage has.
+/// What is said instead of an error about a command or flag that only Maelstrom has.
 pub fn instead_of(error: &Error) -> Option<String> {
     let context = [ContextKind::InvalidSubcommand, ContextKind::InvalidArg];
     let unknown = context.into_iter().find_map(|kind| match error.get(kind) {
@@ -16,7 +12,6 @@ pub fn instead_of(error: &Error) -> Option<String> {
     });
     let word = unknown?;
     let instead = match word {
-        "simulate" | "sweep" | "shrink" => return Some(of_simulation(word)),
         "serve" => "open store/index.html in a browser to see all runs",
         "analyze" => "`workbench check store/latest` judges a stored run again",
         "demo" => "`make run MODULE=echo` runs one of the tutorial's nodes",
@@ -25,14 +20,4 @@ pub fn instead_of(error: &Error) -> Option<String> {
         _ => return None,
     };
     Some(format!("error: the workbench does not have Maelstrom's `{word}`: {instead}"))
-}
-
-/// The same for a command that runs servers in virtual time.
-fn of_simulation(command: &str) -> String {
-    let name = if command == "simulate" { "test" } else { command };
-    let typed = match challenges_file(Path::new("")).exists() {
-        true => format!("make {command} MODULE=my-stage"),
-        false => format!("cargo run --example simulate-my-stage -- {name} -w echo"),
-    };
-    format!("error: `{command}` is a command of a stage's simulation: run `{typed}`")
 }

@@ -65,7 +65,11 @@ enum Position<'a> {
 /// The words that would go to the node. It stops at an unknown flag, which clap reports.
 fn node_arguments<'a>(command: &'a Command, words: &[&'a str]) -> Vec<NodeArgument<'a>> {
     let mut arguments = vec![];
-    let starts_a_run = long_flag(command, "nemesis").is_some();
+    // Without `--bin`, `watch` takes a stage, and the flags of its runs after `--`.
+    let mut own = words.iter().take_while(|word| **word != "--");
+    let watches_a_stage =
+        command.get_name() == "watch" && !own.any(|word| word.split('=').next() == Some("--bin"));
+    let starts_a_run = long_flag(command, "nemesis").is_some() && !watches_a_stage;
     let (mut words, mut position) = (words.iter().copied(), Position::Start);
     while starts_a_run && let Some(word) = words.next() {
         let is_flag = word.starts_with('-') && word != "-" && word.parse::<f64>().is_err();
@@ -114,13 +118,14 @@ impl NodeArgument<'_> {
     }
 }
 
-/// `SEED=1`
-fn make_variable(command: &Command, word: &str) -> Option<String> {
+/// What to write instead of a make variable such as `SEED=1`.
+pub(super) fn make_variable(command: &Command, word: &str) -> Option<String> {
     let (name, value) = word.split_once('=')?;
     let is_for_runs = |variable: &Variable| {
         [Goal::Run, Goal::Sweep].iter().any(|goal| goal.takes().contains(variable))
     };
     let flag = match Variable::named(name).filter(is_for_runs)? {
+        Variable::Challenge if long_flag(command, "challenge").is_some() => "challenge".to_owned(),
         Variable::Challenge => "workload".to_owned(),
         Variable::Seeds if long_flag(command, "seeds").is_none() => "test-count".to_owned(),
         variable => variable.name().to_lowercase(),
@@ -128,6 +133,12 @@ fn make_variable(command: &Command, word: &str) -> Option<String> {
     let advice = match long_flag(command, &flag) {
         Some(flag) => advice(flag, value),
         None if name == Variable::Flags.name() => format!("write `{value}`"),
+        None if flag == "module" && command.get_name() == "watch" => {
+            format!("write `{}`", quoted(value))
+        }
+        None if flag == "module" && long_flag(command, "bin").is_some() => {
+            "pass it to make, or name the node's program with `--bin PROGRAM`".to_owned()
+        }
         None => "pass it to make, or remove it".to_owned(),
     };
     Some(format!("`{word}` is a make variable, not a flag: {advice}"))

@@ -1,11 +1,9 @@
 //! Flags that are wrong: exit status 254, and what would be right.
 
 use std::ffi::OsStr;
-use std::path::Path;
 use std::process::Output;
 
 use crate::bench::{Bench, this_program, workbench};
-use crate::command;
 use crate::simulated::simulation;
 
 crate::tests![
@@ -13,7 +11,6 @@ crate::tests![
     a_flag_with_another_dash_is_not_an_argument_of_the_node,
     a_word_for_the_workbench_is_not_an_argument_of_the_node,
     arguments_reach_the_node_without_dashes_too,
-    what_only_simulated_stages_have_is_called_so,
     what_only_maelstrom_has_is_called_so,
     help_exits_successfully,
     help_groups_the_flags_under_headings,
@@ -115,22 +112,6 @@ fn arguments_reach_the_node_without_dashes_too() {
         let finished = bench.run().ends(0, &[]);
         assert!(finished.text("node-logs/n0.log").contains(r#"arguments ["fast", "7"]"#));
         assert_eq!(finished.stderr.contains("`fast 7` goes to the node"), has_note, "{words}");
-    }
-}
-
-fn what_only_simulated_stages_have_is_called_so() {
-    let folder = tempfile::tempdir().expect("a folder");
-    for (root, typed) in [
-        (folder.path(), "cargo run --example simulate-my-stage -- sweep -w echo"),
-        (Path::new(env!("CARGO_WORKSPACE_DIR")), "make sweep MODULE="),
-    ] {
-        let mut command = command::workbench();
-        let output = command.args(["sweep", "--seeds", "5"]).current_dir(root).output();
-        let Output { status, stderr, .. } = output.expect("the workbench");
-        let stderr = String::from_utf8(stderr).expect("text");
-        assert!(stderr.contains("`sweep` is a command of a stage's simulation"), "{stderr}");
-        assert!(stderr.contains(typed), "{stderr}");
-        assert_eq!(status.code(), Some(254));
     }
 }
 

@@ -1,6 +1,10 @@
-//! The command line, and the flags that a scenario adds to it.
+//! The command line, and the flags that a challenge or a scenario adds to it.
 
-use std::ffi::{OsStr, OsString};
+mod challenge_flag;
+mod redirects;
+mod typed;
+
+use std::ffi::OsString;
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -9,23 +13,34 @@ use runner::console::print_stderr;
 use world::error::Error;
 use world::plan::scenario::ScenarioFile;
 
+use self::redirects::{redirect, without_unsafe_tips};
+use self::typed::Typed;
 use super::exit::{exit, usage_error};
 use crate::options::{Options, check_words, note_on_node_arguments};
+
+/// The index of the first word after the names of the program and its command.
+const AFTER_COMMAND: usize = 2;
 
 /// Parses the command line of this process, whose first argument is the name of a command.
 ///
 /// Fails if it is wrong, or asks for help: prints that, and gives how to exit.
 pub fn parse<C: Parser>() -> Result<C, ExitCode> {
     let words: Vec<OsString> = std::env::args_os().collect();
-    let command = C::command();
-    let name = words.get(1).map_or(OsStr::new(""), |name| name);
-    let (named, skipped) = command.find_subcommand(name).map_or((&command, 1), |named| (named, 2));
-    let typed: Vec<_> = words.iter().skip(skipped).map(|word| word.to_string_lossy()).collect();
-    let typed: Vec<&str> = typed.iter().map(AsRef::as_ref).collect();
-    check_words(named, &typed).map_err(|error| usage_error(&error))?;
-    let note = note_on_node_arguments(named, &typed);
-    let words = arguments(words.into_iter()).map_err(|error| exit(Err(error)))?;
-    let parsed = C::try_parse_from(words).map_err(|error| usage_error(&error))?;
+    let mut program = challenge_flag::declare(C::command());
+    let text: Vec<_> = words.iter().map(|word| word.to_string_lossy().into_owned()).collect();
+    let text: Vec<&str> = text.iter().map(String::as_str).collect();
+    let typed = Typed::new(&program, &text);
+    let command = typed.command.unwrap_or(&program);
+    check_words(command, typed.arguments).map_err(|error| usage_error(&error))?;
+    redirect(&program, &typed).map_err(|error| usage_error(&error))?;
+    let note = note_on_node_arguments(command, typed.arguments);
+    let words = challenge_flag::expand(&typed, words)
+        .and_then(|words| arguments(words.into_iter()))
+        .map_err(|error| exit(Err(error)))?;
+    let parsed = program
+        .try_get_matches_from_mut(words)
+        .and_then(|mut matches| C::from_arg_matches_mut(&mut matches))
+        .map_err(|error| usage_error(&without_unsafe_tips(error)))?;
     note.iter().for_each(|note| print_stderr(note));
     Ok(parsed)
 }
@@ -35,7 +50,6 @@ pub fn parse<C: Parser>() -> Result<C, ExitCode> {
 ///
 /// Fails if the scenario cannot be read or is a folder, such as that of a run.
 pub fn arguments(words: impl Iterator<Item = OsString>) -> Result<Vec<OsString>, Error> {
-    const AFTER_COMMAND: usize = 2;
     let mut words: Vec<OsString> = words.collect();
     if let Some(path) = scenario(&words) {
         let path = Path::new(&path);

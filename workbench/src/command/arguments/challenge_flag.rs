@@ -1,0 +1,86 @@
+//! `--challenge NAME`, which stands for the flags and targets of a challenge.
+//!
+//! They are inserted before all flags that were typed, so those override them, and stay fixed under `--draw`:
+//!
+//! ```text
+//! sweep --rate 20 --challenge broadcast-3b
+//! sweep -w broadcast --node-count 5 --time-limit 20 --rate 10 --strict --draw --rate 20 --challenge broadcast-3b
+//! ```
+//!
+//! The commands' own parsers therefore never read the flag.
+
+use std::ffi::OsString;
+
+use clap::{Arg, Command};
+use world::error::Error;
+use world::text::escape_control;
+
+use super::AFTER_COMMAND;
+use super::typed::{Typed, WORKLOAD, last_value};
+use crate::challenge;
+
+const HELP: &str = "Use the flags and targets of a challenge; `workbench challenges` lists them. Other flags override \
+                    them, and stay fixed under --draw (not in Maelstrom)";
+
+/// Adds the flag to the commands of `program`.
+pub(super) fn declare(program: Command) -> Command {
+    let flag = Arg::new("challenge").long("challenge").value_name("NAME").help(HELP);
+    let flag = flag.help_heading(None).display_order(0);
+    program.mut_subcommands(|command| match expands(&command) {
+        true => command.mut_args(optional_workload).arg(&flag),
+        false => command,
+    })
+}
+
+/// Keeps `--workload` out of the usage line, since a challenge replaces it.
+fn optional_workload(flag: Arg) -> Arg {
+    match flag.get_id() == "workload" {
+        true => flag.required(false).required_unless_present("challenge"),
+        false => flag,
+    }
+}
+
+/// Whether the flag is expanded for `command`. `watch` reads it itself, because it moves on to the next challenge.
+pub(super) fn expands(command: &Command) -> bool {
+    matches!(command.get_name(), "test" | "sweep" | "shrink" | "outcomes")
+}
+
+/// Inserts the flags of the challenge that was typed, if any, into `words`.
+///
+/// Fails if there is no such challenge, or if another flag contradicts it.
+pub(super) fn expand(typed: &Typed, mut words: Vec<OsString>) -> Result<Vec<OsString>, Error> {
+    let command = typed.command.filter(|command| expands(command));
+    let Some((command, name)) = command.zip(typed.value(&["--challenge"])) else {
+        return Ok(words);
+    };
+    let flags = challenge::flags(name, draws(command, typed))?;
+    check_conflicts(typed, name, &flags)?;
+    // The challenge's flags contain `--draw` at the right position.
+    let own = AFTER_COMMAND..AFTER_COMMAND + typed.own_arguments().len();
+    let typed_flags: Vec<OsString> = words.drain(own).filter(|word| word != "--draw").collect();
+    let flags = flags.into_iter().map(OsString::from).chain(typed_flags);
+    words.splice(AFTER_COMMAND..AFTER_COMMAND, flags);
+    Ok(words)
+}
+
+/// Whether seeds vary the challenge. As with make, they do by default in a search for a failing run.
+fn draws(command: &Command, typed: &Typed) -> bool {
+    let searches = match command.get_name() {
+        "sweep" => true,
+        "shrink" => !typed.has("--seed"),
+        _ => false,
+    };
+    typed.has("--draw") || (searches && !typed.has("--no-draw"))
+}
+
+fn check_conflicts(typed: &Typed, name: &str, flags: &[String]) -> Result<(), Error> {
+    let flags: Vec<&str> = flags.iter().map(String::as_str).collect();
+    let conflict = match (last_value(&flags, WORKLOAD), typed.value(WORKLOAD)) {
+        _ if typed.has("--scenario") => "--scenario, which sets its own flags".to_owned(),
+        (Some(own), Some(other)) if own != other => {
+            format!("-w {}, because its workload is {own}", escape_control(other))
+        }
+        _ => return Ok(()),
+    };
+    Err(Error::Asked(format!("--challenge {name} conflicts with {conflict}: remove one of them")))
+}

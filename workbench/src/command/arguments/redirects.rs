@@ -1,0 +1,156 @@
+//! Words that mean something elsewhere in this project, and the command line to use instead.
+//!
+//! Clap suggests whatever is spelled most similarly. That would turn `run` into `prune`, which deletes runs, and
+//! `-w broadcast-3c` into `-w broadcast`, which passes without partitions.
+
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+use clap::{Command, Error, ValueEnum};
+use runner::cluster::reaper;
+use world::text::{escape_control, joined, wrap};
+use world::workload::WorkloadKind;
+
+use super::challenge_flag::expands;
+use super::typed::{Typed, WORKLOAD};
+use crate::challenge::Catalogue;
+
+/// The commands that delete files or kill processes.
+const DESTRUCTIVE: [&str; 3] = ["prune", "remove", reaper::ARGUMENT];
+
+/// Fails, and says what to type instead, if the command line has such a word.
+pub(super) fn redirect(program: &Command, typed: &Typed) -> Result<(), Error> {
+    let advice = match typed.command {
+        Some(_) if typed.has("-h") || typed.has("--help") => None,
+        Some(command) if expands(command) => number_of_runs(command, typed)
+            .or_else(|| challenge_as_workload(typed))
+            .or_else(|| workload_as_challenge(typed))
+            .or_else(|| missing_challenge(typed)),
+        Some(command) if command.get_name() == "watch" => challenge_as_workload(typed),
+        Some(_) => None,
+        None => unknown_command(program, typed),
+    };
+    advice.map_or(Ok(()), |advice| {
+        Err(Error::raw(
+            ErrorKind::UnknownArgument,
+            format!("{}\n", escape_control(advice.trim_end())),
+        ))
+    })
+}
+
+/// Removes clap's tips for a misspelled command that would lead to a destructive one.
+pub(super) fn without_unsafe_tips(mut error: Error) -> Error {
+    if let Some(ContextValue::Strings(mut tips)) = error.remove(ContextKind::SuggestedSubcommand) {
+        tips.retain(|command| !DESTRUCTIVE.contains(&command.as_str()));
+        if tips.is_empty() {
+            error.remove(ContextKind::Suggested);
+        } else {
+            error.insert(ContextKind::SuggestedSubcommand, ContextValue::Strings(tips));
+        }
+    }
+    error
+}
+
+/// `run`, `list`, `broadcast-3c`, or flags without a command.
+fn unknown_command(program: &Command, typed: &Typed) -> Option<String> {
+    let (&word, rest) = typed.arguments.split_first()?;
+    let is_workbench = program.find_subcommand("challenges").is_some();
+    let instead = match word {
+        "simulate" | "lab" if is_workbench => return Some(needs_rust(word, typed)),
+        "run" | "simulate" => typed.command_line(&["test"], rest),
+        "list" | "ls" | "challenge" | "workloads" | "stages" if is_workbench => {
+            typed.command_line(&["challenges"], rest)
+        }
+        _ if word.starts_with('-') => {
+            typed.value(&["--challenge", "--bin", "--scenario", "-w", "--workload"])?;
+            let test = typed.command_line(&["test"], typed.arguments);
+            return Some(format!("the command is missing. Run:\n  {test}"));
+        }
+        _ => {
+            let needs_program = is_workbench && !typed.has("--bin");
+            let program: &[&str] = if needs_program { &["--bin", "PROGRAM"] } else { &[] };
+            let rest = [program, rest].concat();
+            let test = |name| typed.command_line(&["test", "--challenge", name], &rest);
+            let catalogue = Catalogue::open().ok()?;
+            catalogue.similar(word).into_iter().map(test).reduce(|all, one| all + "\n  " + &one)?
+        }
+    };
+    Some(format!("there is no command `{word}`. You may want:\n  {instead}"))
+}
+
+/// `simulate` and `lab`, which are make goals.
+fn needs_rust(goal: &str, typed: &Typed) -> String {
+    let command = if goal == "lab" { "watch" } else { "test" };
+    let processes = typed.command_line(&[command, "--challenge", "NAME", "--bin", "PROGRAM"], &[]);
+    format!(
+        "`{goal}` runs a Rust stage in virtual time. In a clone of the repository:\n  \
+         make {goal} MODULE=my-stage\n\
+         For a node in any language, in real time:\n  {processes}"
+    )
+}
+
+/// `test --seeds` and `sweep --test-count`.
+fn number_of_runs(command: &Command, typed: &Typed) -> Option<String> {
+    let name = command.get_name();
+    if typed.has("--seeds") && !typed.accepts("seeds") {
+        let sweep = typed.command_line(&["sweep"], typed.arguments);
+        let mut advice = format!("`{name}` has no --seeds. To try many seeds, run:\n  {sweep}");
+        if typed.accepts("test-count") {
+            let count = typed.value(&["--seeds"]).unwrap_or("N");
+            advice += &format!("\nFor full runs, one at a time, write `--test-count {count}`.");
+        }
+        return Some(advice);
+    }
+    let count = typed.value(&["--test-count"]).filter(|_| typed.accepts("seeds"))?;
+    Some(format!("`{name}` has no --test-count: write `--seeds {count}`"))
+}
+
+/// `-w broadcast-3c`
+fn challenge_as_workload(typed: &Typed) -> Option<String> {
+    let value = typed.value(WORKLOAD).filter(|value| !is_workload(value))?;
+    let flags = challenge_flags(&Catalogue::open().ok()?.similar(value))?;
+    let workloads = WorkloadKind::value_variants().iter().map(|kind| kind.name());
+    let workloads = wrap("", "", &format!("The workloads are {}.", joined(workloads, "and")));
+    Some(format!("`{value}` is not a workload. For a challenge, write:{flags}\n{workloads}"))
+}
+
+/// `--challenge broadcast`
+fn workload_as_challenge(typed: &Typed) -> Option<String> {
+    let value = typed.value(&["--challenge"]).filter(|value| is_workload(value))?;
+    let challenges = Catalogue::open().ok()?.challenges().ok()?;
+    if challenges.iter().any(|challenge| challenge.name.eq_ignore_ascii_case(value)) {
+        return None;
+    }
+    let workload = value.trim().to_lowercase();
+    let with_workload = challenges.iter().filter(|challenge| challenge.workload() == workload);
+    let names: Vec<&str> = with_workload.map(|challenge| challenge.name.as_str()).collect();
+    Some(match challenge_flags(&names) {
+        Some(flags) => format!("`{value}` is a workload. For a challenge with it, write:{flags}"),
+        None => format!("`{value}` is a workload without a challenge: write `-w {workload}`"),
+    })
+}
+
+/// Nothing says what to run, as in `test broadcast-3c --bin ./node`.
+fn missing_challenge(typed: &Typed) -> Option<String> {
+    let flags = ["--challenge", "--workload", "--scenario"];
+    let words = typed.own_arguments();
+    if flags.iter().any(|flag| typed.has(flag)) || words.iter().any(|word| word.starts_with("-w")) {
+        return None;
+    }
+    let catalogue = Catalogue::open().ok()?;
+    match words.first().filter(|word| catalogue.names().contains(word)) {
+        Some(name) => Some(format!("`{name}` needs a flag: write `--challenge {name}`")),
+        None => Some(
+            "name what to run: --challenge <NAME>, --workload <NAME> or --scenario <FILE>.\n\
+             `workbench challenges` lists the challenges."
+                .to_owned(),
+        ),
+    }
+}
+
+fn is_workload(name: &str) -> bool {
+    WorkloadKind::from_str(name.trim(), true).is_ok()
+}
+
+/// The flag for each of these challenges, each on a new line. None if there are no challenges.
+fn challenge_flags(names: &[&str]) -> Option<String> {
+    names.iter().map(|name| format!("\n  --challenge {name}")).reduce(|all, one| all + &one)
+}
