@@ -66,7 +66,7 @@ pub(super) fn expand(typed: &Typed, mut words: Vec<OsString>) -> Result<Vec<OsSt
 /// Whether seeds vary the challenge. As with make, they do by default in a search for a failing run.
 fn draws(command: &Command, typed: &Typed) -> bool {
     let searches = match command.get_name() {
-        "sweep" => true,
+        "sweep" | "outcomes" => true,
         "shrink" => !typed.has("--seed"),
         _ => false,
     };
