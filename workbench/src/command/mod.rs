@@ -13,6 +13,7 @@ pub mod exit;
 mod lab;
 mod maelstrom;
 pub mod new;
+mod node_program;
 mod outcomes;
 mod own_stdout;
 pub mod process_shrink;

@@ -10,6 +10,7 @@ use world::error::Error;
 
 use super::own_stdout::OwnStdout;
 use crate::options::Options;
+use crate::simulation::Nodes;
 use crate::simulation::sweep::{Next, Sweep};
 
 /// Simulates many runs, on all cores, and prints how each one ended
@@ -27,19 +28,29 @@ pub(super) struct OutcomesArguments {
 impl OutcomesArguments {
     /// Judges every seed. Prints each outcome, a line of JSON each, in the order of the seeds.
     pub fn run(&self, program: &Program) -> Result<u8, Error> {
-        let stdout = OwnStdout::take()?;
-        let seeds = self.options.seeds(self.seeds);
-        let mut sweep = Sweep::start(program, &self.options, seeds.clone())?.in_order(seeds.start);
-        loop {
-            match sweep.next(Duration::MAX) {
-                Next::Outcome(outcome) => {
-                    let line = serde_json::to_string(&outcome).map_err(io::Error::from);
-                    let failed = |source| Error::System { doing: "write to stdout".into(), source };
-                    line.and_then(|line| writeln!(stdout.file(), "{line}")).map_err(failed)?;
-                }
-                Next::NotYet => {}
-                Next::End => return Ok(0),
+        print_outcomes(&Nodes::Simulated(program.clone()), &self.options, self.seeds)
+    }
+}
+
+/// Judges `count` seeds, and prints each outcome as a line of JSON, in the order of the seeds.
+///
+/// A signal ends this program at once. The reapers of real processes then clean up.
+pub(super) fn print_outcomes(nodes: &Nodes, options: &Options, count: u64) -> Result<u8, Error> {
+    let stdout = OwnStdout::take()?;
+    if let Some(pool) = nodes.pool() {
+        pool.check_start(options, || false)?;
+    }
+    let seeds = options.seeds(count);
+    let mut sweep = Sweep::of_nodes(nodes, options, seeds.clone())?.in_order(seeds.start);
+    loop {
+        match sweep.next(Duration::MAX) {
+            Next::Outcome(outcome) => {
+                let line = serde_json::to_string(&outcome).map_err(io::Error::from);
+                let failed = |source| Error::System { doing: "write to stdout".into(), source };
+                line.and_then(|line| writeln!(stdout.file(), "{line}")).map_err(failed)?;
             }
+            Next::NotYet => {}
+            Next::End => return Ok(0),
         }
     }
 }

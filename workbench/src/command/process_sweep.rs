@@ -1,28 +1,60 @@
-//! `workbench sweep`: runs a program with many seeds.
+//! `workbench sweep` and the hidden `workbench outcomes`: many seeds of a program, as real processes.
 
 use clap::Args;
 use world::error::Error;
+use world::numbers::whole;
 
-/// Runs a program with many seeds
+use super::node_program::{DrawByDefault, NodeProgram, check_for_processes};
+use super::outcomes::print_outcomes;
+use super::sweep::sweep;
+use crate::options::Options;
+use crate::simulation::{Nodes, ProcessPool};
+
+/// Runs a program with many seeds at once, and prints a summary
 #[derive(Args)]
-#[non_exhaustive]
-pub struct ProcessSweepArguments {}
+#[command(args_override_self = true, allow_negative_numbers = true)]
+pub struct ProcessSweepArguments {
+    #[command(flatten)]
+    program: NodeProgram,
+
+    /// The number of seeds, starting at --seed or at 1
+    #[arg(long, value_name = "NUMBER", default_value_t = 100, value_parser = whole(1..=u64::MAX))]
+    seeds: u64,
+
+    #[command(flatten)]
+    draw: DrawByDefault,
+
+    #[command(flatten)]
+    options: Options,
+}
 
 impl ProcessSweepArguments {
-    /// Returns the exit status.
+    /// Judges every seed, and prints the summary. Returns the exit status of the worst run.
     pub fn run(self) -> Result<u8, Error> {
-        Err(Error::Asked("this command is not available yet".into()))
+        let (nodes, options) = self.prepare()?;
+        sweep(&nodes, &options, self.seeds)
+    }
+
+    fn prepare(&self) -> Result<(Nodes, Options), Error> {
+        let options = self.draw.apply(self.options.clone());
+        check_for_processes(&options)?;
+        options.check_sweep()?;
+        Ok((Nodes::Processes(ProcessPool::new(self.program.command())), options))
     }
 }
 
-/// Prints the outcome of each seed
+/// Runs a program with many seeds at once, and prints how each run ended
 #[derive(Args)]
-#[non_exhaustive]
-pub struct ProcessOutcomesArguments {}
+#[command(args_override_self = true, allow_negative_numbers = true)]
+pub struct ProcessOutcomesArguments {
+    #[command(flatten)]
+    sweep: ProcessSweepArguments,
+}
 
 impl ProcessOutcomesArguments {
-    /// Returns the exit status.
+    /// Judges every seed, and prints each outcome as a line of JSON.
     pub fn run(self) -> Result<u8, Error> {
-        Err(Error::Asked("this command is not available yet".into()))
+        let (nodes, options) = self.sweep.prepare()?;
+        print_outcomes(&nodes, &options, self.sweep.seeds)
     }
 }

@@ -1,12 +1,10 @@
 //! `workbench test`: runs a program as the nodes of a cluster, once or several times.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use clap::Args;
 use runner::cluster::Cluster;
 use runner::cluster::processes::{Folders, Processes};
-use runner::cluster::program::NodeCommand;
 use runner::cluster::watchdog::Watchdog;
 use runner::console::Console;
 use runner::run::ctrl_c::CtrlC;
@@ -14,6 +12,7 @@ use world::error::Error;
 use world::numbers::whole;
 
 use super::exit::print;
+use super::node_program::{NodeProgram, check_for_processes};
 use super::prune::print_hint;
 use super::run_and_judge::run_and_judge;
 use super::runtime::block_on;
@@ -25,10 +24,8 @@ use crate::store::Store;
 #[derive(Args)]
 #[command(args_override_self = true, allow_negative_numbers = true)]
 pub struct TestArguments {
-    /// The program to run as each node. It runs in the system's temporary folder, as under Maelstrom, or in its own
-    /// folder if nodes are killed or paused, so use absolute paths in its arguments
-    #[arg(long, value_name = "PROGRAM")]
-    bin: PathBuf,
+    #[command(flatten)]
+    program: NodeProgram,
 
     /// The number of runs, each with its own seed; the worst run sets the exit status
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = whole(1..=u64::MAX))]
@@ -36,29 +33,19 @@ pub struct TestArguments {
 
     #[command(flatten)]
     options: Options,
-
-    /// The program's arguments. Put them directly after the program, or at the end after --
-    arguments: Vec<String>,
 }
 
 impl TestArguments {
     /// Runs the cluster as often as asked for. Gives the exit status of the worst run.
     pub fn run(self) -> Result<u8, Error> {
-        if self.options.has_clock_faults() {
-            return Err(Error::Asked(
-                "clock faults need a simulation, because real processes read this machine's clock: use `make simulate` \
-                 or `make sweep`"
-                    .into(),
-            ));
-        }
-        self.options.check()?;
+        check_for_processes(&self.options)?;
         block_on(self.run_all())
     }
 
     async fn run_all(self) -> Result<u8, Error> {
-        let TestArguments { test_count, bin, mut options, arguments } = self;
+        let TestArguments { test_count, program, mut options } = self;
         let mut ctrl_c = CtrlC::of_process()?;
-        let node = NodeCommand { file: bin, arguments };
+        let node = program.command();
         let first = options.seed_or_random();
         let mut series = RunSeries::default();
         for seed in (0..test_count).map_while(|number| first.checked_add(number)) {

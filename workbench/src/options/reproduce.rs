@@ -6,14 +6,16 @@ use std::path::Path;
 use workbench_make::{Goal, Invocation, Variable};
 use world::text::quoted;
 
-use super::Options;
+use super::{Drawing, Options};
 
 impl Options {
-    /// The command that finds the smallest run that fails as the simulated run with that seed does.
+    /// The command that finds the smallest run that fails as the run with that seed does.
     pub fn shrink_command(&self, seed: u64) -> String {
         let command = self.command_for("shrink", seed);
         match Invocation::read(&command) {
-            Some(make) if make.goal() == Goal::Simulate => make.with_goal(Goal::Shrink).to_string(),
+            Some(make) if make.goal() == Goal::Simulate || make.get(Variable::Bin).is_some() => {
+                make.with_goal(Goal::Shrink).to_string()
+            }
             _ => command,
         }
     }
@@ -25,7 +27,7 @@ impl Options {
             return None;
         }
         let shrink = Invocation::read(self.reproduced_by.as_ref()?)
-            .filter(|make| make.goal() == Goal::Shrink)?;
+            .filter(|make| make.goal() == Goal::Shrink && make.get(Variable::Bin).is_none())?;
         let lab = shrink.only(&[Variable::Stage, Variable::Challenge]).with_goal(Goal::Lab);
         Some(lab.with(Variable::Scenario, self.store.join("latest/scenario.toml").to_str()?))
     }
@@ -41,10 +43,20 @@ impl Options {
             (Some(command), _) => command.clone(),
             (None, Some(command)) => format!("{command} SEED={seed}"),
             (None, None) => {
-                let words = std::env::args_os();
-                with_seed(words.map(|word| word.to_string_lossy().into_owned()), subcommand, seed)
+                let words = std::env::args_os().map(|word| word.to_string_lossy().into_owned());
+                with_seed(self.with_explicit_draw(words.collect()).into_iter(), subcommand, seed)
             }
         }
+    }
+
+    /// A sweep of real processes implies `--draw`, and a command for one seed doesn't, so it must say what was meant.
+    fn with_explicit_draw(&self, mut words: Vec<String>) -> Vec<String> {
+        let of_node = words.split_off(words.iter().take_while(|word| *word != "--").count());
+        words.retain(|word| word != "--no-draw");
+        if self.drawing != Drawing::Off && !words.iter().any(|word| word == "--draw") {
+            words.push("--draw".into());
+        }
+        [words, of_node].concat()
     }
 
     /// A command that draws the report of a run again.
@@ -66,7 +78,7 @@ impl Options {
     }
 
     /// Whether this run was started with the tutorial's Makefile. Elsewhere, there may be none.
-    pub(super) fn is_of_make(&self) -> bool {
+    pub(crate) fn is_of_make(&self) -> bool {
         self.reproduce_with.as_deref().and_then(Invocation::read).is_some()
     }
 }

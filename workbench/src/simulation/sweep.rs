@@ -1,4 +1,4 @@
-//! Sweeps: the same run from many seeds, on all cores.
+//! Sweeps: the same run from many seeds, as many at once as the machine can carry.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -18,33 +18,49 @@ use world::record::outages::{Outage, OutageKind, outages};
 use world::record::partitions::PartitionSpan;
 use world::record::recording::Recording;
 use world::time::Time;
+use world::workload::Results;
 use world::workload::set::{Outcome, ValuesResults};
 
 use crate::options::Options;
 use crate::output::seed_outcome::{PartitionOutcome, SeedOutcome};
 use crate::run::check;
+use crate::simulation::nodes::Nodes;
+use crate::simulation::process_pool::{ProcessPool, ProcessRun};
 use crate::simulation::shrink::FailureKind;
 
 impl SeedOutcome {
-    fn of(seed: u64, options: &Options, run: SimulatedRun) -> SeedOutcome {
+    fn of_simulation(seed: u64, options: &Options, run: SimulatedRun) -> SeedOutcome {
         let SimulatedRun { recording, outcome, slept } = run;
         if let Err(error) = outcome {
             return SeedOutcome::without_verdict(seed, &error);
         }
-        let results = check(&recording, options);
+        SeedOutcome { slept, ..SeedOutcome::of(seed, &recording, &check(&recording, options)) }
+    }
+
+    fn of_processes(seed: u64, run: &ProcessRun) -> SeedOutcome {
+        match &run.outcome {
+            Ok(results) => SeedOutcome::of(seed, &run.recording, results),
+            Err(error) => SeedOutcome {
+                verdict: run.is_spoiled.then_some(Verdict::Unknown),
+                ..SeedOutcome::without_verdict(seed, error)
+            },
+        }
+    }
+
+    fn of(seed: u64, recording: &Recording, results: &Results) -> SeedOutcome {
         let missed = results.targets.iter().filter(|target| target.verdict() != Verdict::Valid);
         let values = results.workload.values();
         let latencies = values.and_then(|values| values.set_full.stable_latencies);
         let outages = outages(&recording.history);
         let count = |kind| outages.iter().filter(|outage| outage.kind == kind).count();
-        let converged = values.and_then(|values| converged(&recording, &outages, values));
+        let converged = values.and_then(|values| converged(recording, &outages, values));
         let (messages, logs) = (&results.net.traffic, results.workload.logs());
         SeedOutcome {
             seed,
             verdict: Some(results.verdict),
             error: None,
             is_endless: false,
-            failure: FailureKind::of(&results).map(|failure| failure.to_string()),
+            failure: FailureKind::of(results).map(|failure| failure.to_string()),
             missed: missed.map(Target::in_words).collect(),
             findings: results.findings().into_iter().map(|finding| finding.0.to_owned()).collect(),
             operations: results.net.operations,
@@ -61,11 +77,11 @@ impl SeedOutcome {
             partitions: recording
                 .partitions
                 .iter()
-                .map(|cut| PartitionOutcome::of(cut, &recording))
+                .map(|cut| PartitionOutcome::of(cut, recording))
                 .collect(),
             kills: count(OutageKind::Killed),
             pauses: count(OutageKind::Paused),
-            slept,
+            slept: Duration::ZERO,
         }
     }
 
@@ -124,15 +140,44 @@ pub fn judge_seed(program: &Program, options: &Options, seed: u64) -> SeedOutcom
     let options = options.for_seed(seed);
     let judged = options.plan(seed).and_then(|plan| {
         let settings = options.run_settings();
-        let judge = move |run| SeedOutcome::of(seed, &options, run);
+        let judge = move |run| SeedOutcome::of_simulation(seed, &options, run);
         simulate(program.clone(), settings, plan, seed, Journal::counting(), None, judge)
     });
     judged.unwrap_or_else(|error| SeedOutcome::without_verdict(seed, &error))
 }
 
-/// A sweep in the background. Once dropped, it starts no more runs.
+/// The failing run of real processes with the lowest seed so far. It is kept, because the seed may not fail again.
+#[derive(Clone, Default)]
+pub(crate) struct FirstFailure(Arc<Mutex<Option<ProcessRun>>>);
+
+impl FirstFailure {
+    /// Keeps the run if it failed, and is a better example: one with a verdict, or else one with a lower seed.
+    fn offer(&self, run: ProcessRun) {
+        let rank = |run: &ProcessRun| (run.outcome.is_err(), run.seed);
+        let mut kept = self.0.lock();
+        if run.has_failed() && kept.as_ref().is_none_or(|kept| rank(&run) < rank(kept)) {
+            *kept = Some(run);
+        }
+    }
+
+    /// Takes the run, if any has failed.
+    pub fn take(&self) -> Option<ProcessRun> {
+        self.0.lock().take()
+    }
+}
+
+/// A sweep in the background. Once dropped, it starts no more runs, and its real processes have ended.
 pub struct Sweep {
     outcomes: Receiver<SeedOutcome>,
+    /// The runs of this sweep, if its nodes are real processes.
+    pool: Option<ProcessPool>,
+    first_failure: FirstFailure,
+}
+
+impl Drop for Sweep {
+    fn drop(&mut self) {
+        self.pool.iter().for_each(ProcessPool::cancel_and_wait);
+    }
 }
 
 impl Sweep {
@@ -140,20 +185,45 @@ impl Sweep {
     ///
     /// Fails if there are no seeds, or a thread cannot be started.
     pub fn start(program: &Program, options: &Options, seeds: Range<u64>) -> Result<Sweep, Error> {
+        Sweep::of_nodes(&Nodes::Simulated(program.clone()), options, seeds)
+    }
+
+    /// Like [`Sweep::start`], for either kind of nodes.
+    pub(crate) fn of_nodes(
+        nodes: &Nodes,
+        options: &Options,
+        seeds: Range<u64>,
+    ) -> Result<Sweep, Error> {
         if seeds.is_empty() {
             let none =
                 format!("there are no seeds from {} onwards: use a smaller --seed", seeds.start);
             return Err(Error::Asked(none));
         }
+        let (nodes, (sender, outcomes)) = (nodes.scope(), channel());
+        let first_failure = FirstFailure::default();
+        let sweep = Sweep { outcomes, pool: nodes.pool().cloned(), first_failure };
+        let threads = seeds.clone().take(nodes.parallelism()).count();
         let seeds = Arc::new(Mutex::new(seeds));
-        let (sender, outcomes) = channel();
-        for _ in 0..thread::available_parallelism().map_or(1, usize::from) {
-            let (program, options) = (program.clone(), options.clone());
+        for _ in 0..threads {
+            let (nodes, options) = (nodes.clone(), options.clone());
             let (seeds, sender) = (seeds.clone(), sender.clone());
+            let first_failure = sweep.first_failure.clone();
             let thread = thread::Builder::new().name("sweep".into()).spawn(move || {
                 loop {
                     let Some(seed) = seeds.lock().next() else { return };
-                    if sender.send(judge_seed(&program, &options, seed)).is_err() {
+                    let outcome = match &nodes {
+                        Nodes::Simulated(program) => judge_seed(program, &options, seed),
+                        Nodes::Processes(pool) => match pool.run_seed(&options, seed) {
+                            Ok(run) => {
+                                let outcome = SeedOutcome::of_processes(seed, &run);
+                                first_failure.offer(run);
+                                outcome
+                            }
+                            Err(Error::Interrupted) => return,
+                            Err(error) => SeedOutcome::without_verdict(seed, &error),
+                        },
+                    };
+                    if sender.send(outcome).is_err() {
                         return;
                     }
                 }
@@ -161,7 +231,12 @@ impl Sweep {
             let failed = |source| Error::System { doing: "start a sweep".into(), source };
             thread.map_err(failed)?;
         }
-        Ok(Sweep { outcomes })
+        Ok(sweep)
+    }
+
+    /// Where the sweep keeps a failing run of real processes. It outlives the sweep.
+    pub(crate) fn first_failure(&self) -> FirstFailure {
+        self.first_failure.clone()
     }
 
     /// Waits for the next outcome, in no order of seeds, for at most `limit`.
@@ -201,6 +276,11 @@ impl OrderedSweep {
                 other => return other,
             }
         }
+    }
+
+    /// The outcomes that are waiting for those of lower seeds.
+    pub(crate) fn waiting(&self) -> impl Iterator<Item = &SeedOutcome> {
+        self.waiting.values()
     }
 
     /// Ends the sweep, and gives the outcomes that were still waiting for others.

@@ -9,6 +9,7 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 use std::{fs, thread};
 
+use common::Mutex;
 use rustix::process::{Pid, Signal, kill_process, kill_process_group, test_kill_process_group};
 
 use super::proc_stat::Stat;
@@ -31,11 +32,22 @@ pub fn limits_of_run(mark: &str) -> RangeInclusive<u64> {
     number & !NODES..=number | NODES
 }
 
+/// Held while a process is started. A limit belongs to the whole workbench, so a process that another run started at the
+/// same moment would inherit the wrong mark, and be killed with the wrong nodes.
+static STARTING: Mutex<()> = Mutex::new(());
+
+/// Calls `start`. The processes that it starts have no node's limit.
+pub fn without_limit<T>(start: impl FnOnce() -> T) -> T {
+    let _alone = STARTING.lock();
+    start()
+}
+
 /// Calls `start`. The processes that it starts have that limit, if the system allows.
 #[cfg(target_os = "linux")]
 pub fn with_limit<T>(limit: u64, start: impl FnOnce() -> T) -> T {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
+    let _alone = STARTING.lock();
     let own = getrlimit(Resource::Locks);
     let _ = setrlimit(Resource::Locks, Rlimit { current: Some(limit), ..own });
     let started = start();
@@ -45,7 +57,7 @@ pub fn with_limit<T>(limit: u64, start: impl FnOnce() -> T) -> T {
 
 #[cfg(not(target_os = "linux"))]
 pub fn with_limit<T>(_limit: u64, start: impl FnOnce() -> T) -> T {
-    start()
+    without_limit(start)
 }
 
 impl Marks {

@@ -23,6 +23,7 @@ mod starvation;
 pub mod stdout;
 mod symbols;
 pub mod tasks;
+pub mod usage;
 pub mod watchdog;
 
 use std::sync::Arc;

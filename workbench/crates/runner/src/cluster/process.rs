@@ -43,7 +43,7 @@ pub struct NodeProcess {
     /// The task that reads its stdout.
     reader: AbortHandle,
     is_killed: Arc<AtomicBool>,
-    starvation: StarvationMeter,
+    pub starvation: StarvationMeter,
 }
 
 impl NodeProcess {

@@ -25,6 +25,7 @@ use super::program::NodeCommand;
 use super::reaper::{self, Reaper};
 use super::recent_lines::Pending;
 use super::starvation::StarvationMeter;
+use super::usage::Usage;
 use super::{Backlogged, NodeEvent, RESTARTED, open_files};
 use crate::console::Console;
 
@@ -70,14 +71,45 @@ impl Processes {
         folders: Folders,
         console: Option<Arc<Console>>,
     ) -> Result<Processes, Error> {
+        Processes::start_with(start_reaper()?, program, names, folders, console)
+    }
+
+    /// Like [`Processes::start`], but logs and disks are in a temporary folder, which is removed when the nodes end.
+    ///
+    /// Also returns each node's log, opened for reading, so that it can still be read then.
+    pub fn start_in_temporary_folder(
+        program: &NodeCommand,
+        names: &NodeNames,
+        run_in_own: bool,
+    ) -> Result<(Processes, Vec<File>), Error> {
+        let reaper = start_reaper()?;
+        let logs = reaper.create_temporary_folder()?;
+        let folders = Folders { disks: logs.join("disks"), logs, run_in_own };
+        let processes = Processes::start_with(reaper, program, names, folders, None)?;
+        let open = |node| {
+            let path = processes.log(node);
+            File::open(&path).map_err(Error::path("read", &path))
+        };
+        let logs = (0..names.count()).map(open).collect::<Result<_, _>>()?;
+        Ok((processes, logs))
+    }
+
+    /// The most files that the workbench has open for a run with that many nodes.
+    pub fn max_open_files(nodes: usize) -> u64 {
+        // Each node has three pipes, a log and a process handle, and needs more while it starts.
+        8 * nodes as u64 + 16
+    }
+
+    fn start_with(
+        reaper: Reaper,
+        program: &NodeCommand,
+        names: &NodeNames,
+        folders: Folders,
+        console: Option<Arc<Console>>,
+    ) -> Result<Processes, Error> {
         let disks =
             std::path::absolute(&folders.disks).map_err(Error::path("find", &folders.disks))?;
-        let reaper = Reaper::start().map_err(|source| Error::System {
-            doing: "start the process that kills nodes if the workbench is killed".into(),
-            source,
-        })?;
-        // Each node has three pipes, a log and a process handle, and needs more while it starts.
-        open_files::raise_limit(8 * names.count() as u64 + 64);
+        open_files::raise_limit(Processes::max_open_files(names.count()) + 48);
         let mut own_starvation = StarvationMeter::default();
         // Waits before this run don't count.
         own_starvation.of_this_thread();
@@ -134,8 +166,7 @@ impl Processes {
     }
 
     fn open_log(&self, node: usize) -> Result<StderrLog, Error> {
-        let name = &self.names[node];
-        let path = self.folders.logs.join(format!("{name}.log"));
+        let (name, path) = (&self.names[node], self.log(node));
         let file = File::options().create(true).append(true).open(&path);
         let mut file = file.map_err(Error::path("create", &path))?;
         if self.restarts[node] > 0 {
@@ -148,6 +179,10 @@ impl Processes {
             console: self.console.clone(),
             claims: self.claims.clone(),
         })
+    }
+
+    fn log(&self, node: usize) -> PathBuf {
+        self.folders.logs.join(format!("{}.log", &self.names[node]))
     }
 
     fn disk(&self, node: usize) -> PathBuf {
@@ -210,6 +245,19 @@ impl Processes {
         let nodes = self.nodes.iter_mut().map(NodeProcess::starved).enumerate();
         let running = nodes.filter_map(|(node, starved)| should_run(node).then_some(starved));
         running.fold(self.own_starvation.of_this_thread(), Duration::max)
+    }
+
+    /// What the run used in the `window` that the latest call of [`Processes::starved`] ended, which returned `starved`.
+    /// Returns `None` on a system that doesn't report it.
+    pub(crate) fn usage(&self, window: Duration, starved: Duration) -> Option<Usage> {
+        let nodes = self.nodes.iter().map(|node| &node.starvation);
+        let ran = self.own_starvation.ran + nodes.clone().map(|node| node.ran).sum::<Duration>();
+        (self.own_starvation.threads() > 0).then(|| Usage {
+            processors: ran.div_duration_f64(window),
+            memory: nodes.clone().map(|node| node.memory).sum(),
+            threads: nodes.map(|node| node.threads() as u64).sum(),
+            starved: starved.min(window).div_duration_f64(window),
+        })
     }
 
     /// The longest time that a node's output has waited for the event loop.
@@ -275,6 +323,13 @@ impl Processes {
             let _ = fs::remove_dir(&self.folders.disks);
         }
     }
+}
+
+fn start_reaper() -> Result<Reaper, Error> {
+    Reaper::start().map_err(|source| Error::System {
+        doing: "start the process that kills nodes if the workbench is killed".into(),
+        source,
+    })
 }
 
 impl Drop for Processes {

@@ -1,15 +1,18 @@
 //! The reaper: a process that kills the nodes and their children when the run is over, or when the
-//! workbench itself was killed.
+//! workbench itself was killed. It then removes the run's temporary folder.
 
 use std::collections::BTreeSet;
+use std::fs::{self, DirBuilder};
 use std::io::{self, BufRead, Write};
+use std::os::unix::fs::DirBuilderExt;
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{Child, ChildStdin, Command, Stdio};
 
 use rustix::process::Pid;
+use world::error::Error;
 
-use super::marks::{Marks, limits_of_run};
+use super::marks::{Marks, limits_of_run, without_limit};
 
 /// The argument that makes this program a reaper. The mark of its nodes follows.
 pub const ARGUMENT: &str = "reap";
@@ -31,11 +34,9 @@ impl Reaper {
     #[expect(clippy::disallowed_methods, reason = "a mark must be unique")]
     pub fn start() -> io::Result<Reaper> {
         let mark = format!("{}-{:016x}", std::process::id(), rand::random::<u64>());
-        let mut process = Command::new(this_program()?)
-            .args([ARGUMENT, &mark])
-            .stdin(Stdio::piped())
-            .process_group(0)
-            .spawn()?;
+        let mut command = Command::new(this_program()?);
+        command.args([ARGUMENT, &mark]).stdin(Stdio::piped()).process_group(0);
+        let mut process = without_limit(|| command.spawn())?;
         let groups = process.stdin.take().ok_or(io::ErrorKind::BrokenPipe)?;
         Ok(Reaper { process, groups, mark })
     }
@@ -43,6 +44,13 @@ impl Reaper {
     /// The mark of the nodes: the value of their [`VARIABLE`].
     pub fn mark(&self) -> &str {
         &self.mark
+    }
+
+    /// Creates a folder that the reaper removes after it has killed the nodes.
+    pub(super) fn create_temporary_folder(&self) -> Result<PathBuf, Error> {
+        let folder = temporary_folder(&self.mark);
+        DirBuilder::new().mode(0o700).create(&folder).map_err(Error::path("create", &folder))?;
+        Ok(folder)
     }
 
     /// Adds a node's process group.
@@ -62,6 +70,10 @@ impl Reaper {
         // This fails only if the process was waited for before.
         let _ = self.process.wait();
     }
+}
+
+fn temporary_folder(mark: &str) -> PathBuf {
+    std::env::temp_dir().join(format!("workbench-run-{mark}"))
 }
 
 /// The file of this program. Where the system has a link to what is running, that is it, because a build
@@ -85,4 +97,6 @@ pub fn main(mark: &str) {
     let groups = groups.into_iter().filter_map(Pid::from_raw).collect();
     let (values, limits) = (vec![mark.into()], vec![limits_of_run(mark)]);
     Marks { groups, variable: VARIABLE, values, limits }.kill();
+    // A run that is stored has no such folder.
+    let _ = fs::remove_dir_all(temporary_folder(mark));
 }

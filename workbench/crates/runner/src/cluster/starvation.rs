@@ -1,4 +1,5 @@
-//! Measures how long threads could not run, because they were stopped or waiting for a processor.
+//! Measures how long threads could not run, because they were stopped or waiting for a processor. The same
+//! samples show what the threads have used.
 //!
 //! This needs Linux's `/proc`. On other systems, the result is always zero.
 
@@ -10,12 +11,17 @@ use std::time::Duration;
 use rustix::process::Pid;
 
 use super::proc_stat::Stat;
+use super::usage::resident_memory;
 
 /// Compares each sample of some threads with the previous one.
 #[derive(Debug, Default)]
 pub struct StarvationMeter {
     /// The previous sample, by the thread's folder in `/proc`.
     threads: BTreeMap<PathBuf, Sample>,
+    /// How long the threads ran between the previous two samples, together.
+    pub ran: Duration,
+    /// The resident memory of their processes, in bytes.
+    pub memory: u64,
 }
 
 /// A thread's state, and how long it has run and waited for a processor since it started.
@@ -36,7 +42,9 @@ impl StarvationMeter {
     /// run since the previous sample, or [`Duration::MAX`] if one could not run at all.
     pub fn of_process(&mut self, process: Pid) -> Duration {
         let (mut processes, mut threads) = (vec![process.to_string()], vec![]);
+        self.memory = 0;
         while let Some(process) = processes.pop() {
+            self.memory += resident_memory(&process);
             for thread in
                 fs::read_dir(format!("/proc/{process}/task")).into_iter().flatten().flatten()
             {
@@ -49,16 +57,23 @@ impl StarvationMeter {
         self.of_threads(threads)
     }
 
+    /// How many threads the previous sample found.
+    pub fn threads(&self) -> usize {
+        self.threads.len()
+    }
+
     fn of_threads(&mut self, folders: Vec<PathBuf>) -> Duration {
         let previous = std::mem::take(&mut self.threads);
         self.threads = folders
             .into_iter()
             .filter_map(|folder| Sample::read(&folder).map(|sample| (folder, sample)))
             .collect();
-        let starved = |(folder, sample): (&PathBuf, &Sample)| {
-            sample.starved_since(previous.get(folder).copied().unwrap_or_default())
-        };
-        self.threads.iter().map(starved).max().unwrap_or_default()
+        let pairs = self
+            .threads
+            .iter()
+            .map(|(folder, &sample)| (sample, previous.get(folder).copied().unwrap_or_default()));
+        self.ran = pairs.clone().map(|(now, before)| now.ran.saturating_sub(before.ran)).sum();
+        pairs.map(|(now, before)| now.starved_since(before)).max().unwrap_or_default()
     }
 }
 

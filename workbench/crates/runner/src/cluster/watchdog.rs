@@ -12,6 +12,8 @@ use world::error::Error;
 use world::names::NodeNames;
 use world::network::Envelope;
 
+use super::usage::Usage;
+
 /// Counts the rounds of an event loop, and remembers its last deliveries. Clones share it.
 #[derive(Debug, Clone, Default)]
 pub struct Watchdog {
@@ -25,6 +27,9 @@ pub struct Watchdog {
     turns: Arc<AtomicU64>,
     delivered: Arc<Mutex<VecDeque<Delivery>>>,
     delay: Arc<Mutex<Option<Delay>>>,
+    /// Whether all processes have answered `init`, and the main phase has started.
+    is_set_up: Arc<AtomicBool>,
+    usage: Arc<Mutex<Option<Usage>>>,
     /// Why the workbench could not start a simulated node.
     failed_start: Arc<Mutex<Option<Error>>>,
 }
@@ -135,6 +140,26 @@ impl Watchdog {
 
     pub(crate) fn set_delay(&self, delay: Delay) {
         *self.delay.lock() = Some(delay);
+    }
+
+    /// Whether the main phase of a run with real processes has started.
+    pub fn is_set_up(&self) -> bool {
+        self.is_set_up.load(Ordering::Relaxed)
+    }
+
+    /// Records that the main phase starts, and forgets the delay of the set-up.
+    pub(crate) fn end_set_up(&self) {
+        *self.delay.lock() = None;
+        self.is_set_up.store(true, Ordering::Relaxed);
+    }
+
+    /// Takes the latest measurement of a run with real processes, if there is a new one.
+    pub fn take_usage(&self) -> Option<Usage> {
+        self.usage.lock().take()
+    }
+
+    pub(crate) fn set_usage(&self, usage: Option<Usage>) {
+        *self.usage.lock() = usage;
     }
 
     /// Records why a node is about to end without ever having run.

@@ -87,10 +87,20 @@ impl RunClock {
         self.read_at >= self.window.0 + WINDOW
     }
 
+    /// The wall time from the start of the current window to the latest reading.
+    pub fn window(&self) -> Duration {
+        self.read_at - self.window.0
+    }
+
+    /// Forgets the delay so far, and starts a new window. The clock does not jump.
+    pub fn forget_delay(&mut self) {
+        self.delay = Duration::ZERO;
+        self.window = (self.read_at, self.offset);
+    }
+
     /// Ends a window in which some thread could not run for `starved`.
     pub fn end_window(&mut self, starved: Duration) {
-        let (start, offset) = self.window;
-        let length = self.read_at - start;
+        let (length, offset) = (self.window(), self.window.1);
         let counted = length.saturating_sub(self.offset - offset);
         let fair = (2 * length.saturating_sub(starved)).max(counted / MAX_SLOWDOWN);
         self.discount(counted.saturating_sub(fair));

@@ -44,6 +44,12 @@ impl CtrlC {
         Ok(CtrlC(Some(requests)))
     }
 
+    /// Receives what is sent through the sender, and no signals.
+    pub fn channel() -> (mpsc::Sender<()>, CtrlC) {
+        let (sender, requests) = mpsc::channel(1);
+        (sender, CtrlC(Some(requests)))
+    }
+
     /// Receives nothing, ever.
     pub fn never() -> CtrlC {
         CtrlC(None)

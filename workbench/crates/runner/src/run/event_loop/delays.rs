@@ -18,6 +18,17 @@ impl EventLoop<'_> {
         self.moment = self.clock.as_mut().map_or(now, |clock| clock.read(now));
     }
 
+    /// Starts the measurements again for the main phase. Programs keep all processors busy while they start, and that
+    /// delays no operation.
+    pub(super) fn forget_set_up_delay(&mut self) {
+        if let (Some(clock), Cluster::Processes(processes)) = (&mut self.clock, &mut self.cluster) {
+            processes.starved(|_| false);
+            clock.skip(Instant::now());
+            clock.forget_delay();
+            self.watchdog.end_set_up();
+        }
+    }
+
     /// Discounts the time in which a node or the workbench was starved, and reports a significant delay.
     pub(super) fn measure_delay(&mut self) {
         let (Some(clock), Cluster::Processes(processes)) = (&mut self.clock, &mut self.cluster)
@@ -27,7 +38,11 @@ impl EventLoop<'_> {
         if !clock.is_window_over() {
             return;
         }
-        clock.end_window(processes.starved(|node| self.nodes[node].outage.is_none()));
+        let starved = processes.starved(|node| self.nodes[node].outage.is_none());
+        if self.watchdog.is_set_up() {
+            self.watchdog.set_usage(processes.usage(clock.window(), starved));
+        }
+        clock.end_window(starved);
         let is_backlog = processes.longest_backlog() >= SIGNIFICANT;
         let time = if is_backlog { processes.longest_backlog() } else { clock.delay() };
         if time < SIGNIFICANT {

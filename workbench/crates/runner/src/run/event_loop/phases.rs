@@ -82,6 +82,7 @@ impl EventLoop<'_> {
     /// The main phase begins: time counts from here, and operations and partitions start.
     pub fn begin_main_phase(&mut self) {
         self.workers = Workers::new(self.settings, self.session.as_ref(), &mut self.clients);
+        self.forget_set_up_delay();
         self.read_clock();
         self.origin = self.moment;
         self.journal.begin(self.origin);

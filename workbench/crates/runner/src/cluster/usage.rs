@@ -1,0 +1,100 @@
+//! What a run with real processes takes of the machine, and how much the machine has.
+//!
+//! Both come from Linux's `/proc` and `/sys`. Elsewhere, usage is never measured, and the limits are guesses.
+
+use std::path::{Path, PathBuf};
+use std::{fs, thread};
+
+use rustix::process::{Resource, getrlimit};
+
+use super::open_files;
+
+/// What a run used during one window of its main phase, or later.
+#[derive(Debug, Clone, Copy, Default, PartialEq)]
+#[non_exhaustive]
+pub struct Usage {
+    /// How many processors the nodes and the event loop kept busy, on average.
+    pub processors: f64,
+    /// The resident memory of the nodes, in bytes.
+    pub memory: u64,
+    /// How many threads the nodes have.
+    pub threads: u64,
+    /// The fraction of the window in which the most starved thread could not run.
+    pub starved: f64,
+}
+
+/// What this process and its children can still take.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Limits {
+    /// Processors, after the quota of a container.
+    pub processors: u64,
+    /// Available memory, in bytes.
+    pub memory: u64,
+    /// Processes and threads.
+    pub threads: u64,
+    /// Open files of this process.
+    pub files: u64,
+}
+
+impl Limits {
+    /// Reads the limits, after raising the limit on open files as far as possible.
+    pub fn of_machine() -> Limits {
+        const GUESSED_MEMORY: u64 = 4 << 30;
+        open_files::maximise_limit();
+        let limit = |resource| getrlimit(resource).current.unwrap_or(u64::MAX);
+        let memory = available_memory().unwrap_or(GUESSED_MEMORY);
+        // This limit is for one user, so the threads of other users make the estimate too low.
+        let threads = limit(Resource::Nproc).saturating_sub(existing_threads().unwrap_or(0));
+        let memory_v1 = left_in_cgroups("memory", "memory.limit_in_bytes", "memory.usage_in_bytes");
+        Limits {
+            processors: thread::available_parallelism().map_or(1, |count| count.get() as u64),
+            memory: memory.min(memory_v1).min(left_in_cgroups("", "memory.max", "memory.current")),
+            threads: threads
+                .min(left_in_cgroups("pids", "pids.max", "pids.current"))
+                .min(left_in_cgroups("", "pids.max", "pids.current")),
+            files: limit(Resource::Nofile),
+        }
+    }
+}
+
+/// The resident memory of a process, in bytes.
+pub(super) fn resident_memory(process: &str) -> u64 {
+    number_after("VmRSS:", Path::new(&format!("/proc/{process}/status"))).unwrap_or(0) * 1024
+}
+
+fn available_memory() -> Option<u64> {
+    Some(number_after("MemAvailable:", Path::new("/proc/meminfo"))? * 1024)
+}
+
+/// The fourth field of `loadavg` is `running/existing`.
+fn existing_threads() -> Option<u64> {
+    let load = fs::read_to_string("/proc/loadavg").ok()?;
+    load.split_once('/')?.1.split(' ').next()?.parse().ok()
+}
+
+/// The least that is left of a `limit` in this process's cgroup and its ancestors. Version 2 of cgroups has one
+/// hierarchy for all controllers, whose name is empty.
+fn left_in_cgroups(controller: &str, limit: &str, used: &str) -> u64 {
+    let is_memory = limit.starts_with("memory");
+    let left = |group: &Path| {
+        let [limit, used] = [limit, used].map(|file| number_after("", &group.join(file)));
+        // Cached files count as used memory, but are given up on demand.
+        let cache = is_memory.then(|| number_after("inactive_file", &group.join("memory.stat")));
+        Some(limit?.saturating_sub(used?.saturating_sub(cache.flatten().unwrap_or(0))))
+    };
+    let own = own_cgroup(controller).unwrap_or_default();
+    own.ancestors().filter_map(left).min().unwrap_or(u64::MAX)
+}
+
+fn own_cgroup(controller: &str) -> Option<PathBuf> {
+    let groups = fs::read_to_string("/proc/self/cgroup").ok()?;
+    let (_, path) = groups.lines().find_map(|line| line.split_once(&format!(":{controller}:/")))?;
+    Some(Path::new("/sys/fs/cgroup").join(controller).join(path))
+}
+
+/// The number on the first line of a file that starts with `key`.
+fn number_after(key: &str, file: &Path) -> Option<u64> {
+    let text = fs::read_to_string(file).ok()?;
+    text.lines().find_map(|line| line.strip_prefix(key))?.split_whitespace().next()?.parse().ok()
+}

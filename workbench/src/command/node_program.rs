@@ -1,0 +1,60 @@
+//! The flags of every command that runs a program as real processes.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use runner::cluster::program::NodeCommand;
+use world::error::Error;
+
+use crate::options::{Drawing, Options};
+
+// `--bin`, and the program's arguments. (A doc comment would become the commands' description.)
+#[derive(Debug, Clone, Args)]
+pub(super) struct NodeProgram {
+    /// The program to run as each node. It runs in the system's temporary folder, as under Maelstrom, or in its own
+    /// folder if nodes are killed or paused, so use absolute paths in its arguments
+    #[arg(long, value_name = "PROGRAM")]
+    pub bin: PathBuf,
+
+    /// The program's arguments. Put them directly after the program, or at the end after --
+    pub arguments: Vec<String>,
+}
+
+impl NodeProgram {
+    /// What to start as a node.
+    pub fn command(&self) -> NodeCommand {
+        NodeCommand { file: self.bin.clone(), arguments: self.arguments.clone() }
+    }
+}
+
+/// Like [`Options::check`], and also fails if the flags ask for something that only a simulation can do.
+pub(super) fn check_for_processes(options: &Options) -> Result<(), Error> {
+    if options.has_clock_faults() {
+        return Err(Error::Asked(
+            "clock faults need a simulation, because real processes read this machine's clock: use `make simulate` \
+             or `make sweep` with a Rust stage"
+                .into(),
+        ));
+    }
+    options.check()
+}
+
+// `--no-draw`, for the commands that search many seeds.
+#[derive(Debug, Clone, Args)]
+pub(super) struct DrawByDefault {
+    /// Run every seed exactly as the flags say. Without this, --draw is implied, and most runs are short
+    #[arg(long, conflicts_with = "draw")]
+    no_draw: bool,
+}
+
+impl DrawByDefault {
+    /// The options as if `--draw` were the last flag, unless the command line has decided otherwise.
+    pub fn apply(&self, mut options: Options) -> Options {
+        // Make has `DRAW=`, and passes `--draw` itself.
+        let is_decided = self.no_draw || options.scenario.is_some() || options.is_of_make();
+        if options.drawing == Drawing::Off && !is_decided {
+            options.drawing = Drawing::Except(vec![]);
+        }
+        options
+    }
+}

@@ -1,0 +1,27 @@
+//! A journal that is kept in memory.
+
+use std::io::{self, Write};
+use std::sync::Arc;
+
+use common::Mutex;
+
+/// The text of a journal, which another thread may write. Clones share it.
+#[derive(Clone, Default)]
+pub struct InMemory(pub Arc<Mutex<Vec<u8>>>);
+
+impl InMemory {
+    /// Takes what has been written.
+    pub fn take(&self) -> String {
+        String::from_utf8(std::mem::take(&mut *self.0.lock())).expect("a journal is JSON")
+    }
+}
+
+impl Write for InMemory {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.lock().write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}

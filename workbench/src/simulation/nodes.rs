@@ -1,0 +1,39 @@
+//! The two kinds of nodes that can be swept and shrunk.
+
+use std::thread;
+
+use runner::cluster::tasks::Program;
+
+use super::process_pool::ProcessPool;
+
+/// What runs as the nodes of a cluster.
+#[derive(Clone)]
+pub(crate) enum Nodes {
+    /// A stage's server, in virtual time. A seed determines the run.
+    Simulated(Program),
+    /// Any program, in real time. A seed determines only the operations and the faults.
+    Processes(ProcessPool),
+}
+
+impl Nodes {
+    /// How many threads it takes to keep the machine busy with runs.
+    pub fn parallelism(&self) -> usize {
+        match self {
+            Nodes::Simulated(_) => thread::available_parallelism().map_or(1, usize::from),
+            Nodes::Processes(pool) => pool.max_runs(),
+        }
+    }
+
+    /// The pool of real processes.
+    pub fn pool(&self) -> Option<&ProcessPool> {
+        match self {
+            Nodes::Simulated(_) => None,
+            Nodes::Processes(pool) => Some(pool),
+        }
+    }
+
+    /// The same nodes, for runs that can be cancelled separately: see [`ProcessPool::scope`].
+    pub fn scope(&self) -> Nodes {
+        self.pool().map_or_else(|| self.clone(), |pool| Nodes::Processes(pool.scope()))
+    }
+}

@@ -1,0 +1,184 @@
+//! Admission control: whether the machine has room for one more run.
+//!
+//! Runs start in the order in which they asked. The next one starts if nothing is running, or if all of these hold:
+//!
+//! - **It fits.** The runs together stay within a budget of processors, memory, threads and open files. A run counts
+//!   with what it used in the latest half second. Until it has been measured, it counts with an estimate, which comes
+//!   from earlier runs.
+//! - **Few nodes are starting.** A program can need a hundred times more processor time to start than to run.
+//! - **Few runs are starved.** This is how the load of other programs shows.
+//!
+//! With a budget of 1.2 processors, and runs that turn out to need 0.05 each:
+//!
+//! ```text
+//! 0.0 s   the first estimate is 0.3, so 4 runs start, one after the other
+//! 0.6 s   they have been measured, and the estimate falls: more runs start
+//! 3.0 s   24 runs fill the budget
+//! 5.0 s   the first runs only wait for their final reads, and use 0.01: more runs start
+//! ```
+
+use std::collections::BTreeMap;
+
+use runner::cluster::processes::Processes;
+use runner::cluster::usage::{Limits, Usage};
+
+/// The share of the processors that runs may use. The rest absorbs bursts, and starts nodes.
+const PROCESSOR_SHARE: f64 = 0.6;
+
+/// The share of the available memory, threads and files that runs may use. A node may grow after it has been measured.
+const OTHER_SHARE: f64 = 0.5;
+
+/// The most runs per processor, however little they use.
+const RUNS_PER_PROCESSOR: usize = 48;
+
+/// How many nodes may be starting at once, per processor.
+const STARTING_PER_PROCESSOR: usize = 5;
+
+/// The processors that a run is assumed to use before any run has been measured.
+const FIRST_ESTIMATE: f64 = 0.3;
+
+/// A run is starved if one of its threads waits for this fraction of the time. Its clock then slows down.
+const STARVED: f64 = 0.5;
+
+/// An amount of each resource: processors, bytes of memory, threads and open files.
+type Resources = [f64; 4];
+
+/// Identifies a run. Earlier runs have lower numbers.
+pub type Ticket = u64;
+
+/// The runs that wait, and the runs that have been admitted.
+pub struct Admission {
+    processors: usize,
+    budget: Resources,
+    estimate: Estimate,
+    next_ticket: Ticket,
+    waiting: BTreeMap<Ticket, Run>,
+    running: BTreeMap<Ticket, Run>,
+}
+
+/// What a run that has not been measured is assumed to use.
+struct Estimate {
+    /// Follows a more expensive run at once, and cheaper runs gradually.
+    processors: f64,
+    /// The most bytes that a node has used, on average over its cluster.
+    memory_per_node: Option<f64>,
+    /// The same for threads.
+    threads_per_node: Option<f64>,
+}
+
+#[derive(Default)]
+struct Run {
+    nodes: usize,
+    /// The share of the budget that it takes even if it uses less.
+    reserved: f64,
+    is_set_up: bool,
+    usage: Option<Usage>,
+    most_starved: f64,
+}
+
+impl Admission {
+    pub fn new(limits: Limits) -> Admission {
+        let Limits { processors, memory, threads, files, .. } = limits;
+        let [memory, threads, files] = [memory, threads, files].map(|all| all as f64 * OTHER_SHARE);
+        let budget = [processors as f64 * PROCESSOR_SHARE, memory, threads, files];
+        Admission::with_budget(processors as usize, budget)
+    }
+
+    fn with_budget(processors: usize, budget: Resources) -> Admission {
+        let estimate =
+            Estimate { processors: FIRST_ESTIMATE, memory_per_node: None, threads_per_node: None };
+        let (waiting, running) = Default::default();
+        Admission { processors, budget, estimate, next_ticket: 0, waiting, running }
+    }
+
+    /// The most runs at once. Each has a thread of the workbench, also while it waits.
+    pub fn max_runs(&self) -> usize {
+        let [_, _, threads, _] = self.budget;
+        (RUNS_PER_PROCESSOR * self.processors).min(threads as usize / 8).max(1)
+    }
+
+    pub fn running(&self) -> usize {
+        self.running.len()
+    }
+
+    /// Adds a run to the queue. It will take at least the share `reserved` of the budget.
+    pub fn enqueue(&mut self, nodes: usize, reserved: f64) -> Ticket {
+        self.next_ticket += 1;
+        self.waiting.insert(self.next_ticket, Run { nodes, reserved, ..Run::default() });
+        self.next_ticket
+    }
+
+    /// Admits a waiting run if it is next and there is room. Otherwise, fails with the number of runs ahead of it.
+    pub fn admit(&mut self, ticket: Ticket) -> Result<(), usize> {
+        let ahead = self.waiting.range(..ticket).count();
+        if ahead > 0 || !self.has_room_for(&self.waiting[&ticket]) {
+            return Err(ahead);
+        }
+        self.running.extend(self.waiting.remove_entry(&ticket));
+        Ok(())
+    }
+
+    fn has_room_for(&self, next: &Run) -> bool {
+        let running = || self.running.values();
+        let fits = (0..self.budget.len()).all(|resource| {
+            let demands = running().chain([next]).map(|run| self.demand(run)[resource]);
+            demands.sum::<f64>() <= self.budget[resource]
+        });
+        let starting: usize = running().filter(|run| !run.is_set_up).map(|run| run.nodes).sum();
+        let may_start =
+            starting == 0 || starting + next.nodes <= STARTING_PER_PROCESSOR * self.processors;
+        let starved = running().filter(|run| run.usage.is_some_and(|used| used.starved >= STARVED));
+        let is_calm = starved.count() * 4 < self.running.len();
+        self.running.is_empty()
+            || (fits && may_start && is_calm && self.running.len() < self.max_runs())
+    }
+
+    /// What a run counts with.
+    fn demand(&self, run: &Run) -> Resources {
+        // A JVM needs about this much.
+        const FIRST_MEMORY: f64 = 50e6;
+        const FIRST_THREADS: f64 = 20.0;
+        let nodes = run.nodes as f64;
+        let processors = run.usage.map_or(self.estimate.processors, |usage| usage.processors);
+        [
+            processors.max(run.reserved * self.budget[0]),
+            nodes * self.estimate.memory_per_node.unwrap_or(FIRST_MEMORY),
+            // One more for the reaper.
+            nodes * self.estimate.threads_per_node.unwrap_or(FIRST_THREADS) + 1.0,
+            Processes::max_open_files(run.nodes) as f64,
+        ]
+    }
+
+    /// Records how far an admitted run is, and a new measurement if there is one.
+    pub fn report(&mut self, ticket: Ticket, is_set_up: bool, usage: Option<Usage>) {
+        let Some(run) = self.running.get_mut(&ticket) else { return };
+        run.is_set_up = is_set_up;
+        let Some(usage) = usage else { return };
+        // The first window is in the main phase, where a run is most expensive.
+        if run.usage.replace(usage).is_none() {
+            self.estimate.add_processors(usage.processors);
+        }
+        run.most_starved = run.most_starved.max(usage.starved);
+        let Estimate { memory_per_node, threads_per_node, .. } = &mut self.estimate;
+        for (most, used) in [(memory_per_node, usage.memory), (threads_per_node, usage.threads)] {
+            *most = Some(most.unwrap_or(0.0).max(used as f64 / run.nodes as f64));
+        }
+    }
+
+    /// The highest [`Usage::starved`] of an admitted run.
+    pub fn most_starved(&self, ticket: Ticket) -> f64 {
+        self.running.get(&ticket).map_or(0.0, |run| run.most_starved)
+    }
+
+    /// Removes a run that has ended, or no longer waits.
+    pub fn remove(&mut self, ticket: Ticket) {
+        self.waiting.remove(&ticket);
+        self.running.remove(&ticket);
+    }
+}
+
+impl Estimate {
+    fn add_processors(&mut self, measured: f64) {
+        self.processors = measured.max((self.processors + measured) / 2.0);
+    }
+}

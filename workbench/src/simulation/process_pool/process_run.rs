@@ -1,0 +1,70 @@
+//! A run of real processes, with everything that is needed to store it later: it can't be reproduced exactly.
+
+use std::borrow::Cow;
+use std::io::Write;
+
+use world::checker::Verdict;
+use world::error::Error;
+use world::record::recording::Recording;
+use world::workload::Results;
+
+use crate::options::Options;
+use crate::output::panics::panics;
+use crate::output::run_info::{RunInfo, RunOutcome};
+use crate::run::{FinishedRun, KeptJournal};
+use crate::store::Store;
+
+/// A run of real processes that is over.
+#[derive(Debug)]
+pub(crate) struct ProcessRun {
+    /// Its flags, including what the seed has sampled.
+    pub options: Options,
+    pub seed: u64,
+    pub recording: Recording,
+    /// What the checks found, or why there is no verdict.
+    pub outcome: Result<Results, Error>,
+    /// Whether the outcome is an error because every attempt was delayed too much to be judged.
+    pub is_spoiled: bool,
+    pub(super) journal: String,
+    /// What each node wrote to stderr.
+    pub(super) logs: Vec<Vec<u8>>,
+}
+
+impl ProcessRun {
+    /// Withdraws the verdict.
+    pub(super) fn spoiled(self, why: Error) -> ProcessRun {
+        ProcessRun { outcome: Err(why), is_spoiled: true, ..self }
+    }
+
+    /// Whether the run is not valid, for a reason other than load.
+    pub fn has_failed(&self) -> bool {
+        let is_valid = self.outcome.as_ref().is_ok_and(|results| results.verdict == Verdict::Valid);
+        !is_valid && !self.is_spoiled
+    }
+
+    /// The run, with its journal in memory.
+    pub fn finished(self) -> FinishedRun<'static> {
+        let ProcessRun { options, seed, recording, outcome, journal, .. } = self;
+        let ending = match &outcome {
+            Ok(results) => results.verdict.into(),
+            Err(error) => RunOutcome::NoVerdict(error.to_string()),
+        };
+        FinishedRun {
+            info: RunInfo::new(&options, seed, &recording, ending),
+            history: Cow::Owned(recording.history),
+            results: outcome.ok(),
+            journal: KeptJournal::InMemory(journal.into()),
+        }
+    }
+
+    /// Writes the journal and the logs into the folder of a run. Returns the run, from which the other files are written.
+    pub fn store(self, store: &Store) -> Result<FinishedRun<'static>, Error> {
+        store.write("journal.jsonl", |file| file.write_all(self.journal.as_bytes()))?;
+        for (node, log) in self.options.nodes.iter().zip(&self.logs) {
+            store.write(&format!("node-logs/{node}.log"), |file| file.write_all(log))?;
+        }
+        let mut run = self.finished();
+        run.info.panics = panics(store, &run.info.nodes);
+        Ok(run)
+    }
+}
