@@ -54,6 +54,8 @@ fn unknown_command(program: &Command, typed: &Typed) -> Option<String> {
     let (&word, rest) = typed.arguments.split_first()?;
     let is_workbench = program.find_subcommand("challenges").is_some();
     let instead = match word {
+        // Clap adds this command later.
+        "help" => return None,
         "simulate" | "lab" if is_workbench => return Some(needs_rust(word, typed)),
         "run" | "simulate" => typed.command_line(&["test"], rest),
         "list" | "ls" | "challenge" | "workloads" | "stages" if is_workbench => {
