@@ -30,9 +30,9 @@ use unicode_ident as _;
 #[doc(hidden)]
 pub use compat::{arrange, fields, json_file, json_key};
 
-// Two files of `common`, and not the crate: this one takes longest to optimise, and cargo would do that again after
-// every change there.
-#[path = "../../../../common/src/protocol/error_code.rs"]
+// Copies of two files of `common`, rather than a dependency: this crate takes longest to optimise, and cargo would do
+// that again after every change there. A package can't include files outside its folder. `.ci/packages` compares them.
+#[path = "../from-common/error_code.rs"]
 mod error_code;
-#[path = "../../../../common/src/protocol/excerpt.rs"]
+#[path = "../from-common/excerpt.rs"]
 mod excerpt;

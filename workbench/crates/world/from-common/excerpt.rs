@@ -1,0 +1,70 @@
+//! Excerpts of untrusted text, short and safe enough for a log or an error.
+
+use std::fmt::Write;
+
+/// The length of an excerpt, in characters.
+const MAX_CHARS: usize = 200;
+
+/// Returns the first 200 characters of `text`, followed by its length in bytes if there are more.
+///
+/// Invalid UTF-8 becomes `�`. Characters that are [invisible](is_invisible) are escaped as in Rust, such as
+/// `\n` and `\u{1b}`, so that a sender cannot control a reader's terminal. A tab, with which many stack traces
+/// begin their lines, becomes four spaces.
+pub fn excerpt(text: impl AsRef<[u8]>) -> String {
+    let text = text.as_ref();
+    excerpt_of(text, text.len())
+}
+
+/// Like [`excerpt`], for a text of `length` bytes of which only `beginning` was kept.
+pub fn excerpt_of(beginning: &[u8], length: usize) -> String {
+    // No character has more than four bytes, so this is enough to see whether there are too many.
+    let enough = beginning.len().min(4 * (MAX_CHARS + 1));
+    let text = String::from_utf8_lossy(&beginning[..enough]);
+    let end = text.char_indices().nth(MAX_CHARS).map(|(end, _)| end);
+    let mut shown = String::with_capacity(enough);
+    for character in text[..end.unwrap_or(text.len())].chars() {
+        if character == '\t' {
+            shown.push_str("    ");
+        } else if is_invisible(character) {
+            shown.extend(character.escape_default());
+        } else {
+            shown.push(character);
+        }
+    }
+    if end.is_some() {
+        let _ = write!(shown, "… ({length} bytes)");
+    }
+    shown
+}
+
+/// Whether a character is not visible, but affects the text around it: control characters, and those that
+/// change the direction of text or end a line.
+pub fn is_invisible(character: char) -> bool {
+    character.is_control()
+        || matches!(character, '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}')
+        || matches!(character, '\u{2060}'..='\u{206f}' | '\u{feff}')
+}
+
+#[cfg(test)]
+mod tests {
+    use super::excerpt;
+
+    #[test]
+    fn a_long_text_is_truncated_between_two_characters() {
+        for character in ["x", "é", "…", "🦀"] {
+            let shown = character.repeat(200);
+            assert_eq!(excerpt(&shown), shown);
+            let length = 1000 * character.len();
+            assert_eq!(excerpt(character.repeat(1000)), format!("{shown}… ({length} bytes)"));
+        }
+        assert_eq!(excerpt(b"a\xffb"), "a\u{fffd}b");
+    }
+
+    #[test]
+    fn control_characters_are_escaped() {
+        assert_eq!(excerpt("\x1b[2Ja\r\n\tb\u{9b}\0"), r"\u{1b}[2Ja\r\n    b\u{9b}\u{0}");
+        assert_eq!(excerpt("abc\u{202e}def"), r"abc\u{202e}def");
+        let plain = r#"{"text":"é 🦀 \u001b שלום"}"#;
+        assert_eq!(excerpt(plain), plain);
+    }
+}
