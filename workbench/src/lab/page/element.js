@@ -1,8 +1,12 @@
 // The element <cluster-lab>: puts the parts together, and has each experiment run by `make watch`.
 //
 // Methods: `refresh(token)`, whenever the stage may have been built; `openScenario(text)`.
+// Event: `labrun`, which bubbles, after each run that is shown. Its `detail` has the `run` and the `experiment`.
+// Property: `puzzle`, optional, set before `refresh`. It is `{ start, par, allows(step) }`: the experiment to start
+// from, whose steps are fixed; how many more steps it takes to break the guarantee; and which steps are offered.
 
 const WELCOME = "This is your code, stopped mid-run. Click a node, a link or a message to change what happens next.";
+const PUZZLE_WELCOME = "Click a node, a link or a message to change what happens next.";
 const NOT_READY = "This run fails without any fault. Change your code and save it, and it runs again.";
 
 const KEYS = "Space plays, ← and → step. Tab goes to a node, a link or a message, and Enter opens its menu. "
@@ -34,7 +38,7 @@ class ClusterLab extends HTMLElement {
   assemble() {
     this.undo = labButton("Undo", () => this.move(-1), { id: "lab-undo", title: "Z" });
     this.redo = labButton("Redo", () => this.move(1), { id: "lab-redo", title: "Shift+Z" });
-    const edit = make("div", { class: "replay-buttons" }, this.undo, this.redo, labButton("Start over", () => this.begin()));
+    const edit = make("div", { class: "replay-buttons" }, this.undo, this.redo, labButton("Start over", () => this.begin(), { id: "lab-start" }));
     const steps = make("section", { class: "replay-player" },
       labTitle("Your experiment"), edit, this.list.root, this.par.root, this.list.settings);
     this.aside = make("div", { class: "lab-aside", hidden: "" }, steps, this.shelf.root, make("p", { class: "lab-small lab-keys" }, KEYS));
@@ -77,13 +81,14 @@ class ClusterLab extends HTMLElement {
   async catchUp() {
     const state = (this.state = await this.post("state"));
     const build = `${this.token} ${state.builds}`;
+    this.classList.toggle("lab-puzzle", Boolean(this.puzzle));
     this.shelf.show(state, build !== this.build);
     if (state.builds === 0 || build === this.build) return;
     this.build = build;
-    if (this.experiment && isSameWorkload(this.experiment, state.first ?? state.blank)) {
+    if (this.experiment && isSameWorkload(this.experiment, this.puzzle?.start ?? state.first ?? state.blank)) {
       await this.go(this.edits, "The same experiment, with your new code");
     } else if (this.experiment || !location.hash.startsWith(LINK)) {
-      await (state.first ? this.openShrunk(state.first, "This is your scenario") : this.begin());
+      await (state.first && !this.puzzle ? this.openShrunk(state.first, "This is your scenario") : this.begin());
     } else if (!(await this.openLink()) && !this.experiment) {
       const why = this.board.status.textContent;
       await this.begin();
@@ -91,8 +96,9 @@ class ClusterLab extends HTMLElement {
     }
   }
 
-  /** Begins a new experiment, with one operation. */
+  /** Starts a new experiment: the puzzle, or a single operation. */
   begin() {
+    if (this.puzzle) return this.open(inPuzzle(this.puzzle, []));
     const { blank } = this.state;
     const node = settingOf(blank, "nodes")?.split(",")[0] ?? "n0";
     const forms = formsOf(settingOf(blank, "workload"), 1).slice(0, 1);
@@ -123,8 +129,9 @@ class ClusterLab extends HTMLElement {
     } catch {
       return this.complain(new Error("This link is damaged or too large. Was all of it copied?"));
     }
-    const own = settingOf(this.state.blank, "workload");
-    if (workload === own) return this.open(experiment, "This is the linked experiment", false);
+    const { puzzle } = this;
+    const own = settingOf(puzzle?.start ?? this.state.blank, "workload");
+    if (workload === own) return this.open(puzzle ? inPuzzle(puzzle, experiment.steps) : experiment, "This is the linked experiment", false);
     return this.complain(new Error(`This link is for ${workload}, but this stage uses ${own}. Run make lab with another stage`));
   }
 
@@ -169,7 +176,7 @@ class ClusterLab extends HTMLElement {
       this.showRun();
       this.par.show(this.run, isOwn);
       const { verdict } = this.run;
-      const welcome = isBroken(verdict) ? NOT_READY : WELCOME;
+      const welcome = this.puzzle ? PUZZLE_WELCOME : isBroken(verdict) ? NOT_READY : WELCOME;
       this.board.say(words ? `${asSentence(words)} ${VERDICTS[verdict.kind].words}.` : welcome);
     } else if (answer.isOfRun) {
       this.run = undefined;
@@ -182,6 +189,8 @@ class ClusterLab extends HTMLElement {
     }
     if (this.board.run) this.list.show(this.experiment, this.board.run);
     this.showEdits();
+    const detail = { run: this.run, experiment: edits.experiment };
+    if (isRun) this.dispatchEvent(new CustomEvent("labrun", { bubbles: true, detail }));
     return isRun;
   }
 
@@ -201,7 +210,8 @@ class ClusterLab extends HTMLElement {
   }
 
   showRun() {
-    const notes = notesOn(this.run, Number(settingOf(this.experiment, "latency") ?? 0), this.state.faults);
+    const latency = Number(settingOf(this.experiment, "latency") ?? 0);
+    const notes = this.puzzle ? [] : notesOn(this.run, latency, this.state.faults);
     this.board.show(this.run, { earlier: this.isComparing ? this.earlier : undefined, notes });
   }
 
@@ -215,15 +225,21 @@ class ClusterLab extends HTMLElement {
     return step.do === "message" ? this.experiment : extendedTo(this.experiment, this.board.run, step.at);
   }
 
+  allows(step) {
+    return !this.puzzle || puzzleAllows(this.puzzle, step);
+  }
+
   // What the board asks of its host.
 
   offers(target) {
-    return offersFor(target, this.board.run, this.board.moment);
+    return offersFor(target, this.board.run, this.board.moment).filter(({ step }) => this.allows(step));
   }
 
   extras({ kind, key }) {
     const { board } = this;
-    return kind === "node" ? [requestMenu(board.run, this.experiment.steps, key, board.moment, (step) => board.take(step))] : [];
+    if (kind !== "node") return [];
+    const forms = formsFor(board.run, this.experiment.steps).filter((form) => this.allows(requestStep(form, key, board.moment)));
+    return forms.length ? [requestMenu(forms, key, board.moment, (step) => board.take(step))] : [];
   }
 
   verdictOf(step) {
@@ -233,6 +249,10 @@ class ClusterLab extends HTMLElement {
   async take(step) {
     const { board, board: { moment } } = this;
     const words = `At ${seconds(moment)}: ${describeStep(step, board.run)}`;
+    if (!this.allows(step)) {
+      board.say("This puzzle doesn't allow that request.", true);
+      return;
+    }
     if (writesTwice([...board.run.steps, step]) && !writesTwice(board.run.steps)) {
       board.say("Write another value: the checks tell the writes to a key apart by their values.", true);
       return;

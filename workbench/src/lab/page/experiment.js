@@ -32,8 +32,19 @@ const recoveryOf = ({ trace, names, end }) => [
 const extendedTo = (experiment, run, at) => {
   if (at < run.end) return experiment;
   const open = withSetting(withSetting(experiment, "time-limit"), "final-read");
-  return withSteps(open, [...open.steps, ...recoveryOf(run).filter((step) => step.at <= at)]);
+  const recovery = recoveryOf(run).filter((step) => step.at <= at);
+  return withSteps(open, [...open.steps, ...recovery.map((step) => ({ ...step, recovery: true }))]);
 };
+
+/** Whether a puzzle offers a step. A step for a message would replace the puzzle's own step for that message. */
+const puzzleAllows = (puzzle, step) =>
+  (puzzle.allows?.(step) ?? true) && !puzzle.start.steps.some((fixed) => isSameMessage(fixed, step));
+
+/** A puzzle's experiment with the player's steps added. They may come from a link, which can hold anything. */
+const inPuzzle = (puzzle, steps) => withSteps(puzzle.start, [
+  ...puzzle.start.steps.map((step) => ({ ...step, fixed: true })),
+  ...steps.filter((step) => !step.fixed && (step.recovery || puzzleAllows(puzzle, step))),
+]);
 
 /** An experiment with those before it and those that were undone. */
 class Edits {

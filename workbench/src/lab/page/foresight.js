@@ -49,23 +49,43 @@ class WeakSpots {
   }
 }
 
-/** The smallest experiment that fails as this one does. */
+/** The par: the size of the smallest experiment that fails as this one does, or of a puzzle's solution. */
 class Par {
   constructor(lab) {
     this.lab = lab;
-    this.words = make("p", { id: "lab-par" });
-    const shrink = labButton("Shrink", () => lab.attempt(this.shrink()), { id: "lab-shrink" });
-    this.root = make("div", { class: "lab-row lab-par", hidden: "" }, this.words, shrink);
+    this.words = make("p", { id: "lab-par", role: "status", tabindex: -1 });
+    this.button = labButton("Shrink", () => lab.attempt(this.shrink()), { id: "lab-shrink" });
+    this.root = make("div", { class: "lab-row lab-par", hidden: "" }, this.words, this.button);
   }
 
   /** There is another run, or none. One that came from a link is only shrunk on request. */
   show(run, isEager) {
     clearTimeout(this.timer);
     this.found = undefined;
-    this.root.hidden = !isBroken(run?.verdict);
-    this.words.textContent = "Is there a smaller run that fails like this?";
+    const { puzzle } = this.lab;
+    this.root.hidden = puzzle ? !run : !isBroken(run?.verdict);
+    if (this.root.hidden) return;
+    if (puzzle) return this.scorePuzzle(run, puzzle.par);
+    this.score(["Is there a smaller run that fails like this?"]);
     // Whoever clicks Shrink is told what went wrong.
     if (isEager && run.verdict.kind === "invalid") this.timer = setTimeout(() => this.find().catch(() => {}), SETTLED);
+  }
+
+  /** Shows some lines, below `praise` if the run is at par or better. */
+  score(lines, praise) {
+    const hasFocus = document.activeElement === this.button;
+    this.words.replaceChildren(...(praise ? [make("b", {}, `★ ${praise}`)] : []), ...lines.map((line) => make("span", {}, line)));
+    this.root.classList.toggle("lab-at-par", Boolean(praise));
+    this.button.hidden = Boolean(praise || this.lab.puzzle);
+    if (hasFocus && this.button.hidden) this.words.focus({ preventScroll: true });
+  }
+
+  scorePuzzle({ steps, verdict }, par) {
+    const count = steps.filter((step) => !step.fixed && !step.recovery).length;
+    const lines = [`You: ${counted(count, "step")}`, `Par: ${counted(par, "step")}`];
+    if (verdict.kind !== "invalid") this.score(lines);
+    else if (count > par) this.score([...lines, "Solved. Can you do it in fewer steps?"]);
+    else this.score(lines, count < par ? "Under par!" : "That's par!");
   }
 
   /** Gives nothing if the run is another one by the time that it is found. */
@@ -79,7 +99,8 @@ class Par {
     const { experiment, nodes } = await asked;
     if (asked !== this.found) return undefined;
     const size = ({ steps }, count) => `${counted(steps.length, "step")} on ${counted(count, "node")}`;
-    this.words.replaceChildren(`You: ${size(run, run.names.length)}`, make("br"), make("b", {}, `Par: ${size(experiment, nodes)}`));
+    const isAtPar = run.steps.length <= experiment.steps.length && run.names.length <= nodes;
+    this.score([`You: ${size(run, run.names.length)}`, `Par: ${size(experiment, nodes)}`], isAtPar && "That's par!");
     return experiment;
   }
 

@@ -8,7 +8,7 @@ class StepList {
   constructor(clock, change) {
     Object.assign(this, { clock, change, rows: [] });
     this.root = make("ol", { class: "lab-steps", tabindex: -1 });
-    this.settings = make("div", { class: "replay-buttons" });
+    this.settings = make("div", { class: "replay-buttons lab-settings" });
     clock.addEventListener("change", () => this.showTime());
   }
 
@@ -17,8 +17,8 @@ class StepList {
     const last = run.replies.find((reply) => reply.is_final);
     this.rows = [
       ...experiment.steps.map((step, place) => this.stepRow(step, place)),
-      ...recoveryOf(run).map((step) => this.fixedRow(step.at, describeStep(step, run))),
-      ...(last ? [this.fixedRow(last.at, "final reads")] : []),
+      ...recoveryOf(run).map((step) => this.fixedRow(step.at, `${describeStep(step, run)} (automatic)`)),
+      ...(last ? [this.fixedRow(last.at, "final reads (automatic)")] : []),
     ].sort((one, other) => one.at - other.at);
     refill(this.root, this.rows.map(({ item }) => item));
     this.showSettings();
@@ -34,13 +34,16 @@ class StepList {
   }
 
   fixedRow(at, words) {
-    const item = make("li", { class: "lab-fixed" }, make("span"), this.moment(at), make("span", {}, `${words} (automatic)`));
+    const item = make("li", { class: "lab-fixed" }, make("span"), this.moment(at), make("span", {}, words));
     return { at, item };
   }
 
   stepRow(step, place) {
     const { experiment, run } = this;
     const words = describeStep(step, run);
+    const message = step.do === "message" ? run.messageOf(step) : undefined;
+    const at = run.trace.sent[message] ?? step.at;
+    if (step.fixed) return this.fixedRow(at, `${words} (given)`);
     const replace = (verb, ...by) =>
       this.change(withSteps(experiment, experiment.steps.toSpliced(place, 1, ...by)), `${verb} “${words}”`);
     const tick = make("input", { type: "checkbox", id: `step-${place}`, "data-key": `tick ${place}` });
@@ -48,8 +51,6 @@ class StepList {
     tick.addEventListener("change", () => replace(step.off ? "With" : "Without", { ...step, off: !step.off }));
     const remove = labButton("×", () => replace("Removed"),
       { class: "lab-quiet", "aria-label": `Remove ${words}`, "data-key": `remove ${place}` });
-    const message = step.do === "message" ? run.messageOf(step) : undefined;
-    const at = run.trace.sent[message] ?? step.at;
     const item = make("li", {}, tick, this.moment(at), make("label", { for: tick.id }, words), remove);
     if (step.do === "message" && !step.off) item.append(...this.warning(step, message, replace));
     return { at, item };

@@ -56,12 +56,17 @@ const writesTwice = (steps) => {
   return new Set(writes).size < writes.length;
 };
 
-/** The part of a node's menu in which a client asks it for something. `take` is given the step. */
-const requestMenu = (run, steps, node, at, take) => {
+/** A form for each operation of a run's workload, with a value that none of these steps has used. */
+const formsFor = (run, steps) => {
   const used = steps.map(({ value }) => value).flat(Infinity).filter(Number.isInteger);
   const own = formsOf(run.workload, Math.max(0, ...used) + 1);
   const others = run.operations.filter((op) => !own.some((form) => form.op === op));
-  const forms = [...own, ...others.map((op) => requestForm(op, op, [jsonField("")], (value) => value))].map((form) => {
+  return [...own, ...others.map((op) => requestForm(op, op, [jsonField("")], (value) => value))];
+};
+
+/** The part of a node's menu in which a client asks it for something. `take` is given the step. */
+const requestMenu = (forms, node, at, take) => {
+  const rows = forms.map((form) => {
     const field = ({ type, name, initial }) =>
       make("input", { type, value: initial, "aria-label": name, ...(initial !== "" && { required: "" }) });
     const parts = form.parts.map((part) => (part.type ? field(part) : part));
@@ -77,5 +82,5 @@ const requestMenu = (run, steps, node, at, take) => {
     };
     return labForm("lab-request", send, make("button", { "data-offer": form.label }, form.label), ...parts);
   });
-  return make("div", { class: "lab-requests" }, make("p", { class: "lab-small" }, `As a client of ${node}`), ...forms);
+  return make("div", { class: "lab-requests" }, make("p", { class: "lab-small" }, `As a client of ${node}`), ...rows);
 };

@@ -10,17 +10,17 @@ class Shelf {
       "lab-save replay-buttons",
       ({ submitter }) => this.report(this.save(submitter === test)),
       this.name, make("button", { id: "lab-save" }, "Save"), test,
-      labButton("Copy link", () => this.report(this.copyLink())),
+      labButton("Copy link", () => this.report(this.copyLink()), { id: "lab-link" }),
     );
     this.status = make("p", { class: "lab-small", role: "status", id: "lab-kept" });
     this.saved = make("div", { class: "lab-saved" });
     this.scenario = make("pre", { id: "lab-scenario" });
     const file = make("details", {}, make("summary", {}, "As a scenario file"), this.scenario);
-    this.root = make("section", { class: "replay-player" }, labTitle("Keep it"), form, this.status, this.saved, file);
+    this.root = make("section", { class: "replay-player lab-shelf" }, labTitle("Keep it"), form, this.status, this.saved, file);
   }
 
   /** Shows the saved experiments. */
-  show({ saved, news }, isNewBuild) {
+  show({ saved = [], news }, isNewBuild) {
     if (isNewBuild) this.say(news ?? "");
     refill(this.saved, saved.map(({ name, experiment, verdict }) => {
       const open = () => (experiment ? this.lab.open(experiment, `Opened ${name}`) : this.say(verdict.points[0], true));
