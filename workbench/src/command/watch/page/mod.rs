@@ -47,6 +47,8 @@ struct Shown {
     report_version: Option<u64>,
     /// The scenario of the report, if that is of the smallest run that fails.
     smallest: Option<String>,
+    /// Whether there is a lab. It needs a stage that can be simulated.
+    has_lab: bool,
     /// Whether the page shows the lab at first.
     begins_in_lab: bool,
     /// The challenge that the stage can go on to.
@@ -65,7 +67,21 @@ impl WatchPage {
         server: LocalServer,
         begins_in_lab: bool,
     ) -> Result<(WatchPage, mpsc::Receiver<String>), Error> {
-        let shown = Shown { token: server.token().to_owned(), begins_in_lab, ..Shown::default() };
+        WatchPage::start(server, Shown { has_lab: true, begins_in_lab, ..Shown::default() })
+    }
+
+    /// Like [`serve`](WatchPage::serve), for a program that can't be simulated, and so has no lab.
+    pub fn serve_without_lab(
+        server: LocalServer,
+    ) -> Result<(WatchPage, mpsc::Receiver<String>), Error> {
+        WatchPage::start(server, Shown::default())
+    }
+
+    fn start(
+        server: LocalServer,
+        shown: Shown,
+    ) -> Result<(WatchPage, mpsc::Receiver<String>), Error> {
+        let shown = Shown { token: server.token().to_owned(), ..shown };
         let (asked, asks) = mpsc::channel(1);
         let page = WatchPage { shown: Arc::new(Mutex::new(shown)), asked };
         let (served, button) = (page.clone(), page.clone());

@@ -16,6 +16,7 @@ let isInLab;
 function show(state) {
   latest = state;
   isInLab ??= state.begins_in_lab || location.hash.startsWith("#lab");
+  isInLab &&= state.has_lab;
   // A first valid run says little before the sweep is over; one that is not says enough.
   const isOpen = state.is_stale || (state.doing && state.kind === "valid");
   document.title = `${isOpen ? "…" : (SIGNS[state.kind] ?? "…")} ${state.title}`;
@@ -25,7 +26,9 @@ function show(state) {
   element("doing").textContent = state.doing ? `${state.doing} …` : "";
   element("next").textContent = `Continue to ${state.next}`;
   element("next").hidden = state.next === null;
-  element("play").hidden = state.smallest === null;
+  element("play").hidden = state.smallest === null || !state.has_lab;
+  element("views").hidden = !state.has_lab;
+  element("no-lab").hidden = state.has_lab;
   element("to-sweep").ariaPressed = !isInLab;
   element("to-lab").ariaPressed = isInLab;
   element("lab").hidden = !isInLab;
