@@ -2,11 +2,12 @@
 
 use std::io;
 use std::ops::ControlFlow;
+use std::path::Path;
 use std::process::{ExitStatus, Stdio};
 
 use rustix::process::{Pid, Signal, kill_process_group};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
-use tokio::process::Command;
+use tokio::process::{Child, Command};
 use world::error::Error;
 
 /// What a program wrote, and how it ended.
@@ -24,8 +25,22 @@ pub struct Finished {
 /// every message.
 const MAX_STDERR: usize = 1_000_000;
 
-/// Runs a program, without a terminal. If the future is dropped, the program is killed, with those of its
-/// children that have stayed in its process group.
+/// Whether what is printed may have colours.
+pub fn has_colour() -> bool {
+    anstream::AutoStream::choice(&io::stdout()) != anstream::ColorChoice::Never
+}
+
+/// A command for a program whose output is printed here, and so may have colours.
+pub fn in_colour(program: &Path) -> Command {
+    let mut command = Command::new(program);
+    if has_colour() {
+        command.env("CLICOLOR_FORCE", "1");
+    }
+    command
+}
+
+/// Runs a program, without a terminal. If the future is dropped or this process is killed, the program is killed, with
+/// those of its children that have stayed in its process group.
 ///
 /// Fails if it cannot be started.
 pub async fn run(command: &mut Command) -> Result<Finished, Error> {
@@ -51,8 +66,9 @@ pub async fn run_by_line(
 ) -> Result<Finished, Error> {
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let program = command.as_std().get_program().display().to_string();
-    let mut child = command.process_group(0).spawn().map_err(Error::path("run", &program))?;
-    let mut group = KilledGroup(child.id().and_then(|id| Pid::from_raw(id as i32)));
+    let group = ProcessGroup::start().map_err(Error::path("run", SHELL))?;
+    let spawned = command.process_group(group.id.as_raw_pid()).spawn();
+    let mut child = spawned.map_err(Error::path("run", &program))?;
     let (stdout, stderr) = (child.stdout.take(), child.stderr.take());
     let stdin = child.stdin.take();
     let feed = async {
@@ -87,25 +103,41 @@ pub async fn run_by_line(
     };
     tokio::try_join!(feed, listen, complain).map_err(Error::path("listen to", &program))?;
     let status = child.wait().await.map_err(Error::path("wait for", &program))?;
-    // Its number may soon be another's.
-    group.0 = None;
     let stderr = String::from_utf8_lossy(&errors).into_owned();
     Ok(Finished { status, stdout: String::new(), stderr })
 }
 
-/// A process group that is killed when this is dropped.
-struct KilledGroup(Option<Pid>);
+const SHELL: &str = "/bin/sh";
 
-impl KilledGroup {
+/// A process group that is killed when this is dropped, or when this process dies.
+///
+/// A process that receives SIGKILL can't clean up. So the group's leader is a shell that waits for the end of a pipe
+/// from this process, and then kills the group. While the leader exists, no other group can get the same ID.
+struct ProcessGroup {
+    id: Pid,
+    _leader: Child,
+}
+
+impl ProcessGroup {
+    fn start() -> io::Result<ProcessGroup> {
+        let leader = Command::new(SHELL)
+            .args(["-c", "read line; kill -s KILL 0"])
+            .stdin(Stdio::piped())
+            .stdout(Stdio::null())
+            .stderr(Stdio::null())
+            .process_group(0)
+            .spawn()?;
+        let id = leader.id().and_then(|id| Pid::from_raw(id as i32));
+        Ok(ProcessGroup { id: id.ok_or(io::ErrorKind::NotFound)?, _leader: leader })
+    }
+
     fn kill(&self) {
-        if let Some(group) = self.0 {
-            // It may have ended by itself.
-            let _ = kill_process_group(group, Signal::KILL);
-        }
+        // It may have been killed before.
+        let _ = kill_process_group(self.id, Signal::KILL);
     }
 }
 
-impl Drop for KilledGroup {
+impl Drop for ProcessGroup {
     fn drop(&mut self) {
         self.kill();
     }

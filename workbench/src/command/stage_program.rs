@@ -39,14 +39,9 @@ impl StageProgram {
 
     /// Builds the program. What cargo says has colours if what is printed here may have some.
     pub async fn build(&self) -> Result<Finished, Error> {
-        let colour = if has_colour() { "always" } else { "never" };
+        let colour = if child::has_colour() { "always" } else { "never" };
         let build = Build::simulation(&stage_crate(&self.stage).package, Profile::Dev);
         child::run(&mut build.command(&["--quiet", "--color", colour]).into()).await
-    }
-
-    /// Runs a command of the simulation, such as `test`, with these arguments.
-    pub async fn run(&self, name: &str, arguments: &[String]) -> Result<Finished, Error> {
-        child::run(&mut self.command(name, arguments)).await
     }
 
     /// Has a [`Question`](crate::lab::Question) of the lab answered. Both are JSON.
@@ -79,37 +74,39 @@ impl StageProgram {
         &self,
         flags: &[String],
         seeds: u64,
-        mut each: impl FnMut(SeedOutcome) -> ControlFlow<()>,
+        each: impl FnMut(SeedOutcome) -> ControlFlow<()>,
     ) -> Result<Result<(), String>, Error> {
-        let arguments = [flags, &["--seeds".to_owned(), seeds.to_string()]].concat();
-        let mut command = self.command("outcomes", &arguments);
-        let (mut left, mut is_enough) = (seeds, false);
-        let finished = child::run_by_line(&mut command, &[], |line| {
-            let Ok(outcome) = SeedOutcome::read(line) else { return ControlFlow::Continue(()) };
-            left = left.saturating_sub(1);
-            let goes_on = each(outcome);
-            is_enough = goes_on.is_break();
-            goes_on
-        });
-        let Finished { stderr, status, .. } = finished.await?;
-        Ok(match stderr.trim() {
-            _ if is_enough || left == 0 => Ok(()),
-            "" => Err(status.to_string()),
-            _ => Err(stderr),
-        })
+        read_outcomes(|flags| self.command("outcomes", flags), flags, seeds, each).await
     }
 
-    fn command(&self, name: &str, arguments: &[String]) -> Command {
-        let mut command = Command::new(&self.simulate);
+    /// A command of the simulation, such as `test`, with these arguments.
+    pub fn command(&self, name: &str, arguments: &[String]) -> Command {
+        let mut command = child::in_colour(&self.simulate);
         command.arg(name).args(arguments);
-        if has_colour() {
-            command.env("CLICOLOR_FORCE", "1");
-        }
         command
     }
 }
 
-/// Whether what is printed may have colours.
-fn has_colour() -> bool {
-    anstream::AutoStream::choice(&io::stdout()) != anstream::ColorChoice::Never
+/// Like [`StageProgram::sweep`], for any `outcomes` command, which `command` makes from its flags.
+pub async fn read_outcomes(
+    command: impl FnOnce(&[String]) -> Command,
+    flags: &[String],
+    seeds: u64,
+    mut each: impl FnMut(SeedOutcome) -> ControlFlow<()>,
+) -> Result<Result<(), String>, Error> {
+    let mut command = command(&[flags, &["--seeds".to_owned(), seeds.to_string()]].concat());
+    let (mut left, mut is_enough) = (seeds, false);
+    let finished = child::run_by_line(&mut command, &[], |line| {
+        let Ok(outcome) = SeedOutcome::read(line) else { return ControlFlow::Continue(()) };
+        left = left.saturating_sub(1);
+        let goes_on = each(outcome);
+        is_enough = goes_on.is_break();
+        goes_on
+    });
+    let Finished { stderr, status, .. } = finished.await?;
+    Ok(match stderr.trim() {
+        _ if is_enough || left == 0 => Ok(()),
+        "" => Err(status.to_string()),
+        _ => Err(stderr),
+    })
 }

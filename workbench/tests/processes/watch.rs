@@ -105,7 +105,8 @@ impl Watch {
         Watch::of(bench(source, flags))
     }
 
-    fn of(bench: Bench) -> Watch {
+    /// Starts that command, and waits for its page.
+    pub fn of(bench: Bench) -> Watch {
         let mut running = bench.start();
         let line = running.wait_for("The page is at http://");
         let address = line.split("http://").nth(1).and_then(|rest| rest.split(". ").next());
@@ -119,7 +120,7 @@ impl Watch {
     }
 
     /// What the server says to a request for that path, without its head.
-    fn get(&self, path: &str) -> String {
+    pub fn get(&self, path: &str) -> String {
         let (status, body) = self.send("GET", path, &[&format!("Host: {}", self.address)], "");
         assert_eq!(status, 200, "{path}: {body}");
         body
@@ -158,7 +159,7 @@ impl Watch {
     }
 
     /// What the page knows now.
-    fn state(&self) -> Json {
+    pub fn state(&self) -> Json {
         serde_json::from_str(&self.get("/state")).expect("JSON")
     }
 
@@ -171,7 +172,7 @@ impl Watch {
     }
 
     /// The numbers of the processes that a script has written down.
-    fn pids(&self, name: &str) -> Vec<i32> {
+    pub fn pids(&self, name: &str) -> Vec<i32> {
         let text = fs::read_to_string(self.folder.join(name)).unwrap_or_default();
         text.lines().map(|line| line.parse().expect("a number")).collect()
     }
@@ -181,10 +182,15 @@ impl Watch {
         wait_until("a slow build", || (self.pids("sleep.pids").len() == nth).then_some(()));
     }
 
+    /// Sends a signal, and waits for the end.
+    pub fn end_with(self, signal: Signal) -> Finished {
+        self.running.signal(signal);
+        self.running.finish()
+    }
+
     /// Presses Ctrl-C.
     pub fn end(self) -> Finished {
-        self.running.signal(Signal::INT);
-        let finished = self.running.finish();
+        let finished = self.end_with(Signal::INT);
         assert_eq!(finished.code, Some(0), "{}", finished.stderr);
         finished
     }

@@ -1,5 +1,176 @@
-//! `workbench watch --bin`.
+//! `workbench watch --bin`, outside a clone. The program is a script that starts one of this program's nodes.
 
-pub fn tests() -> Vec<libtest_mimic::Trial> {
-    vec![]
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::process::Stdio;
+
+use rustix::process::Signal;
+use serde_json::{Value as Json, json};
+
+use crate::bench::{Bench, RUN_AS_NODE, is_gone, this_program, wait_until};
+use crate::command;
+use crate::watch::Watch;
+
+crate::tests![
+    a_failing_program_is_shrunk_and_its_fix_is_noticed,
+    a_program_that_is_missing_or_exits_is_awaited,
+    files_among_the_arguments_and_watched_folders_start_a_round,
+    a_program_that_meets_its_challenge_can_continue_to_the_next,
+    neither_a_change_nor_a_signal_leaves_a_process_behind,
+    mistakes_are_rejected_before_anything_runs,
+];
+
+const GOOD: &str = "good";
+const WRONG: &str = r#"answers echo '{"type":"echo_ok","echo":"wrong"}' 1000"#;
+
+const SHORT: &str = "--challenge echo --time-limit 0.3 --rate 20 --seeds 2";
+const ENDLESS: &str = "-w echo --node-count 2 --time-limit 100000 --rate 1 --seeds 2 --no-draw";
+
+/// `workbench watch` with those flags, in the folder `project`, where the script `node` runs that node.
+fn bench(node: &str, flags: &str) -> Bench {
+    Bench::of("good").without_program().with(|command, folder| {
+        for name in ["project/lib", "tmp"] {
+            fs::create_dir_all(folder.join(name)).expect("a folder");
+        }
+        save(folder, node);
+        *command = command::workbench();
+        command.current_dir(folder.join("project")).env("TMPDIR", folder.join("tmp"));
+        let flags = flags.replace("PROJECT", &folder.join("project").to_string_lossy());
+        command.args(["watch", "--port", "0"]).args(flags.split(' '));
+        command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped())
+    })
+}
+
+fn start(node: &str, flags: &str) -> Watch {
+    Watch::of(bench(node, &format!("--bin ./node {flags}")))
+}
+
+/// Renames a new script into place. It records the ID of its process, and of its parent, which runs the sweep.
+fn save(folder: &Path, node: &str) {
+    let (name, arguments) = node.split_once(' ').unwrap_or((node, ""));
+    let (pids, this, new) = (folder.join("pids"), this_program(), folder.join("new"));
+    let script = format!(
+        "#!/bin/sh\nprintf '%s\\n' $$ $PPID >>{pids:?}\n{RUN_AS_NODE}={name} exec {this:?} {arguments}\n"
+    );
+    fs::write(&new, script).expect("a file");
+    fs::set_permissions(&new, Permissions::from_mode(0o755)).expect("our file");
+    fs::rename(new, folder.join("project/node")).expect("our file");
+}
+
+fn names_in(folder: &Path) -> Vec<String> {
+    let entries = fs::read_dir(folder).expect("a folder").flatten();
+    let mut names: Vec<_> = entries.map(|entry| entry.file_name().display().to_string()).collect();
+    names.sort();
+    names
+}
+
+#[track_caller]
+fn assert_contains(text: &Json, words: &str) {
+    assert!(text.as_str().is_some_and(|text| text.contains(words)), "no \"{words}\" in {text}");
+}
+
+fn a_failing_program_is_shrunk_and_its_fix_is_noticed() {
+    let watch = start(WRONG, SHORT);
+    let state = watch.wait_for("invalid");
+    assert_contains(&state["headline"], " is invalid: ");
+    assert_eq!(state["has_lab"], false);
+    let smallest = state["smallest"].as_str().expect("a scenario");
+    assert_eq!(smallest.matches("echo =").count(), 1, "{smallest}");
+    assert!(watch.get("/report").contains("wrong"));
+
+    save(&watch.folder, GOOD);
+    let state = watch.wait_for("valid");
+    assert_contains(
+        &state["headline"],
+        "node meets echo with --time-limit 0.3 --rate 20 with 2 seeds.",
+    );
+    assert_contains(&state["headline"], "(--challenge unique-ids)");
+    assert!(state["smallest"].is_null() && state["report_version"].is_number(), "{state}");
+
+    let finished = watch.end();
+    assert!(finished.stdout.contains("./node has changed."), "{}", finished.stdout);
+    assert_eq!(names_in(&finished.folder.path().join("project")), ["lib", "node"]);
+    assert_eq!(names_in(&finished.folder.path().join("tmp")), [""; 0]);
+}
+
+fn a_program_that_is_missing_or_exits_is_awaited() {
+    let watch = start("exits start", SHORT);
+    assert_contains(&watch.wait_for("broken")["text"], "err 40");
+    fs::remove_file(watch.folder.join("project/node")).expect("our file");
+    wait_until("its absence", || {
+        (watch.state()["headline"] == "The program is missing.").then_some(())
+    });
+    save(&watch.folder, GOOD);
+    watch.wait_for("valid");
+    watch.end();
+}
+
+fn files_among_the_arguments_and_watched_folders_start_a_round() {
+    let watch =
+        Watch::of(bench("exits start", &format!("--bin sh PROJECT/node --watch lib {SHORT}")));
+    let version = watch.wait_for("broken")["version"].clone();
+    fs::write(watch.folder.join("project/lib/peers.py"), "").expect("a file");
+    wait_until("another round", || (watch.state()["version"] != version).then_some(()));
+    save(&watch.folder, GOOD);
+    assert_contains(&watch.wait_for("valid")["title"], "sh node under echo");
+    let stdout = watch.end().stdout;
+    assert!(stdout.contains("lib/peers.py has changed."), "{stdout}");
+}
+
+fn a_program_that_meets_its_challenge_can_continue_to_the_next() {
+    let bench = bench(GOOD, "--bin ./node --challenge small --seeds 1").with(|command, folder| {
+        let challenges = "small = -w echo --node-count 1 --time-limit 0.3 --rate 50\n\
+                          large = -w echo --node-count 2 --time-limit 0.3 --rate 50\n";
+        fs::create_dir(folder.join("project/workbench")).expect("a folder");
+        fs::write(folder.join("project/workbench/challenges.mk"), challenges).expect("a file");
+        command
+    });
+    let watch = Watch::of(bench);
+    assert_eq!(watch.wait_for("valid")["next"], "large");
+    assert_eq!(watch.post("/next", &json!({})).0, 200);
+    wait_until("the next challenge", || {
+        (watch.state()["title"] == "node under large").then_some(())
+    });
+    assert_contains(&watch.wait_for("valid")["headline"], "node meets large with 1 seed.");
+    watch.end();
+}
+
+fn neither_a_change_nor_a_signal_leaves_a_process_behind() {
+    let wait_for_end = |pids: Vec<i32>| {
+        for pid in pids {
+            wait_until(&format!("the end of process {pid}"), || is_gone(pid).then_some(()));
+        }
+    };
+    for signal in [Signal::INT, Signal::TERM, Signal::HUP, Signal::KILL] {
+        let watch = start(GOOD, ENDLESS);
+        let started = || Some(watch.pids("pids")).filter(|pids| pids.len() >= 4);
+        let first_round = wait_until("the nodes", started);
+        save(&watch.folder, GOOD);
+        wait_for_end(first_round);
+        let is_running = || watch.pids("pids").into_iter().find(|pid| !is_gone(*pid));
+        wait_until("the next round", is_running);
+        let pids = watch.pids("pids");
+        watch.end_with(signal);
+        wait_for_end(pids);
+    }
+}
+
+fn mistakes_are_rejected_before_anything_runs() {
+    for (flags, words) in [
+        ("--bin ./node", "name a challenge"),
+        ("./node --challenge echo", "write `--bin ./node`"),
+        ("--bin ./node --challenge 3c", "did you mean broadcast-3c?"),
+        ("--bin ./node --challenge echo --lab", "the lab simulates a Rust stage"),
+        ("--bin ./node --challenge echo --simulate x", "cannot be used with"),
+        ("--bin ./node --challenge echo --store x", "--store has no effect"),
+        ("--bin ./node --challenge echo --log-stderr", "are for a single run"),
+        ("--bin ./node --challenge echo --faults clock", "clock faults need a simulation"),
+        ("--bin ./node --challenge echo --faults partition kill", "`--faults partition,kill`"),
+        ("--bin ./node --challenge echo --watch src", "--watch src: there is no such file"),
+    ] {
+        let finished = bench(GOOD, flags).run().fails(254, &[words]);
+        assert_eq!(names_in(finished.folder.path()), ["project", "tmp"], "{flags}");
+        assert_eq!(names_in(&finished.folder.path().join("tmp")), [""; 0], "{flags}");
+    }
 }

@@ -1,9 +1,9 @@
-//! Detects changes to the files that a stage is built from, by polling.
+//! Detects changes to a program, or to the files that a stage is built from, by polling.
 //!
 //! The operating system could report changes, but not for every folder: not on a network drive, nor on a
 //! Windows drive under WSL, nor once it watches too many.
 //!
-//! Two sources say which files count. The stage's folders are searched, which finds new files and works before the
+//! For a stage, two sources say which files count. The stage's folders are searched, which finds new files and works before the
 //! first build. And next to each program, cargo writes a *dep-info* file that lists everything the compiler read. That
 //! adds path dependencies, modules with a `#[path]`, and the files of `include_str!`.
 
@@ -30,28 +30,41 @@ const SETTINGS: [&str; 3] = ["Cargo.toml", ".cargo/config.toml", "rust-toolchain
 
 /// Detects that source files have changed.
 pub struct FileChanges {
-    folders: Vec<PathBuf>,
+    /// What is searched: folders, and files that may not exist yet.
+    roots: Vec<PathBuf>,
+    /// Whether an entry of a searched folder counts.
+    counts: Filter,
     /// The files that count wherever they are.
     files: BTreeSet<OsString>,
-    dep_info: PathBuf,
+    dep_info: Option<PathBuf>,
     dep_info_stamp: Option<Stamp>,
     seen: SourceFiles,
 }
 
-/// When a file was last written, in seconds and nanoseconds, and its length.
-type Stamp = (i64, i64, u64);
+type Filter = fn(&Path, &Metadata) -> bool;
+
+/// What tells two versions of a file apart. A file that is renamed into place may keep an old time, and `chmod +x` changes
+/// only the mode.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Stamp {
+    modified: (i64, i64),
+    length: u64,
+    inode: u64,
+    mode: u32,
+}
 
 type SourceFiles = BTreeMap<OsString, Stamp>;
 
 impl FileChanges {
     /// Watches these folders of crates from now on, and whatever else cargo builds `program` from.
-    pub fn of(folders: &[&str], program: &Path) -> FileChanges {
+    pub fn of_stage(folders: &[&str], program: &Path) -> FileChanges {
         let settings =
             SETTINGS.map(PathBuf::from).into_iter().chain([challenges_file(Path::new(""))]);
         let mut changes = FileChanges {
-            folders: folders.iter().map(PathBuf::from).collect(),
+            roots: folders.iter().map(PathBuf::from).collect(),
+            counts: |path, metadata| metadata.is_dir() || is_source(path),
             files: settings.map(OsString::from).collect(),
-            dep_info: path::absolute(program).unwrap_or_default().with_extension("d"),
+            dep_info: path::absolute(program).ok().map(|program| program.with_extension("d")),
             dep_info_stamp: None,
             seen: SourceFiles::new(),
         };
@@ -59,16 +72,33 @@ impl FileChanges {
         changes
     }
 
-    /// Waits for the next change, or for several in a row. Dropping the future loses none.
-    pub async fn next(&mut self) {
+    /// Watches these files and folders from now on.
+    pub fn of_paths(roots: Vec<PathBuf>) -> FileChanges {
+        let counts: Filter = |path, _| !is_by_product(path);
+        let seen = search(&roots, counts);
+        FileChanges {
+            roots,
+            counts,
+            files: BTreeSet::new(),
+            dep_info: None,
+            dep_info_stamp: None,
+            seen,
+        }
+    }
+
+    /// Waits for the next change, or for several in a row, and returns one of the changed files. Dropping the future
+    /// loses none.
+    pub async fn next(&mut self) -> PathBuf {
         let mut last = None;
         loop {
             let start = Instant::now();
             let found = self.poll();
             let interval = INTERVAL.max(start.elapsed() * SHARE);
-            if found != self.seen && last.as_ref() == Some(&found) {
+            if last.as_ref() == Some(&found)
+                && let Some(changed) = difference(&found, &self.seen)
+            {
                 self.seen = found;
-                return;
+                return changed;
             }
             last = Some(found);
             sleep(interval).await;
@@ -78,19 +108,20 @@ impl FileChanges {
     /// The current state of all source files. A file that cannot be read counts as absent.
     fn poll(&mut self) -> SourceFiles {
         self.follow_dep_info();
-        let mut found = search(&self.folders);
+        let mut found = search(&self.roots, self.counts);
         found.extend(self.files.iter().filter_map(|file| Some((file.clone(), stamp_of(file)?))));
         found
     }
 
     /// Adds the files that the last build has read. The build has seen them, so adding one is not a change.
     fn follow_dep_info(&mut self) {
-        let stamp = stamp_of(&self.dep_info);
+        let Some(dep_info) = &self.dep_info else { return };
+        let stamp = stamp_of(dep_info);
         if stamp == self.dep_info_stamp {
             return;
         }
         self.dep_info_stamp = stamp;
-        for file in build_inputs(&self.dep_info) {
+        for file in build_inputs(dep_info) {
             if self.files.insert(file.clone())
                 && let Some(stamp) = stamp_of(&file)
             {
@@ -100,12 +131,22 @@ impl FileChanges {
     }
 }
 
+/// A file that is new, changed or gone.
+fn difference(new: &SourceFiles, old: &SourceFiles) -> Option<PathBuf> {
+    new.keys().chain(old.keys()).find(|file| new.get(*file) != old.get(*file)).map(PathBuf::from)
+}
+
 fn stamp_of(path: impl AsRef<Path>) -> Option<Stamp> {
     fs::metadata(path).ok().as_ref().map(stamp)
 }
 
 fn stamp(metadata: &Metadata) -> Stamp {
-    (metadata.mtime(), metadata.mtime_nsec(), metadata.len())
+    Stamp {
+        modified: (metadata.mtime(), metadata.mtime_nsec()),
+        length: metadata.len(),
+        inode: metadata.ino(),
+        mode: metadata.mode(),
+    }
 }
 
 /// The files in a dep-info file, `PROGRAM: a.rs with\ space.rs`, and the manifests of their crates.
@@ -125,17 +166,19 @@ fn build_inputs(dep_info: &Path) -> Vec<OsString> {
     inputs.flat_map(with_manifest).map(OsString::from).collect()
 }
 
-/// The source files in these folders and below them. Links are followed, and each folder is searched once.
-fn search(folders: &[PathBuf]) -> SourceFiles {
+/// The files among `roots`, and those that count in and below its folders. Links are followed, and each folder is
+/// searched once.
+fn search(roots: &[PathBuf], counts: Filter) -> SourceFiles {
+    let with_metadata = |path: PathBuf| fs::metadata(&path).ok().map(|metadata| (path, metadata));
     let (mut files, mut searched) = (SourceFiles::new(), BTreeSet::new());
-    let mut paths = folders.to_vec();
-    while let Some(path) = paths.pop() {
-        let Ok(metadata) = fs::metadata(&path) else { continue };
-        if !metadata.is_dir() {
-            files.extend(is_source(&path).then(|| (path.into(), stamp(&metadata))));
+    let mut found: Vec<_> = roots.iter().cloned().filter_map(with_metadata).collect();
+    while let Some((path, metadata)) = found.pop() {
+        if metadata.is_file() {
+            files.insert(path.into(), stamp(&metadata));
         } else if !is_target_folder(&path) && searched.insert((metadata.dev(), metadata.ino())) {
             let entries = fs::read_dir(&path).into_iter().flatten().flatten();
-            paths.extend(entries.map(|entry| entry.path()));
+            let entries = entries.filter_map(|entry| with_metadata(entry.path()));
+            found.extend(entries.filter(|(path, metadata)| counts(path, metadata)));
         }
     }
     files
@@ -154,9 +197,21 @@ fn is_source(path: &Path) -> bool {
     is_rust || name == "Cargo.toml"
 }
 
+/// Whether a file or folder is written by an editor, an interpreter or a run, and so is not part of a program.
+fn is_by_product(path: &Path) -> bool {
+    let name = path.file_name().and_then(OsStr::to_str).unwrap_or_default();
+    name.starts_with(['.', '#'])
+        || name.ends_with('~')
+        || name.ends_with(".log")
+        || name == "__pycache__"
+        || name == "store" && path.join("latest").is_symlink()
+}
+
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::symlink;
+    use std::fs::{File, Permissions};
+    use std::io;
+    use std::os::unix::fs::{PermissionsExt, symlink};
 
     use super::*;
 
@@ -169,7 +224,7 @@ mod tests {
 
     fn watch(root: &Path) -> FileChanges {
         let program = root.join("target/debug/examples/simulate-stage");
-        FileChanges::of(&[root.join("stage").to_str().unwrap()], &program)
+        FileChanges::of_stage(&[root.join("stage").to_str().unwrap()], &program)
     }
 
     async fn has_changed(changes: &mut FileChanges) -> bool {
@@ -212,6 +267,43 @@ mod tests {
             edit(root, file);
             assert_eq!(has_changed(&mut changes).await, *file != generated, "{file}");
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_program_is_followed_through_links_renames_and_rebuilds() {
+        let folder = tempfile::tempdir().unwrap();
+        let [link, program, new] = ["link", "node", "new"].map(|name| folder.path().join(name));
+        symlink("node", &link).unwrap();
+        let mut changes = FileChanges::of_paths(vec![link]);
+        let rename = || {
+            fs::copy(&program, &new)?;
+            File::open(&new)?.set_modified(program.metadata()?.modified()?)?;
+            fs::rename(&new, &program)
+        };
+        let steps: [(&str, &dyn Fn() -> io::Result<()>); 4] = [
+            ("built", &|| fs::write(&program, "1")),
+            ("made executable", &|| fs::set_permissions(&program, Permissions::from_mode(0o755))),
+            ("replaced by a file of the same time and length", &rename),
+            ("removed", &|| fs::remove_file(&program)),
+        ];
+        for (what, step) in steps {
+            assert!(!has_changed(&mut changes).await, "before it is {what}");
+            step().unwrap();
+            assert!(has_changed(&mut changes).await, "{what}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn by_products_in_a_watched_folder_are_not_changes() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut changes = FileChanges::of_paths(vec![folder.path().to_owned()]);
+        for file in ["__pycache__/peers.pyc", ".git/index", ".peers.py.swp", "peers.py~", "n1.log"]
+        {
+            edit(folder.path(), file);
+            assert!(!has_changed(&mut changes).await, "{file}");
+        }
+        edit(folder.path(), "store/disk.py");
+        assert!(has_changed(&mut changes).await, "a package may be called store");
     }
 
     #[test]

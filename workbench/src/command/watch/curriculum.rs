@@ -1,4 +1,4 @@
-//! Which challenge a watched stage faces, and which one comes after it.
+//! Which challenge a watched stage or program faces, and which one comes after it.
 
 use std::path::Path;
 
@@ -6,15 +6,15 @@ use workbench_make::{Invocation, Variable};
 use world::error::Error;
 
 use crate::challenge::{
-    challenge_of, next_challenge, read_challenges, read_flags, set_challenge, stages_for,
+    self, Catalogue, Challenge, challenge_of, next_challenge, set_challenge, stages_for,
     watch_command,
 };
 
-/// The challenges of a stage, one after the other.
+/// The challenges of a stage or program, one after the other.
 #[derive(Debug)]
 pub struct Curriculum {
-    /// The name of the stage.
-    pub stage: String,
+    /// The name of the stage; none for a program.
+    pub stage: Option<String>,
     /// The name of the challenge that it faces now: its own has its own name. None if `flags` has all.
     pub challenge: Option<String>,
     /// Flags that are added to those of the challenge.
@@ -52,8 +52,8 @@ impl Curriculum {
         let Some(name) = &self.challenge else {
             return Ok(Lesson { flags: self.flags.clone(), ..Lesson::default() });
         };
-        let mut flags = read_flags(Path::new(""), name, self.draws)?;
-        let challenges = read_challenges(Path::new(""))?;
+        let mut flags = challenge::flags(name, self.draws)?;
+        let challenges = Catalogue::open()?.challenges()?;
         let faced = challenges.iter().find(|challenge| challenge.name == *name);
         let faced = faced.ok_or_else(|| Error::Asked(format!("there is no challenge `{name}`")))?;
         let listed = challenge_of(&challenges, &faced.flags);
@@ -66,11 +66,19 @@ impl Curriculum {
         let with = if more.is_empty() { "" } else { " with " };
         let next = next_challenge(&challenges, &listed.name).map(|next| {
             let is_for_same_server = next.workload() == listed.workload();
-            let command = || watch_command(next, stages_for(&challenges, next).next());
+            let command = || self.command_for(next, &challenges);
             NextChallenge { name: next.name.clone(), command: (!is_for_same_server).then(command) }
         });
         let challenge = Some(format!("{}{with}{}", listed.name, more.join(" ")));
         Ok(Lesson { flags, challenge, next })
+    }
+
+    /// What to type to face that challenge with another stage or program.
+    fn command_for(&self, next: &Challenge, challenges: &[Challenge]) -> String {
+        match self.stage {
+            Some(_) => watch_command(next, stages_for(challenges, next).next()),
+            None => format!("--challenge {}", next.name),
+        }
     }
 
     /// The flags that a person has added: not the seed, nor the command that reproduces a run.
@@ -89,7 +97,7 @@ impl Curriculum {
     /// A word of the flags. If it is the command that reproduces a run, it names the challenge.
     fn with_challenge(&self, word: &str, challenge: &str) -> String {
         match Invocation::read(word) {
-            Some(command) if command.get(Variable::Stage) == Some(&self.stage) => {
+            Some(command) if command.get(Variable::Stage) == self.stage.as_deref() => {
                 command.facing(challenge).to_string()
             }
             _ => word.to_owned(),
@@ -100,8 +108,10 @@ impl Curriculum {
     ///
     /// Fails if its `Cargo.toml` cannot be read or written.
     pub fn go_on_to(&mut self, challenge: &str) -> Result<(), Error> {
-        let is_kept = set_challenge(Path::new(""), &self.stage, challenge)?;
-        let name = if is_kept { &self.stage } else { challenge };
+        let name = match &self.stage {
+            Some(stage) if set_challenge(Path::new(""), stage, challenge)? => stage,
+            _ => challenge,
+        };
         self.challenge = Some(name.to_owned());
         Ok(())
     }

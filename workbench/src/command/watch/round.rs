@@ -1,8 +1,10 @@
-//! One round of watching: builds the stage, judges one seed and shows its run, then sweeps.
+//! One round of watching.
+//!
+//! For a stage, a round builds, judges one seed and shows its run, then sweeps all seeds. A program's runs take real
+//! time, so its round starts with the sweep, and stops at the first failure.
 
 use std::fs;
 use std::ops::ControlFlow;
-use std::path::Path;
 use std::time::Duration;
 
 use serde::Serialize;
@@ -12,8 +14,10 @@ use world::error::Error;
 use world::text::{counted, wrap};
 
 use super::curriculum::{Lesson, NextChallenge};
-use crate::command::child::Finished;
-use crate::command::stage_program::StageProgram;
+use super::program::WatchedProgram;
+use super::subject::Subject;
+use crate::command::child::{self, Finished};
+use crate::command::stage_program::{StageProgram, read_outcomes};
 use crate::output::run_info::RunInfo;
 use crate::output::seed_outcome::SeedOutcome;
 use crate::output::tally::Tally;
@@ -23,16 +27,14 @@ use crate::store::Store;
 /// What a round does.
 #[derive(Debug, Clone, Copy)]
 pub struct Round<'a> {
-    /// The stage.
-    pub program: &'a StageProgram,
+    /// The stage or program.
+    pub subject: &'a Subject,
     /// The challenge that it faces.
     pub lesson: &'a Lesson,
     /// How many seeds are swept.
     pub seeds: u64,
     /// The first of them.
     pub first: u64,
-    /// Where the runs go. The folder is emptied before.
-    pub store: &'a Path,
 }
 
 /// What a round has found out so far, for people.
@@ -60,7 +62,7 @@ pub enum RoundKind {
     Valid,
     /// At least one is not.
     Invalid,
-    /// The stage cannot run.
+    /// The nodes cannot run.
     Broken,
 }
 
@@ -91,25 +93,35 @@ impl Round<'_> {
     ///
     /// Fails if a program cannot be started, or a file not be read or removed.
     pub async fn run(&self, observer: &impl Observer) -> Result<RoundOutcome, Error> {
-        observer.doing(&format!("building {}", self.program.stage));
+        match self.subject {
+            Subject::Stage(stage) => self.run_stage(stage, observer).await,
+            Subject::Program(program) => self.run_program(program, observer).await,
+        }
+    }
+
+    async fn run_stage(
+        &self,
+        stage: &StageProgram,
+        observer: &impl Observer,
+    ) -> Result<RoundOutcome, Error> {
+        observer.doing(&format!("building {}", stage.stage));
         let start = Instant::now();
-        let Finished { status, stderr: warnings, .. } = self.program.build().await?;
+        let Finished { status, stderr: warnings, .. } = stage.build().await?;
         let building = start.elapsed();
         if !status.success() {
             return Ok(RoundOutcome::broken("It does not compile.", warnings));
         }
         observer.built(&self.lesson.flags).await;
-        if self.store.exists() {
-            fs::remove_dir_all(self.store).map_err(Error::path("remove", self.store))?;
-        }
+        self.empty_store()?;
 
         observer.doing(&format!("simulating seed {}", self.first));
         let mut swept = Swept::default();
-        let first = match self.sweep(&mut swept, 1, Until::Failure).await? {
+        let first = match self.sweep(&mut swept, 1, Until::Failure, |_| {}).await? {
             Ok(()) => swept.first_failing.clone(),
             Err(why) => return Ok(RoundOutcome::broken("The simulation did not finish.", why)),
         };
-        let headline = judged(self.first, first.as_ref(), building);
+        let built = format!("Built in {:.1} s.", building.as_secs_f64());
+        let headline = format!("{} {built}", judged(self.first, first.as_ref()));
         observer.judged(RoundKind::of(first.as_ref()), &headline);
         let mut outcome = self.look_at(self.first, first.as_ref(), &warnings).await?;
         outcome.headline = headline;
@@ -120,26 +132,22 @@ impl Round<'_> {
         observer.found(&outcome);
 
         observer.doing(&format!("sweeping {}", counted(self.seeds, "seed")));
-        if let Err(why) = self.sweep(&mut swept, self.seeds, Until::Failure).await? {
+        if let Err(why) = self.sweep(&mut swept, self.seeds, Until::Failure, |_| {}).await? {
             return Ok(RoundOutcome::broken("The sweep did not finish.", why));
         }
         let Some(failing) = swept.first_failing.clone() else {
             let took = Took { building, sweeping: swept.took };
-            outcome.headline = format!("{} {took}", self.success());
-            outcome.text += &swept.tally.costs();
-            let next = self.lesson.next.as_ref().filter(|next| next.command.is_none());
-            outcome.next = next.map(|next| next.name.clone());
-            return Ok(outcome);
+            return Ok(self.succeed(outcome, &swept, &took.to_string()));
         };
         if first.is_none() {
             observer.doing(&format!("shrinking the run of seed {}", failing.seed));
             outcome = self.look_at(failing.seed, Some(&failing), &warnings).await?;
-            outcome.headline = judged(failing.seed, Some(&failing), building);
+            outcome.headline = format!("{} {built}", judged(failing.seed, Some(&failing)));
             observer.judged(outcome.kind, &outcome.headline);
             observer.found(&outcome);
             observer.doing("sweeping the other seeds");
         }
-        if let Err(why) = self.sweep(&mut swept, self.seeds, Until::End).await? {
+        if let Err(why) = self.sweep(&mut swept, self.seeds, Until::End, |_| {}).await? {
             return Ok(RoundOutcome::broken("The sweep did not finish.", why));
         }
         let took = Took { building, sweeping: swept.took };
@@ -148,12 +156,66 @@ impl Round<'_> {
         Ok(outcome)
     }
 
-    /// Goes on with a sweep, up to as many seeds in all. Gives what the simulation said if it did not end well.
+    async fn run_program(
+        &self,
+        program: &WatchedProgram,
+        observer: &impl Observer,
+    ) -> Result<RoundOutcome, Error> {
+        if let Some(why) = program.missing() {
+            return Ok(RoundOutcome::broken("The program is missing.", why));
+        }
+        program.clean()?;
+        self.empty_store()?;
+
+        let seeds = counted(self.seeds, "seed");
+        observer.doing(&format!("sweeping {seeds}"));
+        let progress = |valid| observer.doing(&format!("sweeping {seeds}, {valid} valid so far"));
+        let mut swept = Swept::default();
+        if let Err(why) = self.sweep(&mut swept, self.seeds, Until::Failure, progress).await? {
+            return Ok(RoundOutcome::broken("The sweep did not finish.", why));
+        }
+        let Some(failing) = &swept.first_failing else {
+            observer.doing(&format!("all valid; running seed {} again for its report", self.first));
+            let outcome = self.look_at(self.first, None, "").await?;
+            if outcome.kind != RoundKind::Valid {
+                let headline = format!(
+                    "Seed {} was valid in the sweep, but not when it ran again.",
+                    self.first
+                );
+                return Ok(RoundOutcome { headline, ..outcome });
+            }
+            return Ok(self.succeed(
+                outcome,
+                &swept,
+                &format!("Swept in {:.0} s.", swept.took.as_secs_f64()),
+            ));
+        };
+        let headline = judged(failing.seed, Some(failing));
+        if let Some(error) = &failing.error {
+            // The error has the node's last words, and a real run may not fail in the same way again.
+            return Ok(RoundOutcome::broken(&headline, format!("{error}\n")));
+        }
+        observer.judged(RoundKind::Invalid, &headline);
+        observer.doing(&format!("shrinking the run of seed {}", failing.seed));
+        Ok(RoundOutcome { headline, ..self.look_at(failing.seed, Some(failing), "").await? })
+    }
+
+    fn empty_store(&self) -> Result<(), Error> {
+        let store = self.subject.store();
+        if store.exists() {
+            fs::remove_dir_all(&store).map_err(Error::path("remove", &store))?;
+        }
+        Ok(())
+    }
+
+    /// Continues a sweep, up to as many seeds in all, and tells `progress` how many are valid. Gives what the sweep
+    /// printed if it did not end well.
     async fn sweep(
         &self,
         swept: &mut Swept,
         seeds: u64,
         until: Until,
+        progress: impl Fn(u64),
     ) -> Result<Result<(), String>, Error> {
         let is_enough = |swept: &Swept| {
             swept.tally.says_enough() || until == Until::Failure && swept.first_failing.is_some()
@@ -165,11 +227,13 @@ impl Round<'_> {
         }
         let next = ["--seed".to_owned(), self.first.saturating_add(done).to_string()];
         let flags = [&self.lesson.flags[..], &next].concat();
-        let ended = self.program.sweep(&flags, seeds - done, |outcome| {
+        let command = |flags: &[String]| self.subject.command("outcomes", flags);
+        let ended = read_outcomes(command, &flags, seeds - done, |outcome| {
             if !outcome.is_valid() && swept.first_failing.is_none() {
                 swept.first_failing = Some(outcome.clone());
             }
             swept.tally.add(outcome);
+            progress(swept.tally.counts().0);
             if is_enough(swept) { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
         let ended = ended.await;
@@ -177,7 +241,7 @@ impl Round<'_> {
         ended
     }
 
-    /// Simulates the run of a seed to look at or, if it fails in a way that a smaller one can, the smallest one
+    /// Stores the run of a seed to look at or, if it fails in a way that a smaller one can, the smallest one
     /// that fails like it. `failing` is how it ended if it is not valid.
     async fn look_at(
         &self,
@@ -191,18 +255,23 @@ impl Round<'_> {
         };
         let command = if failing.is_none_or(is_whole) { "test" } else { "shrink" };
         let mut arguments = self.lesson.flags.clone();
-        let store = self.store.display().to_string();
-        arguments.extend(["--seed".to_owned(), seed.to_string(), "--store".to_owned(), store]);
-        let finished = self.program.run(command, &arguments).await?;
-        let run = Store::folder(&self.store.join("latest"));
-        let story = match failing {
-            Some(_) => story(&finished),
-            None => RunInfo::read(&run).map(|run| in_lines(&run.caveats)).unwrap_or_default(),
+        let store = self.subject.store();
+        arguments.extend(
+            ["--seed", &seed.to_string(), "--store", &store.to_string_lossy()].map(str::to_owned),
+        );
+        let finished = child::run(&mut self.subject.command(command, &arguments)).await?;
+        let run = Store::folder(&store.join("latest"));
+        // Real processes may behave differently each time.
+        let is_real = matches!(self.subject, Subject::Program(_));
+        let is_valid = failing.is_none() && (finished.status.success() || !is_real);
+        let story = match is_valid {
+            true => RunInfo::read(&run).map(|run| in_lines(&run.caveats)).unwrap_or_default(),
+            false => story(&finished),
         };
         let report = run.has(REPORT).then(|| fs::read(run.path().join(REPORT)));
         let scenario = fs::read_to_string(run.path().join("scenario.toml")).ok();
         Ok(RoundOutcome {
-            kind: RoundKind::of(failing),
+            kind: if is_valid { RoundKind::Valid } else { RoundKind::Invalid },
             headline: String::new(),
             text: format!("{warnings}{story}"),
             report: report.transpose().map_err(Error::path("read", run.path().join(REPORT)))?,
@@ -211,19 +280,32 @@ impl Round<'_> {
         })
     }
 
+    /// Completes the outcome of a round whose runs are all valid. `took` says how long it took.
+    fn succeed(&self, outcome: RoundOutcome, swept: &Swept, took: &str) -> RoundOutcome {
+        let next = self.lesson.next.as_ref().filter(|next| next.command.is_none());
+        RoundOutcome {
+            headline: format!("{} {took}", self.success()),
+            text: outcome.text + &swept.tally.costs(),
+            next: next.map(|next| next.name.clone()),
+            ..outcome
+        }
+    }
+
     /// What it means that all runs are valid.
     fn success(&self) -> String {
         let Some(challenge) = &self.lesson.challenge else {
             let runs = if self.seeds == 1 { "The run is valid" } else { "All runs are valid" };
             return format!("{runs}: {}.", counted(self.seeds, "seed"));
         };
-        let (stage, seeds) = (&self.program.stage, counted(self.seeds, "seed"));
+        let (stage, seeds) = (&self.subject.name(), counted(self.seeds, "seed"));
         let challenge = if challenge == stage { "its challenge" } else { challenge };
         let next = match &self.lesson.next {
             None => String::new(),
             Some(NextChallenge { name, command: None }) => format!(" Next: {name}."),
             Some(NextChallenge { name, command: Some(command) }) => {
-                format!(" Next: {name}, with another stage ({command}).")
+                let other =
+                    if matches!(self.subject, Subject::Stage(_)) { "stage" } else { "workload" };
+                format!(" Next: {name}, with another {other} ({command}).")
             }
         };
         format!("{stage} meets {challenge} with {seeds}.{next}")
@@ -246,14 +328,14 @@ struct Swept {
     took: Duration,
 }
 
-/// How the run of a seed ended: `Seed 1 is invalid: 16 of 110 values lost. Built in 1.2 s.`
-fn judged(seed: u64, failing: Option<&SeedOutcome>, building: Duration) -> String {
+/// How the run of a seed ended: `Seed 1 is invalid: 16 of 110 values lost.`
+fn judged(seed: u64, failing: Option<&SeedOutcome>) -> String {
     let ended = match failing.map(|failing| (failing.verdict, failing.reason())) {
         None => "is valid".to_owned(),
         Some((Some(verdict), reason)) => format!("is {}: {reason}", verdict.name()),
         Some((None, reason)) => format!("has no verdict: {reason}"),
     };
-    format!("Seed {seed} {ended}. Built in {:.1} s.", building.as_secs_f64())
+    format!("Seed {seed} {ended}.")
 }
 
 /// What the run that is shown says. One without a verdict has no summary: it says on stderr what went wrong.
@@ -282,7 +364,7 @@ pub fn not_valid(failed: usize, seeds: u64, first: u64, took: Took) -> String {
 }
 
 impl RoundOutcome {
-    /// That of a stage that cannot run.
+    /// That of nodes that cannot run.
     pub fn broken(headline: &str, text: String) -> RoundOutcome {
         let headline = headline.to_owned();
         RoundOutcome {

@@ -1,0 +1,210 @@
+//! The command line of `workbench watch`, which names either a stage or a program.
+
+use std::io::{self, IsTerminal};
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use runner::cluster::program::NodeCommand;
+use world::error::Error;
+use world::numbers::whole;
+use world::plan::scenario::ScenarioFile;
+
+use super::curriculum::Curriculum;
+use super::lab::Lab;
+use super::program::WatchedProgram;
+use super::rounds::Watch;
+use super::run_flags::RunFlags;
+use super::subject::Subject;
+use crate::challenge::challenges_file;
+use crate::command::browser;
+use crate::command::exit::usage_status;
+use crate::command::node_program::check_for_processes;
+use crate::command::runtime::block_on;
+use crate::command::stage_program::{StageProgram, stage_crate};
+use crate::http::{HostName, LocalServer};
+use crate::lab::Experiment;
+use crate::options::Options;
+
+const USAGE: &str = "\
+workbench watch --bin <PROGRAM> --challenge <NAME> [OPTIONS] [-- <ARGUMENTS>...]
+       workbench watch <STAGE> [OPTIONS] [-- <FLAGS>...]";
+
+const AFTER_HELP: &str =
+    "The flags of `workbench test`, such as --latency, are added to the challenge's flags.";
+
+const PROGRAM: &str = "A program in any language";
+const STAGE: &str = "A Rust stage, in a clone of the repository";
+
+/// Sweeps a program or a stage whenever it changes, and shows the smallest failing run on a local page
+#[derive(Args)]
+#[command(override_usage = USAGE, after_help = AFTER_HELP, args_override_self = true, allow_negative_numbers = true)]
+pub struct WatchArguments {
+    /// The name of the stage's folder or, with --bin, the program's arguments
+    #[arg(value_name = "STAGE")]
+    words: Vec<String>,
+
+    /// The challenge to run [default: only the flags that you pass, or the stage's challenge]
+    #[arg(long, value_name = "NAME")]
+    challenge: Option<String>,
+
+    /// The number of seeds, starting at --seed or at 1 [default: 100, or 1000 for a stage with --churn]
+    #[arg(long, value_name = "NUMBER", value_parser = whole(1..=u64::MAX))]
+    seeds: Option<u64>,
+
+    /// The port of the page, on 127.0.0.1; 0 picks a free port
+    #[arg(long, value_name = "NUMBER", default_value_t = 3001)]
+    port: u16,
+
+    /// Another host name to serve the page under, for a proxy or a forwarded port
+    #[arg(long, value_name = "NAME")]
+    allowed_host: Option<HostName>,
+
+    /// The program to run as each node. It is watched, as are the files that its arguments name
+    #[arg(long, value_name = "PROGRAM", conflicts_with_all = ["simulate", "open"], help_heading = PROGRAM)]
+    bin: Option<PathBuf>,
+
+    /// Another file or folder to watch, such as the modules that a script imports; can be repeated
+    #[arg(long, value_name = "PATH", requires = "bin", help_heading = PROGRAM)]
+    watch: Vec<PathBuf>,
+
+    /// Run the challenge at its full length for every seed, instead of sampling short runs
+    #[arg(long, requires = "bin", conflicts_with = "draw", help_heading = PROGRAM)]
+    no_draw: bool,
+
+    /// The program that cargo builds from the example simulate-STAGE [default: in target/debug/examples]
+    #[arg(long, value_name = "PROGRAM", help_heading = STAGE)]
+    simulate: Option<PathBuf>,
+
+    /// Randomise the challenge's latency, rate and length for each seed [default with --bin]
+    #[arg(long, help_heading = STAGE)]
+    draw: bool,
+
+    /// Open the page in a browser, and start in the lab
+    #[arg(long, help_heading = STAGE)]
+    lab: bool,
+
+    /// The scenario that the lab starts with [default: a single operation]
+    #[arg(long, value_name = "FILE", requires = "lab", help_heading = STAGE)]
+    open: Option<PathBuf>,
+
+    #[command(flatten)]
+    flags: RunFlags,
+
+    /// The flags of a stage's runs or, with --bin, the program's arguments
+    #[arg(last = true, value_name = "FLAGS")]
+    rest: Vec<String>,
+}
+
+impl WatchArguments {
+    /// Watches until Ctrl-C. Gives the exit status, which says nothing about the runs.
+    ///
+    /// Fails if a flag has no effect, the port is taken, or a program cannot be started. A stage that does not
+    /// compile is not an error, nor is a program that has not been built yet.
+    pub fn run(self) -> Result<u8, Error> {
+        let (subject, curriculum) = match &self.bin {
+            Some(program) => self.of_program(program)?,
+            None => self.of_stage()?,
+        };
+        let options = match Options::parse(curriculum.lesson()?.flags.iter().map(String::as_str)) {
+            Ok(options) => options,
+            Err(error) => return Ok(usage_status(&error)),
+        };
+        check(&options, &subject)?;
+        let opened = self.open.map(|path| Experiment::read(ScenarioFile::open(&path)?));
+        let opened = opened.transpose()?;
+        let server = LocalServer::listen(self.port)?.allow(self.allowed_host)?;
+        let lab = match &subject {
+            Subject::Stage(program) => Some(Lab::new(program.clone(), opened)),
+            Subject::Program(_) => None,
+        };
+        if self.lab && io::stdin().is_terminal() && browser::has_display() {
+            // Without a browser, the address is still printed.
+            browser::open(format!("http://{}", server.address()));
+        }
+        let first = options.seed.unwrap_or(1);
+        let watch = Watch { subject, seeds: self.seeds, first, lab, begins_in_lab: self.lab };
+        block_on(watch.run(&options, curriculum, server))
+    }
+
+    fn of_stage(&self) -> Result<(Subject, Curriculum), Error> {
+        let [stage] = &self.words[..] else {
+            return Err(Error::Asked(
+                "name a program, as in `workbench watch --bin ./node --challenge echo`, or one Rust stage, as in \
+                 `workbench watch my-echo`"
+                    .into(),
+            ));
+        };
+        if Path::new(stage).is_file() {
+            return Err(Error::Asked(format!(
+                "{stage} is a file, not a stage: to watch a program, write `--bin {stage}`"
+            )));
+        }
+        if !stage_crate(stage).folder.is_dir() {
+            return Err(Error::Asked(format!(
+                "there is no folder {stage} here: run watch in the workspace that contains the package \
+                 {stage}, in a folder of the same name. To watch a program in another language, pass it to --bin"
+            )));
+        }
+        if self.draw && self.challenge.is_none() {
+            return Err(Error::Asked(
+                "--draw varies a challenge: name one with --challenge".into(),
+            ));
+        }
+        let typed = self.flags.0.iter().filter(|flag| *flag != "--draw");
+        let flags: Vec<String> = typed.chain(&self.rest).cloned().collect();
+        let has_flags = self.challenge.is_some() || !flags.is_empty();
+        if !has_flags && !challenges_file(Path::new("")).exists() {
+            return Err(Error::Asked(format!(
+                "pass the workload after --, as in `workbench watch {stage} -- -w echo`"
+            )));
+        }
+        let challenge = self.challenge.clone().or_else(|| (!has_flags).then(|| stage.clone()));
+        let curriculum =
+            Curriculum { stage: Some(stage.clone()), challenge, flags, draws: self.draw };
+        Ok((Subject::Stage(StageProgram::of(stage.clone(), self.simulate.clone())), curriculum))
+    }
+
+    fn of_program(&self, program: &Path) -> Result<(Subject, Curriculum), Error> {
+        if self.lab {
+            return Err(Error::Asked(
+                "the lab simulates a Rust stage, so it can't run the program of --bin: remove --lab".into(),
+            ));
+        }
+        let has = |name: &str| self.flags.0.iter().any(|flag| flag == name);
+        if self.challenge.is_none() && !has("--workload") {
+            return Err(Error::Asked(
+                "name a challenge, as in `--challenge broadcast-3c`: `workbench challenges` lists them".into(),
+            ));
+        }
+        // As in `workbench sweep`, flags that are added to a challenge are fixed, and others are varied.
+        let draws = !self.no_draw && !has("--scenario");
+        let mut flags = self.flags.0.clone();
+        if draws && !self.draw && self.challenge.is_none() {
+            flags.push("--draw".into());
+        }
+        let arguments = [&self.words[..], &self.rest].concat();
+        let node = NodeCommand { file: program.to_owned(), arguments };
+        let challenge = self.challenge.clone();
+        let curriculum = Curriculum { stage: None, challenge, flags, draws };
+        Ok((Subject::Program(WatchedProgram::new(node, self.watch.clone())?), curriculum))
+    }
+}
+
+/// Fails if a flag has no effect when that subject is watched.
+fn check(options: &Options, subject: &Subject) -> Result<(), Error> {
+    match subject {
+        Subject::Stage(_) => options.check()?,
+        Subject::Program(_) => check_for_processes(options)?,
+    }
+    options.check_sweep()?;
+    if options.store != Path::new("store") {
+        let store = match subject {
+            Subject::Stage(_) => subject.store().display().to_string(),
+            Subject::Program(_) => "a temporary folder".into(),
+        };
+        return Err(Error::Asked(format!(
+            "--store has no effect here: watch keeps the last run in {store}. Remove the flag"
+        )));
+    }
+    Ok(())
+}

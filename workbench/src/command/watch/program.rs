@@ -1,0 +1,134 @@
+//! A program in any language as `watch` runs it: through `workbench outcomes`, `shrink` and `test`, with `--bin`.
+
+use std::collections::BTreeSet;
+use std::fs::{self, DirBuilder};
+use std::os::unix::fs::DirBuilderExt;
+use std::path::{Path, PathBuf};
+use std::{env, process};
+
+use chrono::Local;
+use runner::cluster::program::NodeCommand;
+use tokio::process::Command;
+use world::error::Error;
+use world::text::quoted;
+
+use crate::command::child;
+
+/// A program that is watched, and a temporary folder for its runs, which is removed when this is dropped.
+#[derive(Debug)]
+pub struct WatchedProgram {
+    node: NodeCommand,
+    /// The paths of `--watch`.
+    watched: Vec<PathBuf>,
+    workbench: PathBuf,
+    folder: PathBuf,
+}
+
+impl WatchedProgram {
+    /// Fails if one of the `watched` paths doesn't exist, or if the temporary folder cannot be created.
+    pub fn new(mut node: NodeCommand, watched: Vec<PathBuf>) -> Result<WatchedProgram, Error> {
+        if let Some(missing) = watched.iter().find(|path| !path.exists()) {
+            return Err(Error::Asked(format!(
+                "--watch {}: there is no such file or folder",
+                quoted(missing.display())
+            )));
+        }
+        if node.file.exists() && node.file.components().count() == 1 {
+            // While a build replaces it, a program of the same name on the PATH must not run instead.
+            node.file = Path::new(".").join(node.file);
+        }
+        let workbench = env::current_exe()
+            .map_err(|source| Error::System { doing: "find the workbench".into(), source })?;
+        let name = format!("workbench-watch-{}-{}", process::id(), Local::now().format("%f"));
+        let folder = env::temp_dir().join(name);
+        DirBuilder::new().mode(0o700).create(&folder).map_err(Error::path("create", &folder))?;
+        Ok(WatchedProgram { node, watched, workbench, folder })
+    }
+
+    /// A short name for the page and the terminal: `java -jar node.jar`.
+    pub fn name(&self) -> String {
+        let arguments = self.node.arguments.iter().map(Path::new);
+        let words = [self.node.file.as_path()].into_iter().chain(arguments);
+        let names =
+            words.map(|word| quoted(word.file_name().unwrap_or(word.as_os_str()).display()));
+        names.collect::<Vec<_>>().join(" ")
+    }
+
+    /// The program, the files that its arguments name, and the paths of `--watch`. Some may not exist yet.
+    pub fn paths(&self) -> Vec<PathBuf> {
+        let arguments = self.node.arguments.iter().flat_map(|argument| files_in(argument));
+        self.candidates().into_iter().chain(arguments).chain(self.watched.clone()).collect()
+    }
+
+    /// Why the program can't be started yet, if it is missing, as it is in the middle of a build.
+    pub fn missing(&self) -> Option<String> {
+        let is_missing = !self.candidates().iter().any(|path| path.exists());
+        let file = quoted(self.node.file.display());
+        is_missing.then(|| {
+            format!(
+                "There is no file {file}. Build it, and the sweep will start.\n\
+                 --bin takes only the program; its arguments go after --.\n"
+            )
+        })
+    }
+
+    /// Where the program may be. A name without a slash is also searched for on the PATH.
+    fn candidates(&self) -> Vec<PathBuf> {
+        let file = &self.node.file;
+        let path = env::var_os("PATH").filter(|_| file.components().count() == 1);
+        let on_path = path.iter().flat_map(env::split_paths).map(|folder| folder.join(file));
+        [file.clone()].into_iter().chain(on_path).filter(|path| !path.is_dir()).collect()
+    }
+
+    /// Where the run that a round shows is stored.
+    pub fn store(&self) -> PathBuf {
+        self.folder.join("store")
+    }
+
+    /// Removes the files of earlier rounds, whose commands may have been killed before they could.
+    pub fn clean(&self) -> Result<(), Error> {
+        let temporary = self.temporary();
+        // A node that is being killed may still create a file. The next round removes that.
+        let _ = fs::remove_dir_all(&temporary);
+        fs::create_dir_all(&temporary).map_err(Error::path("create", &temporary))
+    }
+
+    fn temporary(&self) -> PathBuf {
+        self.folder.join("tmp")
+    }
+
+    /// A command of the workbench, such as `test`, for this program with these flags.
+    pub fn command(&self, name: &str, flags: &[String]) -> Command {
+        let mut command = child::in_colour(&self.workbench);
+        // The commands that it prints then start as the user's did.
+        command.arg0(env::args_os().next().unwrap_or("workbench".into()));
+        command.env("TMPDIR", self.temporary());
+        command.arg(name).args(flags);
+        if name == "outcomes" && !flags.iter().any(|flag| flag == "--draw") {
+            // It would sample by default, unlike the commands for one seed.
+            command.arg("--no-draw");
+        }
+        command.arg("--bin").arg(&self.node.file);
+        if !self.node.arguments.is_empty() {
+            command.arg("--").args(&self.node.arguments);
+        }
+        command
+    }
+}
+
+impl Drop for WatchedProgram {
+    fn drop(&mut self) {
+        // What can't be removed is among the system's temporary files.
+        let _ = fs::remove_dir_all(&self.folder);
+    }
+}
+
+/// The files that an argument may name, as in `node.py`, `--config=node.toml` or the class path `node.jar:json.jar`.
+/// Folders and logs don't count, because the nodes probably write to them.
+fn files_in(argument: &str) -> impl Iterator<Item = PathBuf> {
+    let parts: BTreeSet<&str> = argument.split(['=', ':']).chain([argument]).collect();
+    parts
+        .into_iter()
+        .map(PathBuf::from)
+        .filter(|path| !path.is_dir() && path.extension().is_none_or(|end| end != "log"))
+}
