@@ -160,6 +160,8 @@ fn mistakes_are_rejected_before_anything_runs() {
     for (flags, words) in [
         ("--bin ./node", "name a challenge"),
         ("./node --challenge echo", "write `--bin ./node`"),
+        ("--bin lib --challenge echo", "--bin lib is a folder"),
+        ("--bin ./node --challenge echo --test-count 3", "--seeds"),
         ("--bin ./node --challenge 3c", "did you mean broadcast-3c?"),
         ("--bin ./node --challenge echo --lab", "the lab simulates a Rust stage"),
         ("--bin ./node --challenge echo --simulate x", "cannot be used with"),

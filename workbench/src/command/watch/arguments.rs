@@ -20,6 +20,7 @@ use crate::command::browser;
 use crate::command::exit::usage_status;
 use crate::command::node_program::check_for_processes;
 use crate::command::runtime::block_on;
+use crate::command::series::NoTestCount;
 use crate::command::stage_program::{StageProgram, stage_crate};
 use crate::http::{HostName, LocalServer};
 use crate::lab::Experiment;
@@ -86,6 +87,9 @@ pub struct WatchArguments {
     /// The scenario that the lab starts with [default: a single operation]
     #[arg(long, value_name = "FILE", requires = "lab", help_heading = STAGE)]
     open: Option<PathBuf>,
+
+    #[command(flatten)]
+    test_count: NoTestCount,
 
     #[command(flatten)]
     flags: RunFlags,

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs::{self, DirBuilder};
 use std::os::unix::fs::DirBuilderExt;
-use std::path::{Path, PathBuf};
+use std::path::{self, Path, PathBuf};
 use std::{env, process};
 
 use chrono::Local;
@@ -25,8 +25,14 @@ pub struct WatchedProgram {
 }
 
 impl WatchedProgram {
-    /// Fails if one of the `watched` paths doesn't exist, or if the temporary folder cannot be created.
+    /// Fails if the program is a folder, if one of the `watched` paths doesn't exist, or if the temporary folder cannot be created.
     pub fn new(mut node: NodeCommand, watched: Vec<PathBuf>) -> Result<WatchedProgram, Error> {
+        if node.file.is_dir() {
+            let folder = quoted(node.file.display());
+            return Err(Error::Asked(format!(
+                "--bin {folder} is a folder: name the program in it"
+            )));
+        }
         if let Some(missing) = watched.iter().find(|path| !path.exists()) {
             return Err(Error::Asked(format!(
                 "--watch {}: there is no such file or folder",
@@ -62,22 +68,29 @@ impl WatchedProgram {
 
     /// Why the program can't be started yet, if it is missing, as it is in the middle of a build.
     pub fn missing(&self) -> Option<String> {
-        let is_missing = !self.candidates().iter().any(|path| path.exists());
+        let is_missing = !self.candidates().iter().any(|path| path.is_file());
         let file = quoted(self.node.file.display());
         is_missing.then(|| {
-            format!(
-                "There is no file {file}. Build it, and the sweep will start.\n\
-                 --bin takes only the program; its arguments go after --.\n"
-            )
+            format!("There is no file {file}. The sweep starts as soon as you build it.\n")
         })
     }
 
-    /// Where the program may be. A name without a slash is also searched for on the PATH.
+    /// A line for a program that doesn't start, if a relative path among its arguments may be why.
+    pub fn hint(&self) -> Option<String> {
+        let mut paths = self.node.arguments.iter().map(Path::new);
+        let relative = paths.find(|path| path.is_relative() && path.is_file())?;
+        let absolute = quoted(path::absolute(relative).ok()?.display());
+        Some(format!("Nodes run in another folder, so pass an absolute path: {absolute}\n"))
+    }
+
+    /// Where the program is or, if it is missing, all paths where it may appear. A name without a slash is also searched
+    /// for on the PATH.
     fn candidates(&self) -> Vec<PathBuf> {
         let file = &self.node.file;
         let path = env::var_os("PATH").filter(|_| file.components().count() == 1);
         let on_path = path.iter().flat_map(env::split_paths).map(|folder| folder.join(file));
-        [file.clone()].into_iter().chain(on_path).filter(|path| !path.is_dir()).collect()
+        let all: Vec<PathBuf> = [file.clone()].into_iter().chain(on_path).collect();
+        all.iter().find(|path| path.is_file()).map(|found| vec![found.clone()]).unwrap_or(all)
     }
 
     /// Where the run that a round shows is stored.

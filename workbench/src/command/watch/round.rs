@@ -172,32 +172,41 @@ impl Round<'_> {
         let progress = |valid| observer.doing(&format!("sweeping {seeds}, {valid} valid so far"));
         let mut swept = Swept::default();
         if let Err(why) = self.sweep(&mut swept, self.seeds, Until::Failure, progress).await? {
-            return Ok(RoundOutcome::broken("The sweep did not finish.", why));
+            let why = why + &program.hint().unwrap_or_default();
+            return Ok(RoundOutcome::broken("The program does not run.", why));
         }
         let Some(failing) = &swept.first_failing else {
-            observer.doing(&format!("all valid; running seed {} again for its report", self.first));
-            let outcome = self.look_at(self.first, None, "").await?;
-            if outcome.kind != RoundKind::Valid {
-                let headline = format!(
-                    "Seed {} was valid in the sweep, but not when it ran again.",
-                    self.first
-                );
-                return Ok(RoundOutcome { headline, ..outcome });
-            }
-            return Ok(self.succeed(
-                outcome,
-                &swept,
-                &format!("Swept in {:.0} s.", swept.took.as_secs_f64()),
-            ));
+            return self.show_valid_run(&swept, observer).await;
         };
         let headline = judged(failing.seed, Some(failing));
         if let Some(error) = &failing.error {
-            // The error has the node's last words, and a real run may not fail in the same way again.
+            // The error includes the end of the node's log, and a real run may not fail in the same way again.
             return Ok(RoundOutcome::broken(&headline, format!("{error}\n")));
         }
         observer.judged(RoundKind::Invalid, &headline);
         observer.doing(&format!("shrinking the run of seed {}", failing.seed));
         Ok(RoundOutcome { headline, ..self.look_at(failing.seed, Some(failing), "").await? })
+    }
+
+    /// Ends a program's round after a valid sweep, which has stored no run.
+    async fn show_valid_run(
+        &self,
+        swept: &Swept,
+        observer: &impl Observer,
+    ) -> Result<RoundOutcome, Error> {
+        let (seed, took) = (self.first, format!("Swept in {:.0} s.", swept.took.as_secs_f64()));
+        observer.found(&self.succeed(
+            RoundOutcome::of(RoundKind::Valid, "", String::new()),
+            swept,
+            &took,
+        ));
+        observer.doing(&format!("all valid; running seed {seed} again for its report"));
+        let outcome = self.look_at(seed, None, "").await?;
+        if outcome.kind == RoundKind::Valid {
+            return Ok(self.succeed(outcome, swept, &took));
+        }
+        let headline = format!("Seed {seed} was valid in the sweep, but not when it ran again.");
+        Ok(RoundOutcome { headline, ..outcome })
     }
 
     fn empty_store(&self) -> Result<(), Error> {
@@ -366,15 +375,13 @@ pub fn not_valid(failed: usize, seeds: u64, first: u64, took: Took) -> String {
 impl RoundOutcome {
     /// That of nodes that cannot run.
     pub fn broken(headline: &str, text: String) -> RoundOutcome {
+        RoundOutcome::of(RoundKind::Broken, headline, text)
+    }
+
+    /// An outcome without a run.
+    fn of(kind: RoundKind, headline: &str, text: String) -> RoundOutcome {
         let headline = headline.to_owned();
-        RoundOutcome {
-            kind: RoundKind::Broken,
-            headline,
-            text,
-            report: None,
-            smallest: None,
-            next: None,
-        }
+        RoundOutcome { kind, headline, text, report: None, smallest: None, next: None }
     }
 }
 
