@@ -1,5 +1,4 @@
-//! The hidden `outcomes` command of a stage's `simulate` example: what `workbench compare`, `watch` and
-//! `progress` read.
+//! The hidden `outcomes` command: what `workbench compare`, `watch` and `progress` read.
 
 use std::io::{self, Write};
 use std::time::Duration;
@@ -32,7 +31,8 @@ impl OutcomesArguments {
     }
 }
 
-/// Judges `count` seeds, and prints each outcome as a line of JSON, in the order of the seeds.
+/// Judges `count` seeds, and prints each outcome as a line of JSON. Simulated runs are in the order of their seeds. A run
+/// of real processes is printed when it ends, so that an early failure doesn't wait for a long run.
 ///
 /// A signal ends this program at once. The reapers of real processes then clean up.
 pub(super) fn print_outcomes(nodes: &Nodes, options: &Options, count: u64) -> Result<u8, Error> {
@@ -41,9 +41,19 @@ pub(super) fn print_outcomes(nodes: &Nodes, options: &Options, count: u64) -> Re
         pool.check_start(options, || false)?;
     }
     let seeds = options.seeds(count);
-    let mut sweep = Sweep::of_nodes(nodes, options, seeds.clone())?.in_order(seeds.start);
+    let sweep = Sweep::of_nodes(nodes, options, seeds.clone())?;
+    match nodes {
+        Nodes::Simulated(_) => {
+            let mut sweep = sweep.in_order(seeds.start);
+            print_each(|| sweep.next(Duration::MAX), &stdout)
+        }
+        Nodes::Processes(_) => print_each(|| sweep.next(Duration::MAX), &stdout),
+    }
+}
+
+fn print_each(mut next: impl FnMut() -> Next, stdout: &OwnStdout) -> Result<u8, Error> {
     loop {
-        match sweep.next(Duration::MAX) {
+        match next() {
             Next::Outcome(outcome) => {
                 let line = serde_json::to_string(&outcome).map_err(io::Error::from);
                 let failed = |source| Error::System { doing: "write to stdout".into(), source };

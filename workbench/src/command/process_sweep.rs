@@ -17,9 +17,9 @@ pub struct ProcessSweepArguments {
     #[command(flatten)]
     program: NodeProgram,
 
-    /// The number of seeds, starting at --seed or at 1
-    #[arg(long, value_name = "NUMBER", default_value_t = 100, value_parser = whole(1..=u64::MAX))]
-    seeds: u64,
+    /// The number of seeds, starting at --seed or at 1 [default: 100, or 10 with a latency target]
+    #[arg(long, value_name = "NUMBER", value_parser = whole(1..=u64::MAX))]
+    seeds: Option<u64>,
 
     #[command(flatten)]
     draw: DrawByDefault,
@@ -32,7 +32,14 @@ impl ProcessSweepArguments {
     /// Judges every seed, and prints the summary. Returns the exit status of the worst run.
     pub fn run(self) -> Result<u8, Error> {
         let (nodes, options) = self.prepare()?;
-        sweep(&nodes, &options, self.seeds)
+        sweep(&nodes, &options, self.seeds())
+    }
+
+    /// A latency target applies only to the whole run, so no seed is short, and few such runs fit on a machine.
+    fn seeds(&self) -> u64 {
+        let targets = &self.options.targets;
+        let limits_latency = targets.max_latency.or(targets.max_median_latency).is_some();
+        self.seeds.unwrap_or(if limits_latency { 10 } else { 100 })
     }
 
     fn prepare(&self) -> Result<(Nodes, Options), Error> {
@@ -55,6 +62,6 @@ impl ProcessOutcomesArguments {
     /// Judges every seed, and prints each outcome as a line of JSON.
     pub fn run(self) -> Result<u8, Error> {
         let (nodes, options) = self.sweep.prepare()?;
-        print_outcomes(&nodes, &options, self.sweep.seeds)
+        print_outcomes(&nodes, &options, self.sweep.seeds())
     }
 }

@@ -65,7 +65,7 @@ impl Options {
     pub fn check_sweep(&self) -> Result<(), Error> {
         if self.log_stderr || self.log_net_send || self.log_net_recv {
             return Err(Error::Asked(
-                "--log-stderr, --log-net-send and --log-net-recv are for a single run: simulate one of \
+                "--log-stderr, --log-net-send and --log-net-recv are for a single run: run one of \
                  the seeds"
                     .into(),
             ));

@@ -8,7 +8,7 @@ use world::compact::SortCompact;
 use world::text::{counted, joined, plural};
 use world::workload::WorkloadKind;
 
-use super::seed_outcome::SeedOutcome;
+use super::seed_outcome::{OVERLOAD, SeedOutcome};
 
 /// The runs of a sweep, in groups.
 #[derive(Debug, Default)]
@@ -170,6 +170,7 @@ fn describe(failure: &str) -> String {
         "failures" => "too many failed operations",
         "a node failed" => "a failed node",
         "no verdict" => "no verdict",
+        OVERLOAD => "too much load to be judged",
         // Elle's names for cycles, such as G1b, stay as they are.
         other if other.starts_with(char::is_uppercase) || other.contains("PL-") => other,
         other if other.ends_with('s') => return other.replace('-', " "),

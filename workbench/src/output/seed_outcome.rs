@@ -70,6 +70,9 @@ pub struct SeedOutcome {
     pub slept: Duration,
 }
 
+/// The [`SeedOutcome::failure`] of a run of real processes that load has spoiled. Its verdict is unknown.
+pub(crate) const OVERLOAD: &str = "overload";
+
 fn is_zero(count: &usize) -> bool {
     *count == 0
 }
@@ -106,6 +109,11 @@ impl SeedOutcome {
     /// Whether the run is valid.
     pub fn is_valid(&self) -> bool {
         self.verdict == Some(Verdict::Valid)
+    }
+
+    /// Whether the run was checked. If not, its numbers mean nothing.
+    pub(crate) fn is_measured(&self) -> bool {
+        self.verdict.is_some() && self.error.is_none()
     }
 
     /// Whether the run has a verdict, which then says what became of its values.

@@ -58,7 +58,7 @@ impl Tally {
             *self.findings.entry(finding.clone()).or_default() += 1;
         }
         self.lost += outcome.lost as u64;
-        if outcome.verdict.is_some() {
+        if outcome.is_measured() {
             self.msgs_per_op.push(outcome.msgs_per_op);
             for (all, millis) in [
                 (&mut self.converged, outcome.converged_millis),
@@ -70,7 +70,7 @@ impl Tally {
             let never = outcome.has_values() && outcome.converged_millis.is_none();
             self.never_converged += u64::from(never);
         }
-        if outcome.verdict.is_some() && !outcome.is_valid() {
+        if outcome.is_measured() && !outcome.is_valid() {
             self.first_failing.get_or_insert(outcome.seed);
         }
         if outcome.verdict == Some(Verdict::Invalid) {

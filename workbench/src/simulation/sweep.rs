@@ -22,7 +22,7 @@ use world::workload::Results;
 use world::workload::set::{Outcome, ValuesResults};
 
 use crate::options::Options;
-use crate::output::seed_outcome::{PartitionOutcome, SeedOutcome};
+use crate::output::seed_outcome::{OVERLOAD, PartitionOutcome, SeedOutcome};
 use crate::run::check;
 use crate::simulation::nodes::Nodes;
 use crate::simulation::process_pool::{ProcessPool, ProcessRun};
@@ -40,10 +40,12 @@ impl SeedOutcome {
     fn of_processes(seed: u64, run: &ProcessRun) -> SeedOutcome {
         match &run.outcome {
             Ok(results) => SeedOutcome::of(seed, &run.recording, results),
-            Err(error) => SeedOutcome {
-                verdict: run.is_spoiled.then_some(Verdict::Unknown),
+            Err(error) if run.is_spoiled => SeedOutcome {
+                verdict: Some(Verdict::Unknown),
+                failure: Some(OVERLOAD.into()),
                 ..SeedOutcome::without_verdict(seed, error)
             },
+            Err(error) => SeedOutcome::without_verdict(seed, error),
         }
     }
 
@@ -166,6 +168,24 @@ impl FirstFailure {
     }
 }
 
+/// Runs one seed as real processes, and keeps the run if it is the first failure. Returns `None` if it was cancelled.
+fn judge_processes(
+    pool: &ProcessPool,
+    options: &Options,
+    seed: u64,
+    first_failure: &FirstFailure,
+) -> Option<SeedOutcome> {
+    match pool.run_seed(options, seed) {
+        Ok(run) => {
+            let outcome = SeedOutcome::of_processes(seed, &run);
+            first_failure.offer(run);
+            Some(outcome)
+        }
+        Err(Error::Interrupted) => None,
+        Err(error) => Some(SeedOutcome::without_verdict(seed, &error)),
+    }
+}
+
 /// A sweep in the background. Once dropped, it starts no more runs, and its real processes have ended.
 pub struct Sweep {
     outcomes: Receiver<SeedOutcome>,
@@ -212,18 +232,12 @@ impl Sweep {
                 loop {
                     let Some(seed) = seeds.lock().next() else { return };
                     let outcome = match &nodes {
-                        Nodes::Simulated(program) => judge_seed(program, &options, seed),
-                        Nodes::Processes(pool) => match pool.run_seed(&options, seed) {
-                            Ok(run) => {
-                                let outcome = SeedOutcome::of_processes(seed, &run);
-                                first_failure.offer(run);
-                                outcome
-                            }
-                            Err(Error::Interrupted) => return,
-                            Err(error) => SeedOutcome::without_verdict(seed, &error),
-                        },
+                        Nodes::Simulated(program) => Some(judge_seed(program, &options, seed)),
+                        Nodes::Processes(pool) => {
+                            judge_processes(pool, &options, seed, &first_failure)
+                        }
                     };
-                    if sender.send(outcome).is_err() {
+                    if outcome.is_none_or(|outcome| sender.send(outcome).is_err()) {
                         return;
                     }
                 }

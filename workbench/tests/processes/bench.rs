@@ -71,10 +71,23 @@ impl Bench {
         Bench::new(program.into()).flags("--time-limit 0.5 --rate 50")
     }
 
+    /// Another command than `test`, such as `sweep`, with a node of `nodes.rs` as every node. It has its own
+    /// temporary folder, `tmp`.
+    pub fn of_command(name: &str, node: &str) -> Bench {
+        Bench::named(name, this_program()).with(|command, folder| {
+            std::fs::create_dir(folder.join("tmp")).expect("a folder");
+            command.env(RUN_AS_NODE, node).env("TMPDIR", folder.join("tmp"))
+        })
+    }
+
     fn new(node: PathBuf) -> Bench {
+        Bench::named("test", node)
+    }
+
+    fn named(name: &str, node: PathBuf) -> Bench {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let mut command = command::workbench();
-        command.args(["test", "--store"]).arg(folder.path().join("store"));
+        command.args([name, "--store"]).arg(folder.path().join("store"));
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
         Bench { command, folder, node: Some(node), arguments: vec![] }
     }

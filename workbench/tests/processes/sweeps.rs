@@ -1,5 +1,213 @@
 //! `workbench sweep`, with real processes.
 
-pub fn tests() -> Vec<libtest_mimic::Trial> {
-    vec![]
+use std::fs;
+use std::path::Path;
+
+use rustix::process::Signal;
+use serde_json::Value as Json;
+
+use crate::bench::{Bench, ENDLESS, Finished, is_gone, wait_until};
+
+crate::tests![
+    correct_nodes_pass_every_seed_while_other_runs_kill_their_nodes,
+    a_failing_run_is_kept_as_it_happened,
+    the_printed_commands_sample_exactly_if_the_sweep_did,
+    a_program_that_cannot_start_is_reported_once,
+    a_node_that_crashes_in_every_run_is_quoted_once,
+    a_delayed_run_is_repeated,
+    a_run_that_is_always_delayed_is_unknown,
+    a_low_limit_on_open_files_means_fewer_runs_at_once,
+    flags_that_need_a_simulation_or_a_single_run_are_rejected,
+    a_signal_leaves_no_process_and_no_folder,
+    a_closed_stdout_leaves_no_process_and_no_folder,
+];
+
+const SHORT: &str = "--time-limit 0.3 --rate 50 --node-count 2 --no-draw";
+
+/// A sweep with a script for `sh` as every node. The script can call `reply FIELDS` to answer the request in `$line`.
+/// It runs in the sweep's temporary folder, or in one below that, and `$OUT` is the test's folder.
+fn scripted(command: &str, script: &str) -> Bench {
+    const PRELUDE: &str = r#"echo $$ >> "$OUT/pids"
+        reply() {
+            echo "$line" | sed 's/.*"src":\("[^"]*"\),"dest":\("[^"]*"\).*"msg_id":\([0-9]*\).*/{"src":\2,"dest":\1,"body":{"in_reply_to":\3,'"$1"'}}/'
+        }"#;
+    let bench = Bench::of_command(command, "good").without_program().flags("--bin sh");
+    bench
+        .with(|command, folder| command.env("OUT", folder))
+        .arguments(["-c", &format!("{PRELUDE}\n{script}")])
+}
+
+/// A node of `unique-ids` that runs `on_generate` for each request.
+fn generator(on_generate: &str) -> String {
+    format!(
+        r#"while read -r line; do case $line in
+            *init*) reply '"type":"init_ok"';;
+            *) {on_generate};;
+        esac; done"#
+    )
+}
+
+/// The processes of scripted nodes.
+fn pids(folder: &Path) -> Vec<i32> {
+    let pids = fs::read_to_string(folder.join("pids")).unwrap_or_default();
+    pids.lines().filter_map(|line| line.parse().ok()).collect()
+}
+
+/// Asserts the exit status, these words in the summary, and that nothing is left behind.
+#[track_caller]
+fn ends(finished: Finished, code: Option<i32>, words: &[&str]) -> Finished {
+    let text = format!("{}{}", finished.stderr, finished.stdout);
+    assert_eq!(finished.code, code, "{text}");
+    let summary = finished.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
+    for words in words {
+        assert!(summary.contains(words), "\"{words}\" is not in:\n{text}");
+    }
+    // Reapers share the workbench's stderr, so they have finished.
+    let left: Vec<_> = fs::read_dir(finished.folder.path().join("tmp")).unwrap().collect();
+    assert!(left.is_empty(), "{left:?}");
+    for pid in pids(finished.folder.path()) {
+        wait_until(&format!("the end of process {pid}"), || is_gone(pid).then_some(()));
+    }
+    finished
+}
+
+fn stored(finished: &Finished, name: &str) -> String {
+    fs::read_to_string(finished.store.join("sweep/latest").join(name)).expect(name)
+}
+
+fn correct_nodes_pass_every_seed_while_other_runs_kill_their_nodes() {
+    let faults = "--nemesis kill,pause --nemesis-interval 0.1 --concurrency 20n --time-limit 1";
+    // The id is unique only if the node has its own disk, and that survives a kill.
+    let count =
+        r#"echo >> count; reply '"type":"generate_ok","id":"'"${PWD##*/}-$(wc -l < count)"'"'"#;
+    let sweep = scripted("sweep", &generator(count)).flags(SHORT).flags(faults);
+    let finished = sweep.flags("-w unique-ids --rate 20 --seed 11 --seeds 4").run();
+    let finished = ends(finished, Some(0), &["Runs 4: 4 valid"]);
+    let runs = stored(&finished, "runs.jsonl");
+    let runs: Vec<Json> = runs.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    assert_eq!(runs.iter().map(|run| &run["seed"]).collect::<Vec<_>>(), [11, 12, 13, 14]);
+    assert!(runs.iter().any(|run| run["kills"].as_u64() > Some(0)), "{runs:?}");
+}
+
+const SAME_ID: &str = r#"echo "pid $$" >&2; reply '"type":"generate_ok","id":"'$$'"'"#;
+
+fn a_failing_run_is_kept_as_it_happened() {
+    let sweep = scripted("sweep", &generator(SAME_ID)).flags(SHORT);
+    let finished = sweep.flags("-w unique-ids --seeds 3").run();
+    let finished = ends(finished, Some(1), &["3: 3 invalid", "Seed 1 ", "sweep/latest/example"]);
+    assert_eq!(pids(finished.folder.path()).len(), 2 * (1 + 3), "a trial start, and no reruns");
+    let log = stored(&finished, "example/node-logs/n0.log");
+    let id = log.lines().next().and_then(|line| line.strip_prefix("pid ")).expect("a log");
+    assert!(stored(&finished, "example/history.txt").contains(id));
+    assert!(stored(&finished, "report.html").contains("The run of seed 1"));
+}
+
+fn the_printed_commands_sample_exactly_if_the_sweep_did() {
+    let make = "make run BIN=node WORKLOAD=unique-ids";
+    for (flags, reproduce, shrink) in [
+        (&[][..], "--bin sh --draw --seed 2 -- -c", "--bin sh --draw --seed 2 -- -c"),
+        (&["--no-draw"], "--bin sh --seed 2 -- -c", "--bin sh --seed 2 -- -c"),
+        (
+            &["--reproduce-with", make],
+            "make run BIN=node WORKLOAD=unique-ids SEED=2",
+            "make shrink BIN=node WORKLOAD=unique-ids SEED=2",
+        ),
+    ] {
+        let sweep = scripted("sweep", &generator(SAME_ID))
+            .with(|command, _| command.args(flags))
+            .flags("-w unique-ids --node-count 1 --time-limit 0.3 --rate 50 --seed 2 --seeds 1");
+        let finished = ends(sweep.run(), Some(1), &[]);
+        let without_flags = |text: &str| {
+            let fixed = " -w unique-ids --node-count 1 --time-limit 0.3 --rate 50";
+            text.replace(fixed, "")
+        };
+        assert!(without_flags(&finished.stdout).contains(reproduce), "{}", finished.stdout);
+        assert!(without_flags(&finished.stderr).contains(shrink), "{}", finished.stderr);
+        assert_eq!(finished.stderr.contains("varied by each seed"), flags.is_empty());
+    }
+}
+
+fn a_program_that_cannot_start_is_reported_once() {
+    let crashes = scripted("sweep", "echo 'No module named gossip' >&2; exit 3");
+    let missing = Bench::of_command("sweep", "good").without_program().flags("--bin ./missing");
+    for (sweep, words) in [(crashes, "No module named gossip"), (missing, "does it exist?")] {
+        let finished = ends(sweep.flags("-w echo --node-count 1").run(), Some(255), &[]);
+        assert_eq!(finished.stderr.matches(words).count(), 1, "{}", finished.stderr);
+        assert!(pids(finished.folder.path()).len() <= 1);
+        assert!(!finished.store.exists());
+    }
+}
+
+fn a_node_that_crashes_in_every_run_is_quoted_once() {
+    let script = generator("printf 'Key%s\\n' Error >&2; exit 1");
+    let finished = scripted("sweep", &script).flags(SHORT).flags("-w unique-ids --seeds 5").run();
+    let finished = ends(finished, Some(255), &[]);
+    assert_eq!(finished.stderr.matches("KeyError").count(), 1, "{}", finished.stderr);
+}
+
+/// Stops the workbench, and then reports a timeout, as a node would that had been waiting for a peer.
+const DELAY_AND_FAIL: &str =
+    r#"kill -STOP $PPID; sleep 1.2; kill -CONT $PPID; sleep 0.1; reply '"type":"error","code":0'"#;
+
+fn one_request(on_generate: &str) -> Finished {
+    let scenario = "workload = 'unique-ids'\nnode-count = 1\ntime-limit = 0.3\n\
+                    steps = [{ at = 0.2, node = 'n0', op = 'generate' }]";
+    let sweep = scripted("sweep", &generator(on_generate)).with(|command, folder| {
+        fs::write(folder.join("scenario.toml"), scenario).expect("a file");
+        command.arg("--scenario").arg(folder.join("scenario.toml"))
+    });
+    sweep.flags("--seeds 1").run()
+}
+
+fn a_delayed_run_is_repeated() {
+    let ok = r#"reply '"type":"generate_ok","id":1'"#;
+    let once = format!(r#"if mkdir "$OUT/delayed"; then {DELAY_AND_FAIL}; else {ok}; fi"#);
+    ends(one_request(&once), Some(0), &["1: 1 valid"]);
+}
+
+fn a_run_that_is_always_delayed_is_unknown() {
+    let words = ["1: 1 unknown", "1 run with too much load to be judged", "was delayed by"];
+    let finished = ends(one_request(DELAY_AND_FAIL), Some(2), &words);
+    assert_eq!(pids(finished.folder.path()).len(), 1 + 3, "a trial start, and three attempts");
+}
+
+fn a_low_limit_on_open_files_means_fewer_runs_at_once() {
+    let sweep = Bench::of_command("sweep", "good").flags(SHORT);
+    let finished = sweep.flags("-w echo --node-count 5 --seeds 4").after("ulimit -n 80").run();
+    ends(finished, Some(0), &["4: 4 valid"]);
+}
+
+fn flags_that_need_a_simulation_or_a_single_run_are_rejected() {
+    for (flags, words) in
+        [("--faults clock", "need a simulation"), ("--log-stderr", "are for a single run")]
+    {
+        Bench::of_command("sweep", "good").flags("-w echo").flags(flags).run().fails(254, &[words]);
+    }
+}
+
+/// Ignores every signal that it can, and has a child and a file.
+const STUBBORN: &str = r#"trap '' TERM INT HUP
+    sleep 10000 & echo $! >> "$OUT/pids"
+    touch "$WORKBENCH_DISK/file"
+    read -r line; reply '"type":"init_ok"'
+    sleep 10000"#;
+
+fn a_signal_leaves_no_process_and_no_folder() {
+    for signal in [Signal::INT, Signal::TERM, Signal::HUP, Signal::KILL] {
+        let sweep = scripted("sweep", STUBBORN).flags("-w echo --node-count 2 --no-draw");
+        let running = sweep.flags(ENDLESS).start();
+        // The trial start and two runs have two nodes each, and each node has a child.
+        wait_until("two runs", || (pids(running.folder()).len() >= 12).then_some(()));
+        running.signal(signal);
+        ends(running.finish(), (signal != Signal::KILL).then_some(130), &[]);
+    }
+}
+
+fn a_closed_stdout_leaves_no_process_and_no_folder() {
+    let (reader, writer) = std::io::pipe().expect("a pipe");
+    drop(reader);
+    let outcomes = scripted("outcomes", &generator(SAME_ID)).flags(SHORT);
+    let outcomes = outcomes.with(|command, _| command.stdout(writer));
+    let finished = outcomes.flags("-w unique-ids --seeds 1000000").run();
+    ends(finished.fails(255, &["could not write to stdout"]), Some(255), &[]);
 }

@@ -97,7 +97,7 @@ pub fn render_sweep(store: &Store) -> Result<(), Error> {
         store.write(plot.file, |file| file.write_all(plot.svg.as_bytes()))?;
     }
     let example = match runs.failing.first() {
-        Some(first) if store.has(EXAMPLE) => Some(Example::read(store, first.seed)?),
+        Some(first) if store.has(EXAMPLE) => Some(Example::read(store, &info, first.seed)?),
         _ => None,
     };
     let mut scripts = vec![page::COPY, page::ALL_RUNS];
@@ -131,8 +131,8 @@ pub fn render_sweep(store: &Store) -> Result<(), Error> {
 }
 
 impl Example {
-    /// Reads the run that was stored for the first failing seed.
-    fn read(sweep: &Store, first: u64) -> Result<Example, Error> {
+    /// Reads the run that was stored for the first failing seed: a smaller one, or a run of the sweep itself.
+    fn read(sweep: &Store, sweep_info: &SweepInfo, first: u64) -> Result<Example, Error> {
         let store = Store::folder(&sweep.path().join(EXAMPLE));
         let run = FinishedRun::read(&store)?;
         let (info, explanation) = (&run.info, run.explain()?);
@@ -142,8 +142,12 @@ impl Example {
         let trace = trace(&MessageWindow::open(&store, None, MESSAGES)?);
         let why = explanation.paragraphs(&info.partitions).next();
         let label = "Replay of a failing run, message by message";
+        let what = match info.reproduce == sweep_info.command(info.seed) {
+            true => format!("The run of seed {}", info.seed),
+            false => format!("A run that fails like seed {first}, shrunk by a short search"),
+        };
         Ok(Example {
-            what: format!("A run that fails like seed {first}, shrunk by a short search"),
+            what,
             why: why.map(|why| why.lines).unwrap_or_default(),
             href: format!("{EXAMPLE}/{REPORT}"),
             replay: page::player(info, &explanation, &trace, label),

@@ -39,7 +39,7 @@ pub struct FailingRun {
     pub msgs_per_op: String,
     /// Maximum stable latency.
     pub latency: String,
-    /// The command that simulates it.
+    /// The command that reproduces it.
     pub command: String,
 }
 
@@ -67,7 +67,7 @@ impl SweepRuns {
         self.groups.add(outcome);
         let millis = |millis: Option<u64>| millis.map(|millis| millis as f64);
         let numbers = [
-            outcome.verdict.map(|_| outcome.msgs_per_op),
+            outcome.is_measured().then_some(outcome.msgs_per_op),
             millis(outcome.converged_millis),
             millis(outcome.stable_median_millis),
             millis(outcome.stable_max_millis),
@@ -119,7 +119,7 @@ fn histograms(info: &SweepInfo) -> [Histogram; 4] {
 impl FailingRun {
     fn new(info: &SweepInfo, outcome: &SeedOutcome) -> FailingRun {
         let dash = || "–".to_owned();
-        let msgs_per_op = outcome.verdict.map(|_| format!("{:.2}", outcome.msgs_per_op));
+        let msgs_per_op = outcome.is_measured().then(|| format!("{:.2}", outcome.msgs_per_op));
         let latency = outcome.stable_max_millis.map(|millis| format!("{millis}\u{a0}ms"));
         FailingRun {
             seed: outcome.seed,

@@ -73,7 +73,6 @@ struct Run {
     reserved: f64,
     is_set_up: bool,
     usage: Option<Usage>,
-    most_starved: f64,
 }
 
 impl Admission {
@@ -158,27 +157,123 @@ impl Admission {
         if run.usage.replace(usage).is_none() {
             self.estimate.add_processors(usage.processors);
         }
-        run.most_starved = run.most_starved.max(usage.starved);
         let Estimate { memory_per_node, threads_per_node, .. } = &mut self.estimate;
         for (most, used) in [(memory_per_node, usage.memory), (threads_per_node, usage.threads)] {
             *most = Some(most.unwrap_or(0.0).max(used as f64 / run.nodes as f64));
         }
     }
 
-    /// The highest [`Usage::starved`] of an admitted run.
-    pub fn most_starved(&self, ticket: Ticket) -> f64 {
-        self.running.get(&ticket).map_or(0.0, |run| run.most_starved)
-    }
-
     /// Removes a run that has ended, or no longer waits.
     pub fn remove(&mut self, ticket: Ticket) {
         self.waiting.remove(&ticket);
-        self.running.remove(&ticket);
+        let ended = self.running.remove(&ticket);
+        // A run that ends before its first measurement was cheap. On some systems, no run is ever measured.
+        let can_measure = self.estimate.memory_per_node.is_some();
+        if can_measure && ended.is_some_and(|run| run.is_set_up && run.usage.is_none()) {
+            self.estimate.add_processors(0.0);
+        }
     }
 }
 
 impl Estimate {
     fn add_processors(&mut self, measured: f64) {
         self.processors = measured.max((self.processors + measured) / 2.0);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const PLENTY: f64 = 1e12;
+
+    /// Two processors, and plenty of everything else.
+    fn machine() -> Admission {
+        Admission::with_budget(2, [1.25, PLENTY, PLENTY, PLENTY])
+    }
+
+    fn usage(processors: f64) -> Usage {
+        let mut usage = Usage::default();
+        (usage.processors, usage.memory, usage.threads) = (processors, 100, 10);
+        usage
+    }
+
+    fn try_start(admission: &mut Admission, nodes: usize, reserved: f64) -> Option<Ticket> {
+        let ticket = admission.enqueue(nodes, reserved);
+        let admitted = admission.admit(ticket).ok().map(|()| ticket);
+        if admitted.is_none() {
+            admission.remove(ticket);
+        }
+        admitted
+    }
+
+    /// Starts runs of five nodes until there is no more room. Returns how many are running.
+    fn fill(admission: &mut Admission, usage: Option<Usage>) -> usize {
+        while let Some(ticket) = try_start(admission, 5, 0.0) {
+            admission.report(ticket, true, usage);
+        }
+        admission.running()
+    }
+
+    #[test]
+    fn the_number_of_runs_follows_from_their_measured_usage() {
+        assert_eq!(fill(&mut machine(), None), 4);
+        assert_eq!(fill(&mut machine(), Some(usage(0.0625))), 19);
+        assert_eq!(fill(&mut machine(), Some(usage(0.5))), 2);
+        assert_eq!(fill(&mut machine(), Some(usage(2.0))), 1, "one run is always admitted");
+        assert_eq!(fill(&mut machine(), Some(usage(0.0))), 2 * RUNS_PER_PROCESSOR);
+    }
+
+    #[test]
+    fn memory_threads_and_files_each_limit_the_number_of_runs() {
+        let files = 7.0 * Processes::max_open_files(5) as f64;
+        for (budget, runs) in [
+            ([1.25, 350.0, PLENTY, PLENTY], 3),
+            ([1.25, PLENTY, 60.0, PLENTY], 5),
+            ([1.25, PLENTY, PLENTY, files], 7),
+        ] {
+            assert_eq!(fill(&mut Admission::with_budget(2, budget), Some(usage(0.0))), runs);
+        }
+    }
+
+    #[test]
+    fn a_large_cluster_starts_only_after_the_previous_one_is_set_up() {
+        let mut admission = machine();
+        let first = try_start(&mut admission, 25, 0.0).unwrap();
+        assert_eq!(try_start(&mut admission, 25, 0.0), None);
+        admission.report(first, true, None);
+        assert!(try_start(&mut admission, 25, 0.0).is_some());
+    }
+
+    #[test]
+    fn no_run_starts_while_others_are_starved() {
+        let (mut admission, mut starved) = (machine(), usage(0.0));
+        starved.starved = 0.8;
+        assert_eq!(fill(&mut admission, Some(starved)), 1);
+        admission.report(1, true, Some(usage(0.0)));
+        assert!(try_start(&mut admission, 5, 0.0).is_some());
+    }
+
+    #[test]
+    fn a_run_that_reserves_everything_runs_alone_and_is_not_overtaken() {
+        let mut admission = machine();
+        let first = try_start(&mut admission, 1, 0.0).unwrap();
+        let (alone, later) = (admission.enqueue(1, 1.0), admission.enqueue(1, 0.0));
+        assert_eq!((admission.admit(alone), admission.admit(later)), (Err(0), Err(1)));
+        admission.remove(first);
+        assert_eq!(admission.admit(alone), Ok(()));
+        admission.report(alone, true, Some(usage(0.01)));
+        assert_eq!(admission.admit(later), Err(0));
+    }
+
+    #[test]
+    fn the_estimate_recovers_from_an_expensive_run_even_if_later_runs_are_too_short_to_measure() {
+        let mut admission = machine();
+        for usage in [Some(usage(2.0)), None, None, None, None] {
+            let ticket = try_start(&mut admission, 5, 0.0).unwrap();
+            admission.report(ticket, true, usage);
+            admission.remove(ticket);
+        }
+        assert_eq!(fill(&mut admission, None), 10);
     }
 }

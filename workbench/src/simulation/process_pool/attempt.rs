@@ -7,18 +7,18 @@ use std::sync::Arc;
 use runner::cluster::Cluster;
 use runner::cluster::processes::Processes;
 use runner::cluster::program::NodeCommand;
-use runner::cluster::watchdog::{Delay, Watchdog};
+use runner::cluster::usage::Usage;
+use runner::cluster::watchdog::Watchdog;
 use runner::console::Console;
 use runner::run::ctrl_c::CtrlC;
 use runner::run::{RunInputs, run};
 use tokio::runtime::Builder;
-use tokio::time::sleep;
+use tokio::time::timeout;
 use world::error::Error;
-use world::plan::Plan;
 use world::record::journal::Journal;
 
-use super::POLL;
 use super::process_run::ProcessRun;
+use super::{POLL, spoiled};
 use crate::options::Options;
 use crate::run::check;
 use crate::simulation::memory_journal::InMemory;
@@ -26,24 +26,19 @@ use crate::simulation::memory_journal::InMemory;
 /// How much of each node's log is kept, in bytes.
 const MAX_LOG_BYTES: u64 = 4_000_000;
 
-/// A run that has been judged, whatever the load was.
-pub struct Attempt {
-    pub run: ProcessRun,
-    pub delay: Option<Delay>,
-    /// Whether it reached its main phase.
-    pub is_set_up: bool,
-}
-
-/// Runs a plan on this thread. Calls `observe` regularly, and interrupts the run if that returns false.
+/// Runs a seed on this thread, and judges the run.
+///
+/// Regularly tells `observe` whether the nodes are set up, and any new measurement. If it returns false, the run is
+/// interrupted.
 ///
 /// Fails if the nodes can't be started.
 pub fn attempt(
     command: &NodeCommand,
     options: &Options,
-    plan: Plan,
     seed: u64,
-    mut observe: impl FnMut(&Watchdog) -> bool,
-) -> Result<Attempt, Error> {
+    mut observe: impl FnMut(bool, Option<Usage>) -> bool,
+) -> Result<ProcessRun, Error> {
+    let plan = options.plan(seed)?;
     let runtime = Builder::new_current_thread().enable_all().build();
     let runtime =
         runtime.map_err(|source| Error::System { doing: "start a run".into(), source })?;
@@ -61,28 +56,32 @@ pub fn attempt(
         ctrl_c: &mut ctrl_c,
         watchdog: watchdog.clone(),
     };
+    let mut starved: f64 = 0.0;
     let (recording, outcome) = runtime.block_on(async {
         let mut running = run(&settings, inputs);
         loop {
-            tokio::select! {
-                ended = &mut running => return ended,
-                () = sleep(POLL) => if !observe(&watchdog) {
-                    // One pending request is enough.
-                    let _ = interrupt.try_send(());
-                },
+            if let Ok(ended) = timeout(POLL, &mut running).await {
+                return ended;
+            }
+            let usage = watchdog.take_usage();
+            starved = usage.map_or(starved, |usage| usage.starved.max(starved));
+            if !observe(watchdog.is_set_up(), usage) {
+                // One pending request is enough.
+                let _ = interrupt.try_send(());
             }
         }
     });
-    let run = ProcessRun {
+    let outcome = outcome.map(|()| check(&recording, options));
+    let spoiled = spoiled::by_load(&outcome, watchdog.delay(), starved);
+    Ok(ProcessRun {
         options: options.clone(),
         seed,
-        outcome: outcome.map(|()| check(&recording, options)),
         recording,
-        is_spoiled: false,
+        is_spoiled: spoiled.is_some(),
+        outcome: spoiled.map_or(outcome, Err),
         journal: journal.take(),
         logs: logs.into_iter().map(read_log).collect(),
-    };
-    Ok(Attempt { run, delay: watchdog.delay(), is_set_up: watchdog.is_set_up() })
+    })
 }
 
 fn read_log(file: File) -> Vec<u8> {

@@ -23,21 +23,20 @@ use std::time::Duration;
 
 use common::Mutex;
 use runner::cluster::program::NodeCommand;
-use runner::cluster::usage::{Limits, Usage};
+use runner::cluster::usage::Limits;
 use world::error::Error;
-use world::plan::Plan;
 
 use self::admission::{Admission, Ticket};
-use self::attempt::{Attempt, attempt};
+use self::attempt::attempt;
 pub(crate) use self::process_run::ProcessRun;
+use self::spoiled::is_shortage;
 use crate::options::Options;
-use crate::run::FinishedRun;
 
 /// How often a run looks for room, reports its usage, and checks whether it has been cancelled.
 const POLL: Duration = Duration::from_millis(20);
 
-/// The share of the machine that each attempt of a run reserves, at least. The last attempt runs alone.
-const RESERVED_SHARES: [f64; 3] = [0.0, 0.25, 1.0];
+/// The share of the machine that each repetition of a spoiled run reserves. The last one runs alone.
+const RESERVED_SHARES: [f64; 2] = [0.25, 1.0];
 
 /// Runs a program as the nodes of many clusters. Clones share the machine, and are cancelled together.
 ///
@@ -112,62 +111,47 @@ impl ProcessPool {
         mut is_interrupted: impl FnMut() -> bool,
     ) -> Result<(), Error> {
         let seed = options.seeds(1).start;
-        let options = options.for_seed(seed);
-        let attempt = attempt(&self.command, &options, options.plan(seed)?, seed, |watchdog| {
-            !watchdog.is_set_up() && !is_interrupted()
+        let mut has_started = false;
+        let run = attempt(&self.command, &options.for_seed(seed), seed, |is_set_up, _| {
+            has_started = is_set_up;
+            !is_set_up && !is_interrupted()
         })?;
-        if attempt.is_set_up { Ok(()) } else { attempt.run.outcome.map(drop) }
+        match run.outcome {
+            Err(Error::Interrupted) if has_started => Ok(()),
+            outcome => outcome.map(drop),
+        }
     }
 
-    /// The counterpart of [`finish_run`](super::finish_run). A run that load has spoiled has no verdict.
-    ///
-    /// Fails as [`ProcessPool::run_plan`] does.
-    #[allow(dead_code)]
-    pub fn run(&self, options: &Options, seed: u64) -> Result<FinishedRun<'static>, Error> {
-        Ok(self.run_seed(options, seed)?.finished())
-    }
-
-    /// Runs the operations and faults of a seed, as [`ProcessPool::run_plan`] does.
-    pub fn run_seed(&self, options: &Options, seed: u64) -> Result<ProcessRun, Error> {
-        let options = options.for_seed(seed);
-        self.run_plan(&options, seed, || options.plan(seed))
-    }
-
-    /// Waits for room, runs a plan and judges the run. Repeats a run that load may have spoiled, with a new `plan()`.
-    /// The `options` are taken as they are: the seed samples nothing.
+    /// Waits for room, runs the operations and faults of a seed, and judges the run. Repeats a run that load may have
+    /// spoiled.
     ///
     /// Fails if the program can't be started, or if the run is cancelled.
-    pub fn run_plan(
-        &self,
-        options: &Options,
-        seed: u64,
-        plan: impl Fn() -> Result<Plan, Error>,
-    ) -> Result<ProcessRun, Error> {
+    pub fn run_seed(&self, options: &Options, seed: u64) -> Result<ProcessRun, Error> {
         let _counted: Vec<_> = self.scopes.iter().map(|scope| scope.runs.clone()).collect();
-        let mut attempts = RESERVED_SHARES.into_iter().peekable();
-        loop {
-            let share = attempts.next().expect("the last attempt returns");
-            let is_last = attempts.peek().is_none();
-            let place = self.wait_for_room(options.nodes.count(), share)?;
-            let attempt = attempt(&self.command, options, plan()?, seed, |watchdog| {
-                place.report(watchdog.is_set_up(), watchdog.take_usage());
-                !self.is_cancelled()
-            });
-            let starved = place.starved();
-            drop(place);
-            match attempt {
-                _ if self.is_cancelled() => return Err(Error::Interrupted),
-                Ok(Attempt { run, delay, .. }) => match spoiled::by_delay(&run.outcome, delay) {
-                    Some(error) if is_last => return Ok(run.spoiled(error)),
-                    None if is_last || !spoiled::by_neighbours(&run.outcome, starved) => {
-                        return Ok(run);
-                    }
-                    _ => {}
-                },
-                Err(error) if is_last || !spoiled::is_shortage(&error) => return Err(error),
-                Err(_) => {}
+        let options = options.for_seed(seed);
+        let is_suspect = |attempt: &Result<ProcessRun, Error>| match attempt {
+            Ok(run) => run.is_spoiled || run.outcome.as_ref().is_err_and(is_shortage),
+            Err(error) => is_shortage(error),
+        };
+        let mut attempt = self.run_once(&options, seed, 0.0);
+        for share in RESERVED_SHARES {
+            if is_suspect(&attempt) {
+                // A spoiled run must not hold its memory while the next attempt waits.
+                drop(attempt);
+                attempt = self.run_once(&options, seed, share);
             }
         }
+        attempt
+    }
+
+    /// One attempt, which reserves at least that share of the machine.
+    fn run_once(&self, options: &Options, seed: u64, share: f64) -> Result<ProcessRun, Error> {
+        let place = self.wait_for_room(options.nodes.count(), share)?;
+        let run = attempt(&self.command, options, seed, |is_set_up, usage| {
+            self.admission.lock().report(place.ticket, is_set_up, usage);
+            !self.is_cancelled()
+        });
+        if self.is_cancelled() { Err(Error::Interrupted) } else { run }
     }
 
     fn wait_for_room(&self, nodes: usize, share: f64) -> Result<Place<'_>, Error> {
@@ -191,16 +175,6 @@ impl ProcessPool {
 struct Place<'a> {
     admission: &'a Mutex<Admission>,
     ticket: Ticket,
-}
-
-impl Place<'_> {
-    fn report(&self, is_set_up: bool, usage: Option<Usage>) {
-        self.admission.lock().report(self.ticket, is_set_up, usage);
-    }
-
-    fn starved(&self) -> f64 {
-        self.admission.lock().most_starved(self.ticket)
-    }
 }
 
 impl Drop for Place<'_> {

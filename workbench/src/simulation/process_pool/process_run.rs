@@ -23,7 +23,7 @@ pub(crate) struct ProcessRun {
     pub recording: Recording,
     /// What the checks found, or why there is no verdict.
     pub outcome: Result<Results, Error>,
-    /// Whether the outcome is an error because every attempt was delayed too much to be judged.
+    /// Whether the outcome is an error because load may have made the run fail.
     pub is_spoiled: bool,
     pub(super) journal: String,
     /// What each node wrote to stderr.
@@ -31,11 +31,6 @@ pub(crate) struct ProcessRun {
 }
 
 impl ProcessRun {
-    /// Withdraws the verdict.
-    pub(super) fn spoiled(self, why: Error) -> ProcessRun {
-        ProcessRun { outcome: Err(why), is_spoiled: true, ..self }
-    }
-
     /// Whether the run is not valid, for a reason other than load.
     pub fn has_failed(&self) -> bool {
         let is_valid = self.outcome.as_ref().is_ok_and(|results| results.verdict == Verdict::Valid);

@@ -2,17 +2,20 @@
 //!
 //! The run's clock discounts the time in which the workbench or a node could not run, but the nodes' own clocks don't.
 //! After a long delay, a correct node may have timed out on its peers, failed some operations and sent retries. So
-//! availability and targets can't be held against it. The workload's own check still counts: to a node, a delay looks
-//! like a slow network, and that never excuses a wrong result.
+//! availability, liveness and targets can't be held against it. The workload's own check still counts: to a node, a
+//! delay looks like a slow network, and that never excuses a wrong result.
 //!
 //! A backlog is worse, because it isn't discounted. Clients time out, and values seem lost that are only waiting in the
 //! workbench, so nothing can be held against the nodes.
+//!
+//! Latency suffers long before a run counts as delayed. If a thread waited for a processor for 10% of the time, that
+//! may explain a latency of 440 ms where 400 ms are allowed, but not one of 500 ms.
 
 use std::io;
 
 use runner::cluster::watchdog::Delay;
 use rustix::io::Errno;
-use world::checker::Verdict;
+use world::checker::{Finding, Target, Verdict};
 use world::error::Error;
 use world::text::wrap;
 use world::workload::Results;
@@ -23,9 +26,6 @@ const STOPPED: &str = "The workbench or a node was stopped, or the machine is ov
 const BACKLOG: &str = "The nodes sent messages faster than the workbench could deliver them. That can cause timeouts, \
     and makes values seem lost. Send fewer messages, use fewer nodes, or run the test when the machine is less busy.";
 
-/// A run may miss a target if a thread waits for a processor for this fraction of the time, without any delay.
-const CONTENDED: f64 = 0.2;
-
 /// What happened, as in `workbench was delayed by 1.5 s`, and a paragraph about the cause.
 pub fn describe(delay: Delay) -> (String, &'static str) {
     let delayed = format!("workbench was delayed by {:.1} s", delay.time.as_secs_f64());
@@ -34,46 +34,86 @@ pub fn describe(delay: Delay) -> (String, &'static str) {
 
 /// Whether the delay alone may have made the run invalid.
 pub fn may_explain(delay: Delay, results: &Results) -> bool {
-    let is_conclusive = !delay.is_backlog && results.workload.verdict() == Verdict::Invalid;
+    // If a result is wrong as well, that is the first finding.
+    let is_only_slow = results.workload.findings().first() == Some(&Finding::NO_PROGRESS);
+    let is_wrong = results.workload.verdict() == Verdict::Invalid && !is_only_slow;
+    let is_conclusive = is_wrong && !delay.is_backlog;
     results.verdict == Verdict::Invalid && !is_conclusive
 }
 
 /// The error that replaces the verdict of such a run.
 pub fn withdrawn_verdict(delay: Delay) -> Error {
     let (delayed, cause) = describe(delay);
-    let why = format!("the {delayed}\n\n{}", wrap("", "", cause).trim_end());
+    cannot_judge(&format!("the {delayed}"), cause)
+}
+
+fn cannot_judge(what: &str, cause: &str) -> Error {
+    let why = format!("{what}\n\n{}", wrap("", "", cause).trim_end());
     Error::System { doing: "judge the run".into(), source: io::Error::other(why) }
 }
 
-/// Why the outcome does not count, if a delay may have caused it. A node that exits has a bug in any case.
-pub(super) fn by_delay(outcome: &Result<Results, Error>, delay: Option<Delay>) -> Option<Error> {
-    let delay = delay?;
-    let is_spoiled = match outcome {
-        Ok(results) => results.verdict == Verdict::Unknown || may_explain(delay, results),
-        Err(Error::Node { what, .. }) => what.starts_with("did not answer"),
-        Err(_) => false,
-    };
-    is_spoiled.then(|| withdrawn_verdict(delay))
-}
-
-/// Whether the outcome may be different with fewer runs beside this one, although it was not delayed. `starved` is the
-/// highest fraction of a window in which one of its threads waited for a processor.
-pub(super) fn by_neighbours(outcome: &Result<Results, Error>, starved: f64) -> bool {
-    match outcome {
-        Ok(results) => {
-            let misses_target =
-                results.targets.iter().any(|target| target.verdict() == Verdict::Invalid);
-            misses_target && results.workload.verdict() != Verdict::Invalid && starved >= CONTENDED
+/// Why the outcome does not count, if load may have caused it. `starved` is the highest fraction of a window in which
+/// one of the run's threads waited for a processor.
+pub(super) fn by_load(
+    outcome: &Result<Results, Error>,
+    delay: Option<Delay>,
+    starved: f64,
+) -> Option<Error> {
+    match (outcome, delay) {
+        (Ok(results), Some(delay)) => {
+            let is_spoiled = results.verdict == Verdict::Unknown || may_explain(delay, results);
+            is_spoiled.then(|| withdrawn_verdict(delay))
         }
-        // The kernel kills a process with this signal when memory runs out.
-        Err(Error::Node { what, .. }) => what.starts_with("was killed by signal 9"),
-        Err(error) => is_shortage(error),
+        (Ok(results), None) => is_barely_too_slow(results, starved).then(|| {
+            let percent = starved * 100.0;
+            cannot_judge(&format!("it waited for a processor {percent:.0}% of the time"), STOPPED)
+        }),
+        // A node that exits has a bug under any load.
+        (Err(Error::Node { what, .. }), Some(delay)) if what.starts_with("did not answer") => {
+            Some(withdrawn_verdict(delay))
+        }
+        (Err(_), _) => None,
     }
 }
 
-/// Whether the system had no more files, processes or memory.
+/// Whether the run is invalid only because of latencies that waiting for a processor may explain.
+fn is_barely_too_slow(results: &Results, starved: f64) -> bool {
+    let checks = [results.workload.verdict(), results.stats.verdict, results.availability.verdict];
+    let mut missed = results.targets.iter().filter(|target| target.verdict() == Verdict::Invalid);
+    results.verdict == Verdict::Invalid
+        && !checks.contains(&Verdict::Invalid)
+        && missed.all(|target| is_met_without_waiting(target, starved))
+}
+
+fn is_met_without_waiting(target: &Target, starved: f64) -> bool {
+    let latency = target.measured.filter(|_| target.name.ends_with("latency"));
+    latency.is_some_and(|latency| latency * (1.0 - starved) <= target.limit)
+}
+
+/// Whether the system may have run out of files, processes or memory.
 pub(super) fn is_shortage(error: &Error) -> bool {
-    let Error::System { source, .. } = error else { return false };
-    let errno = Errno::from_io_error(source);
-    matches!(errno, Some(Errno::MFILE | Errno::NFILE | Errno::AGAIN | Errno::NOMEM))
+    match error {
+        Error::System { source, .. } => matches!(
+            Errno::from_io_error(source),
+            Some(Errno::MFILE | Errno::NFILE | Errno::AGAIN | Errno::NOMEM)
+        ),
+        // The kernel kills a process with this signal when memory runs out.
+        Error::Node { what, .. } => what.starts_with("was killed by signal 9"),
+        _ => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn waiting_for_a_processor_explains_only_a_latency_that_is_slightly_too_high() {
+        let missed =
+            |name, measured| Target { name, unit: "", limit: 400.0, measured: Some(measured) };
+        assert!(is_met_without_waiting(&missed("median-latency", 440.0), 0.1));
+        assert!(!is_met_without_waiting(&missed("median-latency", 500.0), 0.1));
+        assert!(!is_met_without_waiting(&missed("max-latency", 401.0), 0.0));
+        assert!(!is_met_without_waiting(&missed("server-msgs-per-op", 401.0), 0.9));
+    }
 }

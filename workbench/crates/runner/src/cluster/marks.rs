@@ -142,3 +142,29 @@ fn processes() -> impl Iterator<Item = Pid> {
 fn living(process: Pid) -> Option<Stat> {
     Stat::read(format!("/proc/{process}")).filter(|stat| !stat.has_exited())
 }
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use rustix::process::{Resource, getrlimit};
+
+    use super::*;
+
+    #[test]
+    fn a_process_never_inherits_the_mark_of_a_run_on_another_thread() {
+        let inherited = || {
+            thread::yield_now();
+            getrlimit(Resource::Locks).current
+        };
+        let unmarked = without_limit(inherited);
+        thread::scope(|scope| {
+            for limit in 1..=4 {
+                scope.spawn(move || {
+                    for _ in 0..200 {
+                        assert_eq!(with_limit(limit, inherited), Some(limit));
+                        assert_eq!(without_limit(inherited), unmarked);
+                    }
+                });
+            }
+        });
+    }
+}

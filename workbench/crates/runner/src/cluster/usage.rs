@@ -38,10 +38,11 @@ pub struct Limits {
 }
 
 impl Limits {
-    /// Reads the limits, after raising the limit on open files as far as possible.
+    /// Reads the limits, after raising the limit on open files.
     pub fn of_machine() -> Limits {
         const GUESSED_MEMORY: u64 = 4 << 30;
-        open_files::maximise_limit();
+        // Nodes inherit the limit, and some programs start slowly if it is huge.
+        open_files::raise_limit(10_240);
         let limit = |resource| getrlimit(resource).current.unwrap_or(u64::MAX);
         let memory = available_memory().unwrap_or(GUESSED_MEMORY);
         // This limit is for one user, so the threads of other users make the estimate too low.
