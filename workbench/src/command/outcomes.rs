@@ -1,5 +1,4 @@
-//! The hidden `outcomes` command of a stage's `simulate` example: what `workbench compare`, `watch` and
-//! `progress` read.
+//! The hidden `outcomes` command: what `workbench compare`, `watch` and `progress` read.
 
 use std::io::{self, Write};
 use std::time::Duration;
@@ -10,6 +9,7 @@ use world::error::Error;
 
 use super::own_stdout::OwnStdout;
 use crate::options::Options;
+use crate::simulation::Nodes;
 use crate::simulation::sweep::{Next, Sweep};
 
 /// Simulates many runs, on all cores, and prints how each one ended
@@ -27,19 +27,40 @@ pub(super) struct OutcomesArguments {
 impl OutcomesArguments {
     /// Judges every seed. Prints each outcome, a line of JSON each, in the order of the seeds.
     pub fn run(&self, program: &Program) -> Result<u8, Error> {
-        let stdout = OwnStdout::take()?;
-        let seeds = self.options.seeds(self.seeds);
-        let mut sweep = Sweep::start(program, &self.options, seeds.clone())?.in_order(seeds.start);
-        loop {
-            match sweep.next(Duration::MAX) {
-                Next::Outcome(outcome) => {
-                    let line = serde_json::to_string(&outcome).map_err(io::Error::from);
-                    let failed = |source| Error::System { doing: "write to stdout".into(), source };
-                    line.and_then(|line| writeln!(stdout.file(), "{line}")).map_err(failed)?;
-                }
-                Next::NotYet => {}
-                Next::End => return Ok(0),
+        print_outcomes(&Nodes::Simulated(program.clone()), &self.options, self.seeds)
+    }
+}
+
+/// Judges `count` seeds, and prints each outcome as a line of JSON. Simulated runs are in the order of their seeds. A run
+/// of real processes is printed when it ends, so that an early failure doesn't wait for a long run.
+///
+/// A signal ends this program at once. The reapers of real processes then clean up.
+pub(super) fn print_outcomes(nodes: &Nodes, options: &Options, count: u64) -> Result<u8, Error> {
+    let stdout = OwnStdout::take()?;
+    if let Some(pool) = nodes.pool() {
+        pool.check_start(options, || false)?;
+    }
+    let seeds = options.seeds(count);
+    let sweep = Sweep::of_nodes(nodes, options, seeds.clone())?;
+    match nodes {
+        Nodes::Simulated(_) => {
+            let mut sweep = sweep.in_order(seeds.start);
+            print_each(|| sweep.next(Duration::MAX), &stdout)
+        }
+        Nodes::Processes(_) => print_each(|| sweep.next(Duration::MAX), &stdout),
+    }
+}
+
+fn print_each(mut next: impl FnMut() -> Next, stdout: &OwnStdout) -> Result<u8, Error> {
+    loop {
+        match next() {
+            Next::Outcome(outcome) => {
+                let line = serde_json::to_string(&outcome).map_err(io::Error::from);
+                let failed = |source| Error::System { doing: "write to stdout".into(), source };
+                line.and_then(|line| writeln!(stdout.file(), "{line}")).map_err(failed)?;
             }
+            Next::NotYet => {}
+            Next::End => return Ok(0),
         }
     }
 }

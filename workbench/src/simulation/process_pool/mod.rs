@@ -1,0 +1,184 @@
+//! Many runs of real processes at once.
+//!
+//! Nodes mostly wait, so a machine can carry dozens of runs. Each caller runs one on its own thread, and the pool
+//! decides when it may start:
+//!
+//! ```text
+//! wait for room ──> run ──> could load explain a failure? ── no ──> the verdict
+//!       ^                          │ yes
+//!       └── reserving more room ───┴── after the last attempt ──> unknown
+//! ```
+//!
+//! `admission` decides whether there is room, `attempt` performs one run, and `spoiled` decides whether it counts.
+
+mod admission;
+mod attempt;
+mod process_run;
+pub(crate) mod spoiled;
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+use std::time::Duration;
+
+use common::Mutex;
+use runner::cluster::program::NodeCommand;
+use runner::cluster::usage::Limits;
+use world::error::Error;
+
+use self::admission::{Admission, Ticket};
+use self::attempt::attempt;
+pub(crate) use self::process_run::ProcessRun;
+use self::spoiled::is_shortage;
+use crate::options::Options;
+
+/// How often a run looks for room, reports its usage, and checks whether it has been cancelled.
+const POLL: Duration = Duration::from_millis(20);
+
+/// The share of the machine that each repetition of a spoiled run reserves. The last one runs alone.
+const RESERVED_SHARES: [f64; 2] = [0.25, 1.0];
+
+/// Runs a program as the nodes of many clusters. Clones share the machine, and are cancelled together.
+///
+/// This works only in the `workbench` program, which starts itself as the reaper of each run.
+#[derive(Clone)]
+pub(crate) struct ProcessPool {
+    command: Arc<NodeCommand>,
+    admission: Arc<Mutex<Admission>>,
+    /// The scopes that this handle is in, outermost first.
+    scopes: Vec<Arc<Scope>>,
+}
+
+/// Runs that are cancelled together.
+#[derive(Default)]
+struct Scope {
+    is_cancelled: AtomicBool,
+    /// Each run that is waiting or running holds a clone.
+    runs: Arc<()>,
+}
+
+impl ProcessPool {
+    /// A pool without runs.
+    pub fn new(command: NodeCommand) -> ProcessPool {
+        let admission = Arc::new(Mutex::new(Admission::new(Limits::of_machine())));
+        ProcessPool { command: Arc::new(command), admission, scopes: vec![Arc::default()] }
+    }
+
+    /// The most runs that the pool ever admits at once. More callers than that only wait.
+    pub fn max_runs(&self) -> usize {
+        self.admission.lock().max_runs()
+    }
+
+    /// How many runs are in progress.
+    pub fn running(&self) -> usize {
+        self.admission.lock().running()
+    }
+
+    /// A handle whose runs can be cancelled without the other runs of this one. Cancelling this one cancels them too.
+    pub fn scope(&self) -> ProcessPool {
+        let mut inner = self.clone();
+        inner.scopes.push(Arc::default());
+        inner
+    }
+
+    /// Makes all current and future runs of this handle fail with [`Error::Interrupted`].
+    pub fn cancel(&self) {
+        self.own_scope().is_cancelled.store(true, Ordering::SeqCst);
+    }
+
+    /// Cancels the runs, and waits until their processes and folders are gone.
+    pub fn cancel_and_wait(&self) {
+        self.cancel();
+        while Arc::strong_count(&self.own_scope().runs) > 1 {
+            thread::sleep(POLL);
+        }
+    }
+
+    fn own_scope(&self) -> &Scope {
+        self.scopes.last().expect("a pool starts with a scope")
+    }
+
+    fn is_cancelled(&self) -> bool {
+        self.scopes.iter().any(|scope| scope.is_cancelled.load(Ordering::SeqCst))
+    }
+
+    /// Starts one cluster, and stops it once it is set up. A program that can't get that far would fail every run.
+    ///
+    /// Fails with the reason, which includes the node's last output, or as soon as `is_interrupted` returns true.
+    pub fn check_start(
+        &self,
+        options: &Options,
+        mut is_interrupted: impl FnMut() -> bool,
+    ) -> Result<(), Error> {
+        let seed = options.seeds(1).start;
+        let mut has_started = false;
+        let run = attempt(&self.command, &options.for_seed(seed), seed, |is_set_up, _| {
+            has_started = is_set_up;
+            !is_set_up && !is_interrupted()
+        })?;
+        match run.outcome {
+            Err(Error::Interrupted) if has_started => Ok(()),
+            outcome => outcome.map(drop),
+        }
+    }
+
+    /// Waits for room, runs the operations and faults of a seed, and judges the run. Repeats a run that load may have
+    /// spoiled.
+    ///
+    /// Fails if the program can't be started, or if the run is cancelled.
+    pub fn run_seed(&self, options: &Options, seed: u64) -> Result<ProcessRun, Error> {
+        let _counted: Vec<_> = self.scopes.iter().map(|scope| scope.runs.clone()).collect();
+        let options = options.for_seed(seed);
+        let is_suspect = |attempt: &Result<ProcessRun, Error>| match attempt {
+            Ok(run) => run.is_spoiled || run.outcome.as_ref().is_err_and(is_shortage),
+            Err(error) => is_shortage(error),
+        };
+        let mut attempt = self.run_once(&options, seed, 0.0);
+        for share in RESERVED_SHARES {
+            if is_suspect(&attempt) {
+                // A spoiled run must not hold its memory while the next attempt waits.
+                drop(attempt);
+                attempt = self.run_once(&options, seed, share);
+            }
+        }
+        attempt
+    }
+
+    /// One attempt, which reserves at least that share of the machine.
+    fn run_once(&self, options: &Options, seed: u64, share: f64) -> Result<ProcessRun, Error> {
+        let place = self.wait_for_room(options.nodes.count(), share)?;
+        let run = attempt(&self.command, options, seed, |is_set_up, usage| {
+            self.admission.lock().report(place.ticket, is_set_up, usage);
+            !self.is_cancelled()
+        });
+        if self.is_cancelled() { Err(Error::Interrupted) } else { run }
+    }
+
+    fn wait_for_room(&self, nodes: usize, share: f64) -> Result<Place<'_>, Error> {
+        let ticket = self.admission.lock().enqueue(nodes, share);
+        let place = Place { admission: &self.admission, ticket };
+        loop {
+            if self.is_cancelled() {
+                return Err(Error::Interrupted);
+            }
+            let ahead = match self.admission.lock().admit(ticket) {
+                Ok(()) => return Ok(place),
+                Err(ahead) => ahead,
+            };
+            // The end of a long queue need not look often.
+            thread::sleep(POLL / 4 * (1 + ahead.min(20) as u32));
+        }
+    }
+}
+
+/// A run's place in the queue, and then on the machine. Dropping it makes room.
+struct Place<'a> {
+    admission: &'a Mutex<Admission>,
+    ticket: Ticket,
+}
+
+impl Drop for Place<'_> {
+    fn drop(&mut self) {
+        self.admission.lock().remove(self.ticket);
+    }
+}
