@@ -154,7 +154,7 @@ impl Make {
         let mut message_window = MessageWindow::read(info, window, usize::MAX, journal.as_slice())
             .unwrap_or_else(|error| panic!("{}: {error}", self.command));
         leave_out_set_up(&mut message_window);
-        message_window
+        message_window.with_states(&recording.history)
     }
 
     /// The options of its runs, without their seed.
