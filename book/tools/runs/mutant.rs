@@ -1,0 +1,86 @@
+//! For build scripts: makes a module of a stage's source with a mutation applied. `book/tools/puzzles` uses it too.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::process::ExitCode;
+use std::{env, fs};
+
+use workbench_make::own_stage::crate_name;
+
+use crate::mutation::Mutation;
+
+/// The repository, from the folder of a tool.
+pub const ROOT: &str = "../../..";
+const MUTATIONS: &str = "book/tools/runs/mutations.toml";
+
+/// Every mutation, by name.
+pub fn mutations() -> Result<BTreeMap<String, Mutation>, String> {
+    toml::from_str(&read(MUTATIONS)?).map_err(|error| format!("{MUTATIONS}: {error}"))
+}
+
+/// The changed server, as a module that is named after the mutation.
+///
+/// Fails unless the stage has the lines to replace exactly once.
+pub fn module(name: &str, mutation: &Mutation) -> Result<String, String> {
+    let Mutation { find, replace, .. } = mutation;
+    let stage = mutation.stage_crate(Path::new(ROOT));
+    let before = read(stage.server())?;
+    let count = before.matches(find).count();
+    if count != 1 {
+        return Err(format!(
+            "{MUTATIONS}: [{name}] replaces these lines of {}, which contains them {count} times \
+             instead of once:\n\n{find}\n\
+             Undo the change to that file, or update the mutation.",
+            stage.server().display()
+        ));
+    }
+    let after = before.replacen(find, replace, 1);
+    let source = with_messages_of(&crate_name(&stage.package), &before, &after);
+    Ok(format!(
+        "#[allow(unused, missing_docs, clippy::all)]\npub mod {} {{\n{source}}}\n",
+        crate_name(name)
+    ))
+}
+
+/// The `source` of a changed server, which takes `Request` and `Response` from the `original` module if they are as
+/// `before`: to read and write them is most of the code that a server compiles to. Every line keeps its number.
+pub fn with_messages_of(original: &str, before: &str, source: &str) -> String {
+    let has_other_types = before.matches("#[derive(").count() > 2;
+    let mut source = source.to_owned();
+    for name in ["Request", "Response"] {
+        let Some(declaration) = enum_declaration(before, name) else { continue };
+        if !has_other_types && !before.contains(&format!("impl {name}")) {
+            let lines = "\n".repeat(declaration.matches('\n').count());
+            source = source.replace(declaration, &format!("use {original}::{name};{lines}"));
+        }
+    }
+    source
+}
+
+/// A public enum with all above it, up to an empty line.
+fn enum_declaration<'a>(source: &'a str, name: &str) -> Option<&'a str> {
+    let head = source.find(&format!("\npub enum {name} {{\n"))?;
+    let start = source[..head].rfind("\n\n")? + "\n\n".len();
+    let end = head + source[head..].find("\n}\n")? + "\n}".len();
+    Some(&source[start..end])
+}
+
+/// Reads a file of the repository. Cargo runs the script again when that file changes.
+#[allow(clippy::print_stdout, reason = "cargo reads a build script's stdout")]
+pub fn read(path: impl AsRef<Path>) -> Result<String, String> {
+    let path = Path::new(ROOT).join(path);
+    println!("cargo::rerun-if-changed={}", path.display());
+    fs::read_to_string(&path).map_err(|error| format!("{}: {error}", path.display()))
+}
+
+/// Writes a file where `include!` finds it.
+pub fn write(name: &str, generated: &str) -> Result<(), String> {
+    let out = env::var("OUT_DIR").map_err(|error| format!("OUT_DIR: {error}"))?;
+    let path = Path::new(&out).join(name);
+    fs::write(&path, generated).map_err(|error| format!("{}: {error}", path.display()))
+}
+
+/// Ends the script. Cargo shows an error's lines whatever the verbosity.
+pub fn exit(result: Result<(), String>) -> ExitCode {
+    result.inspect_err(|why| eprintln!("{why}")).map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS)
+}
