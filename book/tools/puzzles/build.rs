@@ -1,0 +1,78 @@
+//! Generates `servers.rs`: the servers that puzzles.toml names, and no others, because each takes time to compile.
+//!
+//! A server is a mutation, a solution that is wrong on purpose, or a stage. Readers edit stages, so a mutation that no
+//! longer applies doesn't fail the build. Only its puzzle is unavailable, and says why.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::process::ExitCode;
+
+use mutant::{ROOT, read};
+use mutation::Mutation;
+use serde::Deserialize;
+use workbench_make::own_stage::crate_name;
+use workbench_make::workspace::StageCrate;
+
+#[path = "../runs/mutant.rs"]
+mod mutant;
+#[path = "../runs/mutation.rs"]
+#[expect(dead_code, reason = "only the book shows a mutation's sentence and command")]
+mod mutation;
+
+const PUZZLES: &str = "book/tools/puzzles/puzzles.toml";
+
+#[derive(Deserialize)]
+struct Puzzles {
+    puzzle: Vec<Puzzle>,
+}
+
+#[derive(Deserialize)]
+struct Puzzle {
+    server: String,
+    correct: String,
+}
+
+fn main() -> ExitCode {
+    mutant::exit(generate())
+}
+
+fn generate() -> Result<(), String> {
+    let Puzzles { puzzle: puzzles } =
+        toml::from_str(&read(PUZZLES)?).map_err(|error| format!("{PUZZLES}: {error}"))?;
+    let names: BTreeSet<_> =
+        puzzles.iter().flat_map(|puzzle| [&puzzle.server, &puzzle.correct]).collect();
+    let mutations = mutant::mutations()?;
+    let (mut modules, mut arms) = (String::new(), String::new());
+    for name in names {
+        let server = match declaration(name, &mutations) {
+            Ok(declaration) => {
+                modules += &declaration;
+                let simulate = format!("workbench::simulate::<{}::Server>", crate_name(name));
+                let change = mutations.get(name).map(|change| (&change.find, &change.replace));
+                format!("Ok(Server {{ simulate: {simulate}, change: {change:?} }})")
+            }
+            Err(why) => format!("Err({why:?})"),
+        };
+        arms += &format!("{name:?} => {server},\n");
+    }
+    let named = format!(
+        "/// The server with that name, or why it is unavailable.\n\
+         pub fn named(name: &str) -> Result<Server, &'static str> {{\n\
+         match name {{\n{arms}_ => Err(\"no puzzle has this server\"),\n}}\n}}\n"
+    );
+    mutant::write("servers.rs", &(modules + &named))
+}
+
+/// Code that declares a module with that name, which contains `Server`.
+fn declaration(name: &str, mutations: &BTreeMap<String, Mutation>) -> Result<String, String> {
+    let module = crate_name(name);
+    let wrong = Path::new("book/solutions/wrong").join(format!("{module}.rs"));
+    if let Some(mutation) = mutations.get(name) {
+        mutant::module(name, mutation)
+    } else if Path::new(ROOT).join(&wrong).exists() {
+        Ok(format!("mod {module} {{\n{}}}\n", read(wrong)?))
+    } else {
+        let stage = crate_name(&StageCrate::of_tutorial(Path::new(ROOT), name).package);
+        Ok(format!("mod {module} {{ pub use ::{stage}::Server; }}\n"))
+    }
+}

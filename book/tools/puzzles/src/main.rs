@@ -1,0 +1,83 @@
+//! Lists the puzzles, and serves them until Ctrl-C.
+
+mod pages;
+mod site;
+
+use std::io::{self, IsTerminal};
+use std::process::ExitCode;
+use std::{env, thread};
+
+use book_puzzles::{Puzzle, SERVER_VARIABLE, servers};
+use clap::Parser;
+use workbench::command::browser;
+use workbench::command::exit::{HELP_WIDTH, exit, print};
+use workbench::http::{HostName, LocalServer};
+use world::error::Error;
+
+/// The allocator of every stage's `simulate` example.
+#[global_allocator]
+static ALLOCATOR: workbench::Allocator = workbench::Allocator;
+
+/// Serves the lab's puzzles on a local page
+#[derive(Parser)]
+#[command(name = "puzzles", max_term_width = HELP_WIDTH)]
+struct Arguments {
+    /// The puzzle to open [default: the list]
+    name: Option<String>,
+
+    /// The port of the page, on 127.0.0.1; 0 picks a free port
+    #[arg(long, value_name = "NUMBER", default_value_t = 3001)]
+    port: u16,
+
+    /// Another host name to serve the page under, for a proxy or a forwarded port
+    #[arg(long, value_name = "NAME")]
+    allowed_host: Option<HostName>,
+}
+
+fn main() -> ExitCode {
+    match env::var(SERVER_VARIABLE).map(|name| servers::named(&name)) {
+        Ok(Ok(server)) => (server.simulate)(),
+        Ok(Err(why)) => exit(Err(Error::Asked(why.into()))),
+        Err(_) => exit(serve(Arguments::parse())),
+    }
+}
+
+fn serve(Arguments { name, port, allowed_host }: Arguments) -> Result<u8, Error> {
+    let puzzles = Puzzle::all()?;
+    let list = list(&puzzles);
+    let path = match name {
+        Some(name) => {
+            let unknown = || {
+                Error::Asked(format!("there is no puzzle `{name}`. Choose one of these:\n\n{list}"))
+            };
+            let puzzle = puzzles.iter().find(|puzzle| puzzle.name == name).ok_or_else(unknown)?;
+            servers::named(&puzzle.server).map_err(|why| Error::Asked(why.into()))?;
+            format!("/{name}/")
+        }
+        None => "/".into(),
+    };
+    let server = LocalServer::listen(port)?.allow(allowed_host)?;
+    let address = format!("http://{}{path}", server.address());
+    site::serve(server, &puzzles)?;
+    print(&format!(
+        "{list}\n\n\
+         To open one directly: make lab PUZZLE=NAME\n\
+         To experiment with a stage instead: make lab MODULE=NAME\n\n\
+         The page is at {address} (stop with Ctrl-C)\n"
+    ))?;
+    if io::stdin().is_terminal() && browser::has_display() {
+        browser::open(address);
+    }
+    loop {
+        thread::park();
+    }
+}
+
+/// A line for each puzzle.
+fn list(puzzles: &[Puzzle]) -> String {
+    let width = puzzles.iter().map(|puzzle| puzzle.name.len()).max().unwrap_or_default();
+    let line = |puzzle: &Puzzle| {
+        format!("  {:width$}  par {}  {}", puzzle.name, puzzle.par(), puzzle.title)
+    };
+    puzzles.iter().map(line).collect::<Vec<_>>().join("\n")
+}

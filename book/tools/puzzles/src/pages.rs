@@ -1,0 +1,49 @@
+//! The two kinds of page. Their templates are in `templates/`.
+
+use askama::Template;
+use book_puzzles::{Puzzle, servers};
+
+/// All puzzles. The script adds the ticks.
+#[derive(Template)]
+#[template(path = "list.html")]
+pub struct ListPage<'a> {
+    pub puzzles: &'a [Puzzle],
+}
+
+/// A puzzle above the lab.
+#[derive(Template)]
+#[template(path = "puzzle.html")]
+pub struct PuzzlePage<'a> {
+    pub puzzle: &'a Puzzle,
+    pub next: Option<&'a Puzzle>,
+    /// Whether the lab runs the correct stage instead of the server with the bug.
+    pub is_correct: bool,
+    /// What the lab sends with its requests.
+    pub token: &'a str,
+    /// The start, the par and the allowed steps, as JSON.
+    pub rules: String,
+}
+
+impl PuzzlePage<'_> {
+    /// The relative address of the list.
+    fn root(&self) -> &'static str {
+        if self.is_correct { "../../" } else { "../" }
+    }
+
+    /// Why the puzzle cannot be played, if a reader's edit keeps its mutation from applying.
+    fn problem(&self) -> Option<&'static str> {
+        servers::named(&self.puzzle.server).err()
+    }
+
+    /// The lines that a mutation removes and adds, without their common indentation.
+    fn change(&self) -> Option<[Vec<&'static str>; 2]> {
+        let (removed, added) = servers::named(&self.puzzle.server).ok()?.change?;
+        let indents =
+            removed.lines().chain(added.lines()).filter_map(|line| line.find(|c| c != ' '));
+        let indent = indents.min()?;
+        let lines = |text: &'static str| {
+            text.lines().map(|line| line.get(indent..).unwrap_or("")).collect()
+        };
+        Some([lines(removed), lines(added)])
+    }
+}

@@ -1,0 +1,69 @@
+//! An entry of `puzzles.toml`.
+
+use serde::Deserialize;
+use serde_json::{Map, Value as Json};
+use workbench::lab::{Experiment, LabStep};
+use world::error::Error;
+use world::plan::scenario::ScenarioFile;
+
+/// A server with a bug, and a guarantee to break. Its texts are plain, with `code` in backticks.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Puzzle {
+    /// Its address, its anchor in the book, and the value of `PUZZLE=`.
+    pub name: String,
+    /// The idea that it teaches.
+    pub title: String,
+    /// The page of the book that links to it, without `.md`.
+    pub chapter: String,
+    /// The server with the bug: a mutation, a solution that is wrong on purpose, or a stage.
+    pub server: String,
+    /// The stage that survives the same steps.
+    pub correct: String,
+    /// What is wrong with the server.
+    pub bug: String,
+    /// What to achieve, and with which kinds of step.
+    pub task: String,
+    /// Where to look.
+    pub hint: String,
+    /// What a solution shows, and how the correct stage avoids it.
+    pub lesson: String,
+    /// The scenario that the player adds steps to.
+    start: String,
+    /// The time at which the lab opens, in seconds. No step is allowed earlier. Without it, the lab opens just after
+    /// the first request.
+    pub opens_at: Option<f64>,
+    /// A step is allowed if it has all the fields of one of these patterns.
+    pub allows: Vec<Map<String, Json>>,
+    /// The shortest known solution.
+    pub solution: Vec<LabStep>,
+    /// Words of the verdict on that solution.
+    pub violation: String,
+}
+
+impl Puzzle {
+    /// All puzzles, in the order of the book.
+    ///
+    /// Fails if the file is malformed.
+    pub fn all() -> Result<Vec<Puzzle>, Error> {
+        #[derive(Deserialize)]
+        struct File {
+            puzzle: Vec<Puzzle>,
+        }
+        let file = toml::from_str::<File>(include_str!("../puzzles.toml"));
+        file.map(|file| file.puzzle).map_err(|error| Error::Asked(format!("puzzles.toml: {error}")))
+    }
+
+    /// The number of steps to match or beat.
+    pub fn par(&self) -> usize {
+        self.solution.len()
+    }
+
+    /// The experiment that the player adds steps to.
+    ///
+    /// Fails if its scenario is wrong.
+    pub fn start(&self) -> Result<Experiment, Error> {
+        let name = format!("puzzles.toml, the start of {}", self.name);
+        Experiment::read(ScenarioFile::new(name.as_str(), self.start.as_str()))
+    }
+}

@@ -1,0 +1,38 @@
+//! Has a question of the lab answered, in a separate process.
+
+use std::io::{self, Write};
+use std::path::Path;
+use std::process::{Command, Output, Stdio};
+
+use world::error::{Error, WRONG_ARGUMENTS};
+
+/// If this variable names a server, the program behaves as that server's `simulate` example.
+pub const SERVER_VARIABLE: &str = "PUZZLE_SERVER";
+
+/// Has `program` answer a [`Question`](workbench::lab::Question) about a server. Both question and answer are JSON.
+///
+/// Fails with [`Error::Asked`] if the question is wrong, and with another error if the run doesn't finish.
+pub fn ask(program: &Path, server: &str, question: &[u8]) -> Result<String, Error> {
+    let mut command = Command::new(program);
+    command.arg("lab").env(SERVER_VARIABLE, server);
+    let Output { status, stdout, stderr } =
+        run(&mut command, question).map_err(Error::path("run", program))?;
+    let text = |bytes| String::from_utf8_lossy(bytes).trim().to_owned();
+    let why = match text(&stdout) {
+        answer if status.success() => return Ok(answer),
+        why if why.is_empty() => format!("{status}\n\n{}", text(&stderr)),
+        why if status.code() == Some(WRONG_ARGUMENTS.into()) => return Err(Error::Asked(why)),
+        why => why,
+    };
+    Err(Error::System { doing: "finish the run".into(), source: io::Error::other(why) })
+}
+
+fn run(command: &mut Command, input: &[u8]) -> io::Result<Output> {
+    let mut child =
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
+    if let Some(mut stdin) = child.stdin.take() {
+        // A program that exits before it has read everything says why itself.
+        let _ = stdin.write_all(input);
+    }
+    child.wait_with_output()
+}

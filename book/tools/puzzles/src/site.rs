@@ -1,0 +1,85 @@
+//! What is served at each address.
+//!
+//! | address | content |
+//! |---|---|
+//! | `/` | the list |
+//! | `/NAME/` | a puzzle in the lab, whose requests go to `lab/state` and `lab/ask` below that address |
+//! | `/NAME/correct/` | the same, with the correct stage |
+
+use std::collections::BTreeMap;
+use std::env;
+use std::path::PathBuf;
+
+use askama::Template;
+use book_puzzles::{Puzzle, ask};
+use serde_json::json;
+use workbench::http::{HttpResponse, LocalServer};
+use workbench::lab;
+use workbench::report::page::THEME;
+use workbench::report::replay;
+use world::error::Error;
+
+use crate::pages::{ListPage, PuzzlePage};
+
+const STYLE: &str = include_str!("../templates/puzzles.css");
+const SCRIPT: &str = include_str!("../templates/puzzles.js");
+
+/// All that the lab needs to know besides a puzzle's rules: the server is built.
+const STATE: &str = r#"{"builds": 1}"#;
+
+/// Answers requests until the program ends.
+///
+/// Fails if a puzzle's start is wrong, or if a thread cannot be started.
+pub fn serve(mut server: LocalServer, puzzles: &[Puzzle]) -> Result<(), Error> {
+    let program = env::current_exe()
+        .map_err(|source| Error::System { doing: "find this program".into(), source })?;
+    let style = [THEME, replay::STYLE, lab::STYLE, STYLE].concat();
+    let mut files = BTreeMap::from([
+        ("/".to_owned(), html(&ListPage { puzzles })),
+        ("/puzzles.css".to_owned(), ok("text/css; charset=utf-8", style)),
+        ("/puzzles.js".to_owned(), ok("text/javascript; charset=utf-8", SCRIPT)),
+        ("/lab.js".to_owned(), ok("text/javascript; charset=utf-8", lab::SCRIPT)),
+    ]);
+    for (index, puzzle) in puzzles.iter().enumerate() {
+        let (start, next) = (puzzle.start()?, puzzles.get(index + 1));
+        let rules = json!({"start": start, "at": puzzle.opens_at, "par": puzzle.par(), "allows": puzzle.allows});
+        for (is_correct, folder, name) in
+            [(false, "", &puzzle.server), (true, "correct/", &puzzle.correct)]
+        {
+            let path = format!("/{}/{folder}", puzzle.name);
+            let (token, rules) = (server.token(), rules.to_string());
+            files
+                .insert(path.clone(), html(&PuzzlePage { puzzle, next, is_correct, token, rules }));
+            server = attach_lab(server, &path, program.clone(), name.clone());
+        }
+    }
+    server.serve(move |path| {
+        let missing =
+            || HttpResponse::text(404, "There is no such page. The puzzles are listed at /.");
+        files.get(path).cloned().unwrap_or_else(missing)
+    })
+}
+
+/// Adds the requests of the lab at `path`, which runs the server with that name.
+fn attach_lab(server: LocalServer, path: &str, program: PathBuf, name: String) -> LocalServer {
+    let answer = move |question: &[u8]| match ask(&program, &name, question) {
+        Ok(json) => ok("application/json", json),
+        Err(Error::Asked(why)) => HttpResponse::text(400, &why),
+        Err(error) => HttpResponse::text(500, &error.to_string()),
+    };
+    // The routes last as long as the program.
+    server
+        .on_post(format!("{path}lab/state").leak(), move |_| ok("application/json", STATE))
+        .on_post(format!("{path}lab/ask").leak(), answer)
+}
+
+fn html(page: &impl Template) -> HttpResponse {
+    match page.render() {
+        Ok(html) => ok("text/html; charset=utf-8", html),
+        Err(error) => HttpResponse::text(500, &error.to_string()),
+    }
+}
+
+fn ok(kind: &'static str, content: impl Into<Vec<u8>>) -> HttpResponse {
+    HttpResponse { status: 200, kind, bytes: content.into() }
+}

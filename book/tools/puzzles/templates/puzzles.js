@@ -1,0 +1,135 @@
+// @ts-check
+// Starts a puzzle in the lab, reacts when it is solved, and keeps the ticks of the list.
+
+"use strict";
+
+/**
+ * @typedef {Record<string, unknown>} Step
+ * @typedef {{ start: object, at: number | null, par: number, allows: Step[] }} Rules
+ * @typedef {HTMLElement & { puzzle: object, refresh(token?: string): Promise<void> }} Lab
+ * @typedef {{ experiment: object, run: { steps: Step[], verdict: { kind: string } } }} LabRunDetail
+ */
+
+const BEYOND_THE_BUG = "That doesn't count: the stage without the bug doesn't survive these steps either.";
+
+/** @param {string} id */
+const element = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
+
+/** @param {number} count */
+const stepsInWords = (count) => `${count} ${count === 1 ? "step" : "steps"}`;
+
+/**
+ * The fewest steps in which a puzzle has been solved in this browser; `Infinity` if it hasn't been.
+ * @param {string} name
+ */
+function bestScore(name) {
+  try {
+    return Number(localStorage.getItem(`puzzle ${name}`)) || Infinity;
+  } catch {
+    return Infinity;
+  }
+}
+
+/**
+ * @param {string} name
+ * @param {number} count
+ */
+function recordScore(name, count) {
+  try {
+    localStorage.setItem(`puzzle ${name}`, String(Math.min(count, bestScore(name))));
+  } catch {
+    // If the browser blocks storage, the puzzles still work, without ticks.
+  }
+}
+
+/** Shows the best score in each element that names a puzzle, and the total. */
+function showScores() {
+  const entries = /** @type {HTMLElement[]} */ ([...document.querySelectorAll("[data-par]")]);
+  for (const entry of entries) {
+    const best = bestScore(entry.dataset.name ?? "");
+    const par = Number(entry.dataset.par);
+    if (best === Infinity) continue;
+    entry.classList.add("solved");
+    entry.querySelector(".tick")?.replaceChildren("✓");
+    entry.querySelector(".score")?.replaceChildren(`${best <= par ? "★ " : ""}Solved in ${best}, par ${par}`);
+  }
+  const solved = entries.filter((entry) => entry.classList.contains("solved")).length;
+  const total = solved === entries.length ? `You have solved all ${solved}.` : `${solved} of ${entries.length} solved`;
+  document.getElementById("progress")?.replaceChildren(total);
+}
+
+/**
+ * @param {number} count
+ * @param {number} par
+ */
+function reaction(count, par) {
+  const solved = `Solved in ${stepsInWords(count)}.`;
+  if (count < par) return `★ ${solved} That's under par, and better than any solution we know!`;
+  return count === par ? `★ ${solved} That's par!` : `${solved} Can you do it in ${par}?`;
+}
+
+/**
+ * Whether the correct stage keeps the guarantee in an experiment. If it doesn't, the player hasn't exposed the bug.
+ * @param {Lab} lab
+ * @param {object} experiment
+ */
+async function correctStageSurvives(lab, experiment) {
+  const headers = { "X-Token": lab.dataset.token ?? "" };
+  const answer = await fetch("correct/lab/ask", { method: "POST", headers, body: JSON.stringify({ judge: experiment }) });
+  return answer.ok && (await answer.json()).kind === "valid";
+}
+
+/**
+ * Shows the lesson while the player's steps break the guarantee.
+ * @param {Lab} lab
+ * @param {number} par
+ */
+function reactToRuns(lab, par) {
+  const panel = element("result");
+  /** @type {Event} */
+  let latest;
+  lab.addEventListener("labrun", async (event) => {
+    latest = event;
+    const { experiment, run } = /** @type {CustomEvent<LabRunDetail>} */ (event).detail;
+    const count = run.steps.filter((step) => !step.fixed && !step.recovery).length;
+    panel.hidden = true;
+    // A stage that the reader has edited may fail without any step.
+    if (run.verdict.kind !== "invalid" || count === 0) return;
+    const isSolved = await correctStageSurvives(lab, experiment);
+    if (event !== latest) return;
+    panel.hidden = false;
+    panel.classList.toggle("solved", isSolved);
+    element("reaction").textContent = isSolved ? reaction(count, par) : BEYOND_THE_BUG;
+    if (!isSolved) return;
+    recordScore(lab.dataset.name ?? "", count);
+    showScores();
+  });
+  element("close").addEventListener("click", () => {
+    panel.hidden = true;
+    element("lab-par").focus({ preventScroll: true });
+  });
+}
+
+/** @param {Lab} lab */
+function startPuzzle(lab) {
+  const { allows: patterns, ...rules } = /** @type {Rules} */ (JSON.parse(lab.dataset.rules ?? ""));
+  /** @param {Step} step */
+  const allows = (step) =>
+    Number(step.at) >= (rules.at ?? 0) &&
+    patterns.some((pattern) => Object.keys(pattern).every((key) => step[key] === pattern[key]));
+  lab.puzzle = { ...rules, allows };
+  if (document.getElementById("result")) reactToRuns(lab, rules.par);
+  // The lab keeps the steps in the fragment of the address.
+  const link = /** @type {HTMLAnchorElement} */ (element("other-server"));
+  link.addEventListener("click", () => {
+    link.hash = location.hash;
+  });
+  // The lab fits its picture into the rest of the window.
+  lab.style.setProperty("--lab-above", `${lab.offsetTop}px`);
+  lab.refresh(lab.dataset.token);
+}
+
+// This event also fires when the Back button restores the page.
+window.addEventListener("pageshow", showScores);
+const puzzleLab = /** @type {Lab | null} */ (document.querySelector("cluster-lab"));
+if (puzzleLab) startPuzzle(puzzleLab);
