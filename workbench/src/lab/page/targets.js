@@ -10,7 +10,7 @@ const MOST_TARGETS = 120;
 const REACH = 30, LINE_REACH = 10;
 
 /** Where on its link a handle may be: it takes the first place with so much room. */
-const HANDLE_SHARES = [0.5, 0.42, 0.58, 0.34, 0.66], HANDLE_ROOM = 21;
+const HANDLE_SHARES = [0.5, 0.42, 0.58, 0.34, 0.66, 0.26, 0.74], HANDLE_ROOM = 21;
 
 const distanceBetween = (one, other) => Math.hypot(one.x - other.x, one.y - other.y);
 
@@ -67,7 +67,9 @@ class Targets {
       const links = [[names[one], names[other]], [names[other], names[one]]];
       const line = [ring.nodes[one], ring.nodes[other]];
       const places = HANDLE_SHARES.map((share) => between(...line, share));
-      const at = places.find((place) => taken.every((dot) => distanceBetween(place, dot) > HANDLE_ROOM)) ?? places[0];
+      const free = places.filter((place) => taken.every((dot) => distanceBetween(place, dot) > HANDLE_ROOM));
+      const isOffLabels = (place) => !ring.labels.some((label) => overlaps(label, boxAround(place, 14)));
+      const at = free.find(isOffLabels) ?? free[0] ?? places[0];
       taken.push(at);
       const mark = cutAmong(links, run, state.time).length ? "cut" : undefined;
       const label = `Link ${links[0].join(" – ")}`;
@@ -83,8 +85,9 @@ class Targets {
     return [...dots.values()].slice(0, MOST_TARGETS).map((dot) => {
       const { from, to, nth } = run.placeOf(dot.message);
       const mark = run.stepOf(dot.message)?.latency === HELD ? "held" : undefined;
-      const label = `Message ${from} → ${to}: ${kindOf(run.trace, dot.message)}`;
-      return { kind: "message", key: `${from} ${to} ${nth}`, label, mark, ...dot };
+      const { message, x, y } = dot;
+      const label = `Message ${from} → ${to}: ${summarise(run.trace, message)}`;
+      return { kind: "message", key: `${from} ${to} ${nth}`, label, mark, message, x, y };
     });
   }
 

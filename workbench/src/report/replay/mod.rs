@@ -18,31 +18,15 @@ pub use trace::trace;
 /// The player without its element. The lab puts the same parts together in its own way.
 macro_rules! player_parts {
     () => {
-        concat!(
-            include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/report/replay/player/trace.js")),
-            include_str!(concat!(
-                env!("CARGO_MANIFEST_DIR"),
-                "/src/report/replay/player/schedule.js"
-            )),
-            include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/report/replay/player/state.js")),
-            include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/report/replay/player/clock.js")),
-            include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/report/replay/player/words.js")),
-            include_str!(concat!(
-                env!("CARGO_MANIFEST_DIR"),
-                "/src/report/replay/player/canvas.js"
-            )),
-            include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/report/replay/player/ring.js")),
-            include_str!(concat!(
-                env!("CARGO_MANIFEST_DIR"),
-                "/src/report/replay/player/values.js"
-            )),
-            include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/report/replay/player/logs.js")),
-            include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/report/replay/player/strip.js")),
-            include_str!(concat!(
-                env!("CARGO_MANIFEST_DIR"),
-                "/src/report/replay/player/controls.js"
-            )),
+        $crate::report::replay::player_parts!(
+            "trace" "schedule" "state" "clock" "words" "summary" "tracks" "canvas" "geometry"
+            "labels" "rows" "cards" "ring" "values" "logs" "raft" "strip" "controls"
         )
+    };
+    ($($name:literal)+) => {
+        concat!($(include_str!(concat!(
+            env!("CARGO_MANIFEST_DIR"), "/src/report/replay/player/", $name, ".js"
+        ))),+)
     };
 }
 pub(crate) use player_parts;

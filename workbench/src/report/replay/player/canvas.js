@@ -2,7 +2,7 @@
 
 /** The names of the colours, which are custom properties in replay.css. */
 const COLOURS = ["fg", "muted", "line", "surface", "message", "on-message", "reply", "loss", "partition",
-  "side-a", "side-b", "known", "missing", "unborn", "follow", "on-follow", "killed", "paused", "on-outage"];
+  "leader", "known", "missing", "unborn", "follow", "on-follow", "killed", "paused", "on-outage"];
 
 /** The colours as they are now: the page's theme may change. */
 const readPalette = (element) => {
@@ -28,7 +28,8 @@ class Canvas {
     const isNew = width !== this.width || height !== this.height || density !== this.density;
     if (isNew) {
       Object.assign(this, { width, height, density });
-      this.element.style.height = `${height}px`;
+      // A page's `max-height` must not distort what doesn't fit.
+      this.element.style.height = this.element.style.minHeight = `${height}px`;
       this.element.width = Math.round(width * density);
       this.element.height = Math.round(height * density);
     }

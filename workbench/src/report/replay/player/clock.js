@@ -100,6 +100,7 @@ class Clock extends EventTarget {
     if (!this.isPlaying) return;
     this.isPlaying = false;
     cancelAnimationFrame(this.frame);
+    this.stopAt(this.within(Math.round(this.time * 1000) / 1000));
     this.changed();
   }
 
@@ -114,7 +115,10 @@ class Clock extends EventTarget {
     const time = Math.min(this.after(Math.min(passed, 1)), this.to);
     if (reducedMotion.matches) this.stopAt(time, before, time);
     else Object.assign(this, { time, still: undefined });
-    if (time >= this.to) this.pause();
+    if (time >= this.to) {
+      this.pause();
+      this.stopAt(this.to);
+    }
     this.changed();
   }
 

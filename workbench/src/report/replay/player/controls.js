@@ -46,12 +46,12 @@ const choice = (label, name, options) => {
 };
 
 class Controls {
-  constructor(trace) {
+  constructor(trace, cards) {
     this.trace = trace;
+    this.cards = cards;
     this.ring = make("canvas", { class: "replay-ring", role: "img" });
-    this.values = trace.logs.length
-      ? make("div", { class: "replay-logs" })
-      : make("canvas", { class: "replay-values", role: "img" });
+    this.side = sidePanel(trace, cards.tracks) ?? countsPanel(trace);
+    this.values = this.side.element;
     this.strip = make("canvas", { "aria-hidden": "true" });
     this.scrubber = make("input", { type: "range", step: "0.001", "aria-label": "Time in the run" });
     this.play = button("play", "Play", "space");
@@ -66,26 +66,33 @@ class Controls {
     this.hint = make("p", { class: "replay-hint" }, HINT);
     [this.speedLabel, this.speed] = choice("Speed", "speed", SPEEDS.map((speed) => [speed, `${speed}×`]));
     const values = trace.values.map((value) => [value, String(value)]);
-    [this.followLabel, this.follow] = choice("Follow value", "follow", [["", "none"], ...values]);
+    [this.followLabel, this.follow] = choice("Follow value", "follow", [["", "all"], ...values]);
     this.root = this.assemble();
   }
 
   assemble() {
-    const { trace } = this;
-    const [title, meanings] = sideMeanings(trace);
+    const { trace, cards } = this;
+    const { title, meanings } = this.side;
     const side = make("div", { class: "replay-side" }, make("p", { class: "replay-title" }, title), this.values);
     if (meanings.length) side.append(legend(...meanings));
     // A single value can be clicked. A choice would need room that the pictures can use.
     if (trace.values.length > 1) side.append(this.followLabel);
-    const ring = make("div", { class: "replay-network-picture" }, this.ring, legend(...dotMeanings(trace)));
+    if (cards.list) side.append(cards.list);
+    // The buttons come directly after the cluster, so that both are on the screen together.
+    const main = make(
+      "div",
+      { class: "replay-network-picture" },
+      make("p", { class: "replay-faults" }, make("span", {}, this.network, this.outages), this.time),
+      make("div", { class: "replay-stage" }, this.ring, cards.overlay),
+      make("div", { class: "replay-buttons" }, this.back, this.play, this.forward, this.lost, this.speedLabel),
+      make("div", { class: "replay-strip" }, this.strip, this.scrubber),
+      legend(...ringMeanings(trace), ...cards.meanings()),
+    );
     this.beside = make("div", { class: "replay-beside" }, side);
     const root = make(
       "div",
       { class: "replay-player" },
-      make("p", {}, this.network, this.outages),
-      make("div", { class: "replay-picture" }, ring, this.beside),
-      make("div", { class: "replay-strip" }, this.strip, this.scrubber),
-      make("div", { class: "replay-buttons" }, this.back, this.play, this.forward, this.lost, this.speedLabel, this.time),
+      make("div", { class: "replay-picture" }, main, this.beside),
       make("div", { class: "replay-message" }, this.words, this.json, this.hint),
     );
     if (trace.leftOut > 0) {
@@ -113,7 +120,7 @@ class Controls {
     Object.assign(this.scrubber, { min: clock.from, max: clock.to, value: clock.time });
     this.scrubber.setAttribute("aria-valuetext", seconds(clock.time));
     this.speed.value = clock.speed;
-    this.time.textContent = `${seconds(clock.time)} of ${seconds(clock.to)}`;
+    this.time.replaceChildren(seconds(clock.time), make("span", {}, ` of ${seconds(clock.to)}`));
   }
 
   /** The partition, its sides as the nodes show them. */
@@ -126,7 +133,7 @@ class Controls {
     }
     const side = (number) => {
       const names = sides.flatMap((of, node) => (of === number ? [this.trace.nameOf(node)] : []));
-      return make("span", { class: `replay-side-${"ab"[number]}` }, names.join(" "));
+      return make("span", { class: number === 0 ? "replay-cut-off" : "" }, names.join(" "));
     };
     this.network.replaceChildren("Partition: ", side(0), " | ", side(1));
   }
@@ -150,25 +157,37 @@ class Controls {
   }
 }
 
-/** What is next to the ring, and what its signs mean: a class and words each. */
-const sideMeanings = (trace) => {
+/** The panel next to the ring, if the run has something to compare: its element, its title and its legend. */
+const sidePanel = (trace, tracks) => {
   if (trace.values.length) {
     const meanings = [["known", "has it"], ["missing", "missing"], ["unborn", "not sent yet"]];
     if (trace.kills.length) meanings.push(["doubtful", "had it before it was killed"]);
-    return ["Values that each node has", meanings];
+    const element = make("canvas", { class: "replay-values", role: "img" });
+    return { element, panel: new ValuesPanel(element, trace), title: "Values that each node has", meanings };
   }
   if (trace.logs.length) {
-    return ["What nodes have shown of their logs", [["committed", "committed"], ["odd", "wrong or missing"]]];
+    const meanings = [["committed", "committed"], ["odd", "wrong or missing"]];
+    const element = make("div", { class: "replay-logs" });
+    return { element, panel: new LogsPanel(element, trace), title: "What nodes have shown of their logs", meanings };
   }
-  return ["Messages of each node", []];
+  if (!tracks.has("shown", logOf)) return undefined;
+  const element = make("div", { class: "replay-raft" });
+  return { element, panel: new RaftPanel(element, trace, tracks), title: "The log of each node", meanings: [] };
 };
 
-/** What the dots on the ring mean, as far as there are such messages. */
-const dotMeanings = (trace) => [
-  ...(trace.values.length ? [["dot-value", "message with a value"]] : []),
-  ["dot-client", "from or to a client"],
-  ["dot-reply", "reply or other"],
-  ...(trace.nextLost(0) < 0 ? [] : [["dot-lost", "will be lost"], ["dot-cross", "lost here"]]),
+const countsPanel = (trace) => {
+  const element = make("canvas", { class: "replay-values", role: "img" });
+  return { element, panel: new CountsPanel(element, trace), title: "Messages of each node", meanings: [] };
+};
+
+/** What the signs on the ring mean, as far as the run has them: a class and words each. */
+const ringMeanings = (trace) => [
+  ["dot-value", "message"],
+  ["dot-reply", "reply"],
+  ["dot-client", "client"],
+  ...(trace.nextLost(0) < 0 ? [] : [["dot-lost", "will be lost"], ["dot-cross", "lost"]]),
+  ...(trace.partitions.length ? [["sign-cut", "cut link"]] : []),
+  ...(trace.partitions.some((cut) => sidesOf(trace, cut)) ? [["sign-cut-off", "cut off"]] : []),
 ];
 
 /** Signs and what they mean. */

@@ -19,11 +19,11 @@ class RunReplay extends HTMLElement {
     const trace = new Trace(JSON.parse(this.querySelector("script").textContent));
     this.trace = trace;
     this.state = new State(trace);
-    this.controls = new Controls(trace);
+    const cards = new Cards(trace);
+    this.controls = new Controls(trace, cards);
     this.captions = this.readCaptions();
-    this.ring = new Ring(this.controls.ring, trace);
-    const Panel = trace.values.length ? ValuesPanel : trace.logs.length ? LogsPanel : CountsPanel;
-    this.panel = new Panel(this.controls.values, trace);
+    this.ring = new Ring(this.controls.ring, trace, cards);
+    this.panel = this.controls.side.panel;
     this.strip = new Strip(this.controls.strip, trace, this.captions);
     this.setAttribute("role", "group");
     this.setAttribute("aria-label", `Replay: ${this.getAttribute("label") ?? "a run"}`);
@@ -85,6 +85,7 @@ class RunReplay extends HTMLElement {
     });
     this.addEventListener("keydown", (event) => this.onKey(event));
     window.addEventListener("hashchange", () => this.followLink());
+    window.addEventListener("resize", () => this.repaint());
     new ResizeObserver(() => this.repaint()).observe(this);
     const recolour = () => {
       this.palette = readPalette(this.controls.root);
@@ -200,8 +201,7 @@ class RunReplay extends HTMLElement {
     this.queued = undefined;
     const { clock, controls, state, trace, followed, palette } = this;
     if (this.selected !== undefined) state.stopAfter(this.selected);
-    else if (clock.still) state.stopAt(clock.still.from, clock.still.to);
-    else state.move(clock.time, this.schedule());
+    else state.follow(clock);
     const marked = this.pointed ?? this.selected;
     controls.showClock(clock);
     controls.showNetwork(state.partition, this.ring.sides.get(state.partition));
@@ -217,13 +217,6 @@ class RunReplay extends HTMLElement {
       else caption.link.removeAttribute("aria-current");
     }
     controls.ring.setAttribute("aria-label", `${counted(trace.nodes, "node")}. ${describeFaults(trace, state)}`);
-  }
-
-  /** One schedule for each speed. */
-  schedule() {
-    const { speed } = this.clock;
-    if (this.scheduled?.speed !== speed) this.scheduled = { speed, schedule: new Schedule(this.trace, speed) };
-    return this.scheduled.schedule;
   }
 
   /** Describes the picture in words. */

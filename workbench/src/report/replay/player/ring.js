@@ -1,4 +1,4 @@
-// The network: nodes on a ring, services below it, cut links, and messages under way.
+// The network: nodes and services on a ring with their cards, cut links, and messages under way.
 
 /** From so many nodes on, they and their messages are drawn small. */
 const MANY = 13;
@@ -21,87 +21,136 @@ const BEFORE_MIDDLE = 0.4;
 /** A service is a box of half this size: its name has to fit. */
 const SERVICE = { width: 34, height: 13 };
 
-/** How much higher the picture is if there are services. */
-const BELOW = 48;
+/** The picture's height, unless the `max-height` of its canvas is less. */
+const HIGHEST = 460;
+
+/** Below this width, nodes are a little smaller. */
+const NARROW = 480;
+
+/** With more messages in the picture, none has a label. */
+const TOO_BUSY = 24;
+
+/** A leader's crown, as the corners of its outline. */
+const CROWN = [[-7, 4], [-8, -4], [-3.5, 0], [0, -5], [3.5, 0], [8, -4], [7, 4]];
 
 class Ring {
-  constructor(canvas, trace) {
+  /** `cards` lie on top of `canvas`. */
+  constructor(canvas, trace, cards) {
     this.canvas = new Canvas(canvas);
     this.trace = trace;
+    this.cards = cards;
     this.isSmall = trace.nodes >= MANY;
     this.dot = this.isSmall ? 4 : 9;
     this.sides = new Map(trace.partitions.map((cut) => [cut, sidesOf(trace, cut)]));
-    /** How far the first node is from the top, in the distance between two nodes. */
-    this.turn = 0;
+    this.labelLayout = new LabelLayout();
     this.drawn = [];
+    this.labels = [];
   }
 
   layout() {
-    const width = this.canvas.element.clientWidth;
+    const { element } = this.canvas;
     const { nodes, services } = this.trace;
-    const height = Math.round(Math.min(Math.max(width * 0.95, 240), 460));
-    this.canvas.fit(height + (services.length ? BELOW : 0));
-    const across = Math.min(width, height) / 2;
-    // Clients are outside the ring.
-    this.client = this.isSmall ? 30 : 50;
-    const ring = nodes === 1 ? 0 : across - this.client - this.dot - 2;
-    const room = nodes === 1 ? Infinity : Math.max((Math.PI * ring) / nodes - 1, 3);
-    this.radius = Math.min(this.isSmall ? 12 : 22, room);
-    this.nodes = Array.from({ length: nodes }, (_, node) => {
-      const angle = ((node + this.turn) / nodes) * 2 * Math.PI - Math.PI / 2;
-      const [dx, dy] = [Math.cos(angle), Math.sin(angle)];
-      return { x: width / 2 + ring * dx, y: height / 2 + ring * dy, dx, dy };
-    });
-    this.services = services.map((_, place) => ({
-      x: (width * (place + 1)) / (services.length + 1),
-      y: height + BELOW - SERVICE.height - 4,
-    }));
+    const width = element.clientWidth;
+    const height = Math.min(parseFloat(getComputedStyle(element).maxHeight) || Infinity, HIGHEST);
+    if (this.space?.width !== width || this.space.height !== height) {
+      const radius = this.isSmall ? 12 : width < NARROW ? FOR_WORD : 22;
+      // Clients are outside the ring.
+      this.client = radius + (this.isSmall ? 18 : 26);
+      this.space = { width, height, radius, reach: this.client, cards: this.cards.heights };
+      this.arrangement = arrange(nodes, services.length, this.space);
+      const { corners, ring } = this.arrangement;
+      const room = corners.length < 3 ? Infinity : (Math.PI * ring.height) / 2 / corners.length;
+      this.radius = clamp(room, 3, radius);
+      [this.nodes, this.services] = [corners.slice(0, nodes), corners.slice(nodes)];
+      this.cards.place(corners);
+    }
+    this.canvas.fit(this.arrangement.height);
   }
 
   /** Where a node or a service is. */
   placeOf(end) {
-    return this.nodes[end] ?? this.services[end - this.nodes.length];
+    return this.arrangement.corners[end];
   }
 
   /** Draws a state. `followed` is a value's place; `marked` the message that is pointed at. */
   draw(state, palette, followed, marked) {
     this.layout();
-    this.palette = palette;
-    this.pen = this.canvas.clear();
-    this.drawn = [];
+    this.cards.draw(state);
+    Object.assign(this, { state, palette, pen: this.canvas.clear(), drawn: [] });
+    this.drawTethers();
     this.drawLinks(state.partition);
     if (followed !== undefined) this.drawPath(state, followed);
     const isOfValue = new Set(followed === undefined ? [] : this.trace.copies[followed]);
+    const isInFocus = (message) => followed === undefined || isOfValue.has(message) || message === marked;
     for (const flight of state.flights) {
-      const isFollowed = isOfValue.has(flight.message);
-      this.pen.globalAlpha = followed === undefined || isFollowed || flight.message === marked ? 1 : 0.18;
-      this.drawMessage(flight, isFollowed);
+      this.pen.globalAlpha = flight.opacity * (isInFocus(flight.message) ? 1 : 0.18);
+      this.drawMessage(flight, isOfValue.has(flight.message));
     }
     this.pen.globalAlpha = 1;
     this.nodes.forEach((_, node) => this.drawNode(node, state, followed));
     this.services.forEach((at, place) => this.drawService(at, this.trace.services[place]));
+    this.drawLabels(this.drawn.filter(({ message, isDot }) => isDot && isInFocus(message)));
     const mark = this.drawn.find(({ message }) => message === marked);
     if (mark) this.circle(mark, this.dot + 4, { stroke: palette.fg, width: 2 });
+  }
+
+  /** A line from each node to its card. */
+  drawTethers() {
+    Object.assign(this.pen, { strokeStyle: this.palette.line, lineWidth: 3 });
+    this.arrangement.corners.forEach(({ x, y, card }, end) => {
+      if (!card || this.cards.isEmpty(end)) return;
+      this.line({ x, y }, { x: clamp(x, card.x, card.x + card.width), y: clamp(y, card.y, card.y + card.height) });
+    });
   }
 
   /** Whole links in grey; cut ones dotted in the colour of partitions. */
   drawLinks(cut) {
     const { pen, palette, nodes } = this;
     if (nodes.length > TOO_MANY) return;
+    Object.assign(pen, { strokeStyle: palette.line, lineWidth: 1 });
+    for (const service of this.isSmall ? [] : this.services) nodes.forEach((node) => this.line(node, service));
     for (let one = 0; one < nodes.length; one++) {
       for (let other = 0; other < one; other++) {
         const isCut = cut && (cut.blocked[one].includes(other) || cut.blocked[other].includes(one));
         if (this.isSmall && !isCut) continue;
         pen.strokeStyle = isCut ? palette.partition : palette.line;
         pen.globalAlpha = isCut && this.isSmall ? 0.35 : 1;
-        pen.lineWidth = isCut ? 1.5 : 1;
-        pen.setLineDash(isCut ? [1.5, 5] : []);
+        pen.lineWidth = isCut ? 2 : 1;
+        pen.setLineDash(isCut ? [1.5, 6] : []);
         pen.lineCap = "round";
         this.line(nodes[one], nodes[other]);
       }
     }
     pen.globalAlpha = 1;
     pen.setLineDash([]);
+  }
+
+  /** The values of messages between servers. A client's request is on its node's card. */
+  drawLabels(dots) {
+    const { trace, pen, palette, arrangement: { corners } } = this;
+    const needsLabel = ({ message }) =>
+      trace.src[message] >= 0 && trace.dest[message] >= 0 && trace.onlyValue(message) === undefined;
+    const wanted = this.isSmall || dots.length > TOO_BUSY ? [] : dots.filter(needsLabel);
+    pen.font = `500 11px ${palette.font}`;
+    const labels = wanted.map((dot) => {
+      const text = summarise(trace, dot.message);
+      return { ...dot, text, sender: trace.src[dot.message], width: pen.measureText(text).width + 8 };
+    });
+    const obstacles = [
+      ...this.nodes.map((node) => boxAround(node, 2 * this.radius)),
+      ...this.services.map((service) => boxAround(service, 2 * SERVICE.width, 2 * SERVICE.height)),
+      ...corners.flatMap(({ card }, end) => (card && !this.cards.isEmpty(end) ? [card] : [])),
+      ...dots.map((dot) => boxAround(dot, 2 * this.dot)),
+    ];
+    this.labels = this.labelLayout.place(labels, obstacles, this.canvas);
+    for (const { x, y, width, height, text, colour, opacity } of this.labels) {
+      pen.globalAlpha = 0.88 * opacity;
+      pen.fillStyle = palette.surface;
+      pen.fillRect(x, y, width, height);
+      pen.globalAlpha = opacity;
+      this.write(text, { x: x + width / 2, y: y + height / 2 }, 11, colour, "500");
+    }
+    pen.globalAlpha = 1;
   }
 
   /** How a value has spread so far, and where every copy was lost for those who lack it. */
@@ -131,21 +180,26 @@ class Ring {
   drawNode(node, state, followed) {
     const { pen, palette, radius } = this;
     const { x, y } = this.nodes[node];
-    const side = this.sides.get(state.partition)?.[node];
+    const isCutOff = this.sides.get(state.partition)?.[node] === 0;
     const knows = followed !== undefined && state.knows(node, followed);
-    this.circle({ x, y }, radius, { fill: palette.surface });
-    if (knows) this.circle({ x, y }, radius, { fill: palette.follow });
     const outage = state.outages[node]?.kind;
-    if (outage) this.circle({ x, y }, radius, { fill: palette[outage] });
-    const colour = [palette["side-a"], palette["side-b"]][side] ?? palette.fg;
-    pen.setLineDash(side === 1 ? [6, 4] : []);
-    this.circle({ x, y }, radius, { stroke: colour, width: side === undefined ? 1.5 : 3 });
-    pen.setLineDash([]);
-    const colourOfName = outage ? palette["on-outage"] : knows ? palette["on-follow"] : palette.fg;
+    const role = this.cards.tracks.role(node, state.time);
+    const isLeader = role === "leader";
+    const fill = palette[outage ?? (knows ? "follow" : isLeader ? "leader" : "surface")];
+    const isRunning = isLeader || role === "candidate";
+    this.circle({ x, y }, radius, { fill, stroke: isRunning ? palette.leader : palette.fg, width: isRunning ? 3.5 : 1.5 });
+    if (isCutOff) {
+      pen.setLineDash([3, 4]);
+      this.circle({ x, y }, radius + (this.isSmall ? 2.5 : 5), { stroke: palette.fg, width: 1.5 });
+      pen.setLineDash([]);
+    }
+    const colourOfName = outage ? palette["on-outage"] : knows || isLeader ? palette["on-follow"] : palette.fg;
     const hasWord = outage && radius >= FOR_WORD;
+    const hasCrown = isLeader && !outage && radius >= FOR_WORD;
     if (hasWord) this.write(outage === "killed" ? "down" : "paused", { x, y: y + 8 }, 9, colourOfName, "600", 32);
+    if (hasCrown) this.polygon(CROWN.map(([dx, dy]) => ({ x: x + dx, y: y + dy - 9 })), colourOfName);
     if (radius >= FOR_NAME) {
-      const at = { x, y: hasWord ? y - 5 : y };
+      const at = { x, y: hasWord ? y - 5 : hasCrown ? y + 6 : y };
       this.write(this.trace.nameOf(node), at, this.isSmall ? 10 : 14, colourOfName, "600", 2 * radius - 4);
     }
     if (followed !== undefined && state.has(node, followed) === UNTOLD) {
@@ -180,61 +234,72 @@ class Ring {
     }
     // Requests come in on one side of the node's outside, replies leave on the other.
     const aside = (src < 0 ? 1 : -1) * (this.isSmall ? 3 : 8);
-    // A client that a node impersonates may ask a service, too: it is below.
-    const { dx = 0, dy = 1 } = node;
+    const { dx, dy } = node;
     const outside = (along) => ({ x: node.x + dx * along - dy * aside, y: node.y + dy * along + dx * aside });
     const [near, far] = [outside(gap), outside(this.client)];
     return src < 0 ? { from: far, to: near } : { from: near, to: far };
   }
 
-  drawMessage({ message, progress, isWhole }, isFollowed) {
+  drawMessage({ message, progress, isWhole, opacity }, isFollowed) {
     const { trace, pen, palette } = this;
     const way = this.way(message);
     if (!way) return;
+    // A message that will be lost slows down, so that it ends halfway.
     const isLost = trace.isLost(message);
-    const share = isLost ? Math.min(progress, 1) * HALFWAY : progress;
-    const at = between(way.from, way.to, share);
+    const share = isLost ? Math.min(progress, ((1 + progress) / 2) * HALFWAY) : progress;
+    // A dot stays clear of both nodes.
+    const margin = isWhole ? 0 : Math.min(this.dot / Math.hypot(way.to.x - way.from.x, way.to.y - way.from.y), 0.5);
+    const at = between(way.from, way.to, margin + share * (1 - 2 * margin));
+    const isDoomed = isLost && (isWhole || trace.isDoomedAt(message, this.state.time));
     const value = trace.onlyValue(message);
-    const carries = value !== undefined || isFollowed;
-    const colour = isLost ? palette.loss : isFollowed ? palette.follow : carries ? palette.message : palette.reply;
+    const isReply = value === undefined && !isFollowed && trace.field(message, "in_reply_to") !== undefined;
+    const colour = palette[isDoomed ? "loss" : isFollowed ? "follow" : isReply ? "reply" : "message"];
     if (isWhole || isFollowed) {
       pen.strokeStyle = colour;
       pen.lineWidth = isFollowed ? 2.5 : 1.5;
-      pen.setLineDash(isLost ? [5, 4] : carries ? [] : [2, 4]);
+      pen.setLineDash(isDoomed ? [5, 4] : isReply ? [2, 4] : []);
       this.line(way.from, at);
       pen.setLineDash([]);
     }
-    this.drawn.push({ message, ...at });
-    if (isLost && progress >= 1) return this.cross(at, this.isSmall ? 4 : 7);
-    if (isWhole) this.arrowhead(way.from, at, colour);
+    const angle = Math.atan2(way.to.y - way.from.y, way.to.x - way.from.x);
+    const [dx, dy] = [Math.cos(angle), Math.sin(angle)];
+    const note = (point, isDot) => this.drawn.push({ message, ...point, dx, dy, colour, opacity, isDot, isDoomed });
+    if (isLost && isWhole) {
+      note(at, true);
+      return this.cross(at, this.isSmall ? 4 : 7);
+    }
+    const isClients = trace.src[message] < 0 || trace.dest[message] < 0;
+    const radius = this.dot * (value !== undefined ? 1 : isReply || isClients ? 0.5 : 0.75);
     // Of a message that has arrived, the dot is drawn on its way, where it hides no node.
     const dot = isWhole ? between(way.from, at, BEFORE_MIDDLE) : at;
-    if (isWhole) this.drawn.push({ message, ...dot });
-    const isClients = trace.src[message] < 0 || trace.dest[message] < 0;
-    this.drawDot(dot, carries ? value : undefined, carries, isClients, colour, isFollowed);
+    if (isWhole) note(at, false);
+    note(dot, true);
+    if (isWhole) this.arrowhead(way.from, at, colour);
+    else if (!this.isSmall) this.arrowhead(at, { x: at.x + (radius + 7) * dx, y: at.y + (radius + 7) * dy }, colour);
+    this.drawDot(dot, radius, value, isClients, colour);
   }
 
-  /** With its value in it; a client's is a ring, and one without a value is small. */
-  drawDot(at, value, carries, isClients, colour, isFollowed) {
-    const { palette, dot } = this;
-    const paint = (width) => (isClients ? { fill: palette.surface, stroke: colour, width } : { fill: colour });
-    if (!carries) return this.circle(at, dot * 0.45, paint(1.5));
-    this.circle(at, dot, paint(2));
+  /** With its value in it, if it has one. A client's is a ring. */
+  drawDot(at, radius, value, isClients, colour) {
+    const { palette } = this;
+    this.circle(at, radius, isClients ? { fill: palette.surface, stroke: colour, width: 1.5 } : { fill: colour });
     if (value === undefined || this.isSmall) return;
-    const onDot = isFollowed ? palette["on-follow"] : palette["on-message"];
     const text = String(value);
-    this.write(text, at, text.length < 3 ? 10 : text.length < 4 ? 8.5 : 6.5, isClients ? palette.fg : onDot, "600");
+    const size = text.length < 3 ? 10 : text.length < 4 ? 8.5 : 6.5;
+    this.write(text, at, size, isClients ? palette.fg : palette["on-message"], "600");
   }
 
   arrowhead(from, to, colour) {
     const angle = Math.atan2(to.y - from.y, to.x - from.x);
+    const barb = (turn) => ({ x: to.x + 9 * Math.cos(angle + turn), y: to.y + 9 * Math.sin(angle + turn) });
+    this.polygon([to, barb(2.7), barb(-2.7)], colour);
+  }
+
+  polygon(corners, colour) {
     const { pen } = this;
     pen.fillStyle = colour;
     pen.beginPath();
-    pen.moveTo(to.x, to.y);
-    for (const turn of [2.7, -2.7]) {
-      pen.lineTo(to.x + 9 * Math.cos(angle + turn), to.y + 9 * Math.sin(angle + turn));
-    }
+    for (const { x, y } of corners) pen.lineTo(x, y);
     pen.fill();
   }
 

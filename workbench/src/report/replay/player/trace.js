@@ -38,6 +38,9 @@ const readSpan = (span) => ({
   until: span.until === null ? Infinity : span.until / UNITS,
 });
 
+/** A track of state, with times in seconds. */
+const readTrack = (track) => ({ ...track, changes: track.changes.map(([time, value]) => [time / UNITS, value]) });
+
 /** A run's messages, numbered in the order of their ends, with times in seconds. */
 class Trace {
   constructor(json) {
@@ -57,7 +60,8 @@ class Trace {
     this.readValues(json);
     // JavaScript has names that are numbers in their order.
     this.logs = Object.entries(json.logs ?? {}).map(readLog);
-    this.cause = new Int32Array(count).fill(-1);
+    this.states = (json.states ?? []).map(readTrack);
+    this.request = new Int32Array(count).fill(-1);
     this.findRequests();
     this.findInits();
     this.spread();
@@ -96,7 +100,7 @@ class Trace {
     this.told = Array.from({ length: this.nodes }, (_, node) => new Set(fromDifferences(told[node] ?? [])));
   }
 
-  /** A reply was caused by its request. */
+  /** Notes for each reply the request that it answers. */
   findRequests() {
     const requests = new Map();
     for (let message = 0; message < this.count; message++) {
@@ -104,7 +108,7 @@ class Trace {
       const request = this.field(message, "in_reply_to");
       if (typeof request === "number") {
         const found = requests.get(`${dest[message]} ${src[message]} ${request}`);
-        if (found !== undefined) this.cause[message] = found;
+        if (found !== undefined) this.request[message] = found;
       }
       const id = this.field(message, "msg_id");
       if (typeof id === "number" && this.arrives(message)) {
@@ -134,8 +138,8 @@ class Trace {
 
   /**
    * Follows each value from node to node. `learned` is what made a node know a value: the number of
-   * the message, of the node, and the value's place, in the order of the messages. What a node
-   * passes on was caused by what told it. A node that was killed learns a value again.
+   * the message, of the node, and the value's place, in the order of the messages.
+   * A node that was killed learns a value again.
    */
   spread() {
     const learned = [];
@@ -143,11 +147,7 @@ class Trace {
       const value = this.values[place];
       const teacher = new Map();
       for (const message of copies) {
-        const src = this.src[message], dest = this.dest[message];
-        const told = teacher.get(src);
-        if (told !== undefined && this.ended[told] <= this.sent[message]) {
-          this.cause[message] = Math.max(this.cause[message], told);
-        }
+        const dest = this.dest[message];
         if (dest >= this.nodes) continue;
         const last = this.ended[teacher.get(dest)] ?? (this.told[dest].has(value) ? this.from : undefined);
         const isNew = last === undefined || this.isKilledSince(dest, last, this.ended[message]);
@@ -180,6 +180,18 @@ class Trace {
     return "plm".includes(this.fate[message]);
   }
 
+  /** Whether the reason for a message's loss holds at a moment: its link is cut, or its receiver is down. */
+  isDoomedAt(message, time) {
+    const [fate, dest] = [this.fate[message], this.dest[message]];
+    if (fate === "p") return this.partitionAt(time)?.blocked[dest]?.includes(this.src[message]) ?? false;
+    return fate === "m" ? this.outageAt(dest, time) !== undefined : fate === "l";
+  }
+
+  /** Whether it only sets a node up, which is not worth a picture. */
+  isSetup(message) {
+    return (this.src[message] < 0 || this.dest[message] < 0) && /^(init|topology)(_ok)?$/.test(this.type(message));
+  }
+
   type(message) {
     return this.shapes[this.shape[message]].type;
   }
@@ -187,6 +199,13 @@ class Trace {
   field(message, name) {
     const place = this.shapes[this.shape[message]].open.indexOf(name);
     return place < 0 ? undefined : this.fields[this.open[message] + place];
+  }
+
+  /** The fields of a body, apart from its type and its IDs. */
+  payload(message) {
+    const { fields, open } = this.shapes[this.shape[message]];
+    const names = fields.length ? open.filter((name) => name !== "msg_id" && name !== "in_reply_to") : [];
+    return Object.fromEntries(names.map((name) => [name, this.field(message, name)]));
   }
 
   /** What the message says, as JSON. */

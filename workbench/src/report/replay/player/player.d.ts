@@ -1,0 +1,45 @@
+// What the type-checked scripts of the player use from the unchecked ones.
+
+type Json = null | boolean | number | string | Json[] | { [name: string]: Json };
+
+interface Point {
+  x: number;
+  y: number;
+}
+
+/** A rectangle, by its top left corner. */
+interface Box extends Point {
+  width: number;
+  height: number;
+}
+
+/** See trace.js. */
+interface PlayerTrace {
+  nodes: number;
+  services: string[];
+  count: number;
+  from: number;
+  to: number;
+  src: Int32Array;
+  dest: Int32Array;
+  /** By message: the request that it replies to, or -1. */
+  request: Int32Array;
+  states: { of: number; kind: string; changes: [number, Json][] }[];
+  nameOf(end: number): string;
+  type(message: number): string;
+  payload(message: number): { [name: string]: Json };
+  isSetup(message: number): boolean;
+}
+
+/** See state.js. */
+interface PlayerState {
+  time: number;
+  /** How many messages have ended. */
+  ended: number;
+  outages: ({ kind: string } | undefined)[];
+}
+
+declare function make(tag: string, attributes?: object, ...children: (Node | string)[]): HTMLElement;
+declare function seconds(time: number): string;
+declare function counted(count: number, thing: string): string;
+declare function countUpTo(numbers: ArrayLike<number>, limit: number): number;

@@ -1,0 +1,102 @@
+// @ts-check
+// A message in a few words, for any protocol. Common field names are recognised at any depth of the body:
+//
+//   {"type": "write", "key": "sum", "value": 2}               write sum = 2
+//   {"type": "replicate", "write": {"key": 0, "value": 2}}    replicate k0 = 2
+//   {"type": "vote_ok", "term": 3, "granted": true}           vote_ok term 3 ✓
+//   {"type": "read_ok", "value": 0}                           read_ok 0
+
+// biome-ignore-all lint/correctness/noUnusedVariables: the scripts share one scope
+
+/** Longer lists are summarised by their length. */
+const LONGEST_LIST = 4;
+
+/** @type {(value: Json | undefined) => value is { [name: string]: Json }} */
+const isObject = (value) => typeof value === "object" && value !== null && !Array.isArray(value);
+
+/** @type {(text: string, length: number) => string} */
+const truncated = (text, length) => (text.length > length ? `${text.slice(0, length - 1)}…` : text);
+
+/**
+ * A numeric key gets a prefix, so that it can't be mistaken for a value.
+ * @type {(key: Json) => string}
+ */
+const keyText = (key) => valueText(key).replace(/^\d+$/, "k$&");
+
+/**
+ * Like JSON, without the quotes.
+ * @type {(value: Json) => string}
+ */
+const valueText = (value) => {
+  if (Array.isArray(value)) {
+    return value.length > LONGEST_LIST ? `[${value.length} items]` : `[${value.map(valueText).join(" ")}]`;
+  }
+  if (!isObject(value)) return String(value);
+  // A trace wraps the numbers that JavaScript would round.
+  if (typeof value[""] === "string") return value[""];
+  const fields = Object.entries(value).map(([name, field]) => `${name}: ${valueText(field)}`);
+  return `{${fields.join(", ")}}`;
+};
+
+/**
+ * The first field with one of these names, in `value` or in the objects inside it.
+ * @type {(value: Json, names: string[]) => Json | undefined}
+ */
+const findField = (value, names) => {
+  if (!isObject(value)) return undefined;
+  const own = names.map((name) => value[name]);
+  const nested = Object.values(value).map((field) => findField(field, names));
+  return [...own, ...nested].find((field) => field !== undefined);
+};
+
+/**
+ * An operation of a transaction, such as `["w", 0, 2]`.
+ * @type {(operation: Json) => string}
+ */
+const operationText = (operation) => {
+  if (!Array.isArray(operation) || operation.length !== 3) return valueText(operation);
+  const [f, key, value] = operation;
+  if (f === "r" && value === null) return `read ${keyText(key)}`;
+  return `${keyText(key)} ${f === "append" ? "+=" : "="} ${valueText(value)}`;
+};
+
+/**
+ * The values of a body that matter most.
+ * @type {(payload: { [name: string]: Json }) => string}
+ */
+const payloadText = (payload) => {
+  const { term, txn, code, entries, from, to } = payload;
+  const fields = Object.entries(payload);
+  if (code !== undefined) return valueText(payload.text ?? code);
+  if (term !== undefined) {
+    const answer = Object.values(payload).find((field) => typeof field === "boolean");
+    const sign = answer === undefined ? "" : answer ? " ✓" : " ✗";
+    const added = Array.isArray(entries) && entries.length ? ` +${entries.length}` : "";
+    return `term ${valueText(term)}${added}${sign}`;
+  }
+  if (Array.isArray(txn)) return txn.map(operationText).join(", ");
+  const key = findField(payload, ["key"]);
+  const value = findField(payload, ["value", "msg"]);
+  if (key !== undefined) {
+    if (from !== undefined && to !== undefined) return `${keyText(key)} ${valueText(from)} → ${valueText(to)}`;
+    return value === undefined ? keyText(key) : `${keyText(key)} = ${valueText(value)}`;
+  }
+  if (value !== undefined) return valueText(value);
+  if (fields.length === 1) return valueText(fields[0][1]);
+  return fields.map(([name, field]) => `${name} ${valueText(field)}`).join(", ");
+};
+
+/** @type {(trace: PlayerTrace, message: number) => string} */
+const summarise = (trace, message) =>
+  truncated(`${trace.type(message)} ${payloadText(trace.payload(message))}`.trim(), 32);
+
+/**
+ * What a reply adds to its request: `ok`, `error 11`, or the value that was read.
+ * @type {(trace: PlayerTrace, reply: number) => string}
+ */
+const summariseOutcome = (trace, reply) => {
+  const payload = trace.payload(reply);
+  if (trace.type(reply) === "error") return `error ${valueText(payload.code ?? "")}`;
+  const text = payloadText(payload);
+  return text && text !== payloadText(trace.payload(trace.request[reply])) ? text : "ok";
+};
