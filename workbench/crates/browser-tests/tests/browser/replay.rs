@@ -1,6 +1,7 @@
 //! The replay player, in the report of a run.
 
 use browser_tests::{Browser, Page, Result, View};
+use serde_json::{Value as Json, json};
 
 use crate::runs::{INVALID, KILLED, Run, VALID};
 
@@ -11,7 +12,15 @@ crate::tests![
     reduced_motion_is_respected,
     a_link_points_at_a_moment,
     a_killed_node_is_down_and_its_values_are_in_doubt,
+    losses_are_drawn_only_while_the_link_is_cut,
+    pausing_clears_the_crosses_of_earlier_losses,
+    setup_messages_are_not_drawn,
+    play_is_on_the_screen_with_the_cluster,
 ];
+
+/// What a browser leaves of a phone's screen, and of a small laptop's.
+pub const PHONE: View = View { height: 750, ..View::PHONE };
+pub const LAPTOP: View = View { width: 1366, height: 650, ..View::DESK };
 
 /// The player's time, in seconds.
 const TIME: &str = "document.querySelector('run-replay').time";
@@ -21,6 +30,40 @@ async fn open(browser: &Browser, run: Run, view: View, fragment: &str) -> Result
     page.open_file(&run.report()?, fragment).await?;
     page.wait_for("document.querySelector('run-replay .replay-play')").await?;
     Ok(page)
+}
+
+/// One second in which nothing happens. Times in a trace are in units of 100 µs.
+pub fn empty_trace(nodes: usize) -> Json {
+    json!({
+        "nodes": nodes, "from": 0, "to": 10_000, "partitions": [], "shapes": [], "routes": [], "route": [],
+        "ended": [], "flight": [], "fate": "", "duplicates": [], "fields": [], "values": [], "told": [],
+        "copies": [], "left_out": 0,
+    })
+}
+
+/// Opens a page with nothing but a player of this trace.
+pub async fn open_trace(browser: &Browser, view: View, trace: &Json) -> Result<Page> {
+    let page = open(browser, VALID, view, "").await?;
+    show_trace(&page, trace).await?;
+    Ok(page)
+}
+
+/// Replaces the contents of a page that has the player's script.
+pub async fn show_trace(page: &Page, trace: &Json) -> Result<()> {
+    page.run(&format!(
+        "(() => {{
+            const [player, data] = ['run-replay', 'script'].map((tag) => document.createElement(tag));
+            player.append(Object.assign(data, {{ type: 'application/json', text: JSON.stringify({trace}) }}));
+            document.body.replaceChildren(player);
+        }})()"
+    ))
+    .await
+}
+
+/// Stops the player at a moment, and waits until that is drawn.
+pub async fn seek(page: &Page, seconds: f64) -> Result<()> {
+    page.run(&format!("{TIME} = {seconds}")).await?;
+    page.run("new Promise(requestAnimationFrame)").await
 }
 
 /// What the player shows: its pictures and its words.
@@ -142,4 +185,77 @@ async fn a_killed_node_is_down_and_its_values_are_in_doubt(browser: &Browser) ->
     assert!(page.evaluate::<bool>(is_in_doubt).await?);
     page.screenshot("replay-killed").await?;
     page.close().await
+}
+
+/// n0 and n1 are partitioned from 0.1 s to 0.5 s. One message is dropped at 0.15 s, and one at 0.49 s.
+fn partitioned_trace() -> Json {
+    let mut trace = empty_trace(2);
+    trace["partitions"] =
+        json!([{"sides": "n0 | n1", "from": 1000, "until": 5000, "blocked": [[1], [0]]}]);
+    trace["shapes"] = json!([[["type", "ping"]]]);
+    trace["routes"] = json!([[0, 1, 0]]);
+    trace["route"] = json!([0, 0]);
+    trace["ended"] = json!([1500, 3400]);
+    trace["flight"] = json!([1000, 1000]);
+    trace["fate"] = json!("pp");
+    trace
+}
+
+/// Whether anything on the ring has the colour of a loss.
+const SHOWS_LOSS: &str =
+    "document.querySelector('run-replay').ring.drawn.some((dot) => dot.isDoomed)";
+
+/// Draws the frame of a moment as it is while the run plays, without waiting for the clock to get there.
+fn playing_at(seconds: f64) -> String {
+    format!(
+        "const player = document.querySelector('run-replay');
+         Object.assign(player.clock, {{ time: {seconds}, speed: 1, still: undefined, isPlaying: true }});
+         player.paint();"
+    )
+}
+
+async fn losses_are_drawn_only_while_the_link_is_cut(browser: &Browser) -> Result<()> {
+    let page = open_trace(browser, LAPTOP, &partitioned_trace()).await?;
+    for (time, is_cut) in [(0.08, false), (0.12, true), (0.2, true), (0.495, true), (0.51, false)] {
+        let network = "player.querySelector('.replay-network').textContent";
+        let script = format!("{{ {} [{SHOWS_LOSS}, {network}] }}", playing_at(time));
+        let (shows_loss, network): (bool, String) = page.evaluate(&script).await?;
+        assert_eq!((shows_loss, network != "No partition"), (is_cut, is_cut), "at {time} s");
+    }
+    page.close().await
+}
+
+async fn pausing_clears_the_crosses_of_earlier_losses(browser: &Browser) -> Result<()> {
+    let page = open_trace(browser, LAPTOP, &partitioned_trace()).await?;
+    assert!(page.evaluate::<bool>(&format!("{{ {} {SHOWS_LOSS} }}", playing_at(0.2))).await?);
+    page.click(".replay-play").await?;
+    page.wait_for(&format!("!{SHOWS_LOSS}")).await?;
+    page.close().await
+}
+
+async fn setup_messages_are_not_drawn(browser: &Browser) -> Result<()> {
+    let mut trace = empty_trace(1);
+    trace["shapes"] = json!([[["type", "topology"]], [["type", "read"]]]);
+    trace["routes"] = json!([[-1, 0, 0], [-2, 0, 1]]);
+    trace["route"] = json!([0, 1]);
+    (trace["ended"], trace["flight"], trace["fate"]) = (json!([0, 0]), json!([0, 0]), json!("dd"));
+    let page = open_trace(browser, LAPTOP, &trace).await?;
+    let drawn =
+        "[...new Set(document.querySelector('run-replay').ring.drawn.map((dot) => dot.message))]";
+    assert_eq!(page.evaluate::<Vec<usize>>(drawn).await?, [1]);
+    page.close().await
+}
+
+async fn play_is_on_the_screen_with_the_cluster(browser: &Browser) -> Result<()> {
+    /// The height of the book's menu bar, which covers the top of the screen.
+    const MENU: f64 = 50.0;
+    const SPAN: &str = "document.querySelector('.replay-play').getBoundingClientRect().bottom \
+                        - document.querySelector('run-replay').getBoundingClientRect().top";
+    for view in [PHONE, LAPTOP] {
+        let page = open(browser, INVALID, view, "").await?;
+        let span: f64 = page.evaluate(SPAN).await?;
+        assert!(span <= f64::from(view.height) - MENU, "{span} px at a width of {}", view.width);
+        page.close().await?;
+    }
+    Ok(())
 }

@@ -11,7 +11,10 @@
 /** Longer lists are summarised by their length. */
 const LONGEST_LIST = 4;
 
-/** @type {(value: Json | undefined) => value is { [name: string]: Json }} */
+/**
+ * @param {Json | undefined} value
+ * @returns {value is { [name: string]: Json }}
+ */
 const isObject = (value) => typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** @type {(text: string, length: number) => string} */
