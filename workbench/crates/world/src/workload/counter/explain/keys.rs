@@ -206,7 +206,9 @@ impl Keys {
         let value = (*value)?;
         let open = || adds.iter().filter(|add| add.is_open(*sent, *at));
         // What adds to the newest value loses nothing, whatever else the node has read.
-        if open().any(|add| value.checked_add(add.delta) == Some(wrote)) {
+        let mut on_top = open().filter(|add| value.checked_add(add.delta) == Some(wrote));
+        let (rival, has_more) = (on_top.next(), on_top.next().is_some());
+        if has_more || rival.is_some_and(|add| by != node || add.asked > *since) {
             return None;
         }
         let (known, first) = (self.known.get(node)?.get(key)?, open().next()?.asked);
@@ -219,6 +221,11 @@ impl Keys {
                 |add: &Add| add.asked <= known.asked && read.checked_add(add.delta) == Some(wrote);
             open().any(is_based_on_it).then_some((read, known.asked))
         })?;
+        // An add that produced the overwritten value can't also explain this write. Concurrent adds of 1 and 2 both
+        // read 0, and write 1 and 2: the second write only looks like 1 + 1.
+        if rival.is_some_and(|add| read.checked_add(add.delta) != Some(value)) {
+            return None;
+        }
         Some(Clue::Overwritten {
             node: node.to_owned(),
             service: key.0.clone(),

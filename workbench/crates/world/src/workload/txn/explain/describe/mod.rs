@@ -3,6 +3,7 @@
 mod story;
 
 use self::story::{AnomalyStory, ToldTransaction};
+use crate::compact::SortCompact;
 use crate::names::NodeNames;
 use crate::record::history::{History, Kind};
 use crate::text::{ID, counted, cut, joined, listed};
@@ -34,7 +35,11 @@ pub struct Explainer<'a> {
 impl Explainer<'_> {
     /// Tells how an anomaly came about; none if all that is known is that it is there.
     pub fn tell(&self, anomaly: Anomaly, evidence: &Evidence) -> Option<AnomalyStory> {
-        let involved = self.transactions().involved(evidence);
+        let mut involved = self.transactions().involved(evidence);
+        if let Evidence::Diverged { .. } = evidence {
+            // No dependency orders these writers, so they are numbered by time.
+            involved.sort_compact_by_key(|index| self.transactions().all[*index].invoked);
+        }
         let named = &involved[..involved.len().min(MAX_TRANSACTIONS)];
         let sentences = match evidence {
             Evidence::Certain => return None,
