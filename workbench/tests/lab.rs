@@ -85,6 +85,22 @@ fn any_scenario_gives_the_same_run_in_the_lab() {
 }
 
 #[test]
+fn clock_steps_and_idle_clients_survive_the_lab() {
+    let text = r#"workload = "broadcast"
+node-count = 3
+concurrency = "100n"
+
+steps = [
+  { at = 0, clock = "n2", offset = 1.5 },
+  { at = 0, worker = 250, op = "broadcast" },
+  { at = 0.5, clock = "n1", offset = -0.25, drift = 0.01 },
+]
+"#;
+    let opened = Experiment::read(ScenarioFile::new("file", text)).unwrap();
+    assert_eq!(opened.scenario().unwrap(), text);
+}
+
+#[test]
 fn every_challenge_opens_in_the_lab() {
     let root = env!("CARGO_WORKSPACE_DIR");
     for challenge in read_challenges(root.as_ref()).unwrap() {
@@ -145,7 +161,7 @@ fn what_is_wrong_or_too_large_is_refused() {
     let of = |steps: &[Json]| json!({"run": experiment(steps)});
     for (question, words) in [
         (with("node-count", "26"), "has 26 nodes, and the lab takes at most 25"),
-        (with("concurrency", "201"), "has 201 clients"),
+        (with("clock-steps", "[{}]"), "cannot read this experiment's clock steps"),
         (with("final-read", "601"), "has 601 seconds"),
         (with("store", "elsewhere"), "a scenario has no key `store`"),
         (with("seed = 1\nloss", "1"), "a scenario has no key"),

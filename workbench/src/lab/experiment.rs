@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use world::checker::Targets;
+use world::clock::ClockStep;
 use world::compact::SortCompact;
 use world::error::Error;
 use world::names::NodeNames;
@@ -15,8 +16,8 @@ use world::plan::scenario::{Action, DEFAULT_SEED, Scenario, ScenarioFile, Step, 
 use world::record::outages::Verb;
 use world::time::Time;
 
-use super::limits;
 use super::step::{Intervention, LabStep, Links};
+use super::{clock_steps, limits};
 use crate::options::{Concurrency, Options};
 
 /// The latency of a new experiment if its challenge has none. Without one, no message is ever in flight.
@@ -31,7 +32,7 @@ const NAME: &str = "the scenario";
 /// A cluster, and what is done to it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Experiment {
-    /// The keys at the top of its scenario, with their values as on a command line.
+    /// The keys at the top of its scenario, with their values as on a command line. Its clock steps are here too.
     pub settings: Vec<(String, String)>,
     /// The order of the final operations, unless it is drawn from the seed.
     pub final_order: Option<Vec<usize>>,
@@ -76,6 +77,7 @@ impl Experiment {
         {
             settings.extend(time.map(|time| (name.to_owned(), time.seconds().to_string())));
         }
+        settings.extend(clock_steps::setting(scenario.clock_steps(), &options.nodes));
         let mut translator = Translator { options, cut: Links::new() };
         let steps = scenario
             .steps
@@ -98,13 +100,18 @@ impl Experiment {
         Ok(self.prepare(&self.cluster()?)?.text)
     }
 
+    /// The settings that are keys of its scenario.
+    fn keys(&self) -> Vec<(String, String)> {
+        self.settings.iter().filter(|(name, _)| name != clock_steps::SETTING).cloned().collect()
+    }
+
     /// The options that its settings give.
     pub(super) fn cluster(&self) -> Result<Options, Error> {
         let is_key = |name: &str| name.chars().all(|c| c.is_ascii_lowercase() || c == '-');
         if let Some((name, _)) = self.settings.iter().find(|(name, _)| !is_key(name)) {
             return Err(Error::Asked(format!("a scenario has no key {name:?}")));
         }
-        let text = render(&self.settings, &Scenario::default(), &NodeNames::numbered(1));
+        let text = render(&self.keys(), &Scenario::default(), &NodeNames::numbered(1));
         let options = Options::of_scenario(ScenarioFile::new(NAME, text))?;
         limits::check_cluster(&options)?;
         Ok(options)
@@ -117,20 +124,16 @@ impl Experiment {
         let mut translator = Translator { options: cluster, cut: Links::new() };
         let (mut steps, mut faults) = (vec![], vec![]);
         for LabStep { at, what, .. } in in_order {
-            if *at < 0.0 {
-                return Err(Error::Asked(format!(
-                    "a time must be a non-negative number of seconds, not {at}"
-                )));
-            }
-            let at = Time::from_nanos((at * 1e9).round() as i64);
+            let at = time(*at)?;
             match translator.entry(what)? {
                 ScenarioEntry::Step(action) => steps.push(Step { at, action }),
                 ScenarioEntry::Message(place, fault) => faults.push((place, fault)),
             }
         }
         let (faults, final_order) = (faults.into_iter().collect(), self.final_order.clone());
-        let written = Scenario { steps, faults, final_order, ..Scenario::default() };
-        let text = render(&self.settings, &written, &cluster.nodes);
+        let written = Scenario { steps, faults, final_order, ..Scenario::default() }
+            .with_clock_steps(translator.clock_steps(&self.settings)?);
+        let text = render(&self.keys(), &written, &cluster.nodes);
         let file = ScenarioFile::new(NAME, text.as_str());
         let options = Options { scenario: Some(file), ..cluster.clone() };
         let scenario = options.scenario()?.unwrap_or_default();
@@ -231,6 +234,16 @@ impl Translator<'_> {
         }))
     }
 
+    fn clock_steps(&self, settings: &[(String, String)]) -> Result<Vec<ClockStep>, Error> {
+        let steps = clock_steps::read(settings).map_err(|error| {
+            Error::Asked(format!("the lab cannot read this experiment's clock steps: {error}"))
+        })?;
+        let steps = steps
+            .iter()
+            .map(|step| Ok(ClockStep::new(time(step.at)?, self.node(&step.node)?, step.error())));
+        steps.collect()
+    }
+
     fn cut_exactly(&mut self, links: Links) -> Result<Action, Error> {
         let pairs = links.iter().map(|(from, to)| Ok((self.node(from)?, self.node(to)?)));
         let pairs: Vec<_> = pairs.collect::<Result<_, Error>>()?;
@@ -250,6 +263,15 @@ impl Translator<'_> {
     fn node(&self, name: &str) -> Result<usize, Error> {
         self.options.nodes.place(name).ok_or_else(|| no_node(name))
     }
+}
+
+fn time(seconds: f64) -> Result<Time, Error> {
+    if seconds < 0.0 {
+        return Err(Error::Asked(format!(
+            "a time must be a non-negative number of seconds, not {seconds}"
+        )));
+    }
+    Ok(Time::from_nanos((seconds * 1e9).round() as i64))
 }
 
 fn no_node(name: &str) -> Error {

@@ -6,7 +6,6 @@ use world::plan::scenario::Scenario;
 use crate::options::Options;
 
 const MAX_NODES: usize = 25;
-const MAX_WORKERS: usize = 200;
 const MAX_STEPS: usize = 1_000;
 const MAX_SECONDS: usize = 600;
 
@@ -16,19 +15,15 @@ const MAX_TRIES: usize = 200;
 /// How many messages of a run are shown.
 pub const MAX_MESSAGES: usize = 20_000;
 
-/// Fails if the cluster is too large.
+/// Fails if the cluster has too many nodes. Clients don't count: a shrunk run may keep hundreds of idle ones.
 pub fn check_cluster(options: &Options) -> Result<(), Error> {
-    at_most(MAX_NODES, options.nodes.count(), "nodes")?;
-    at_most(MAX_WORKERS, options.workers(), "clients")
+    at_most(MAX_NODES, options.nodes.count(), "nodes")
 }
 
-/// Fails if the run is too long, or has steps that the lab cannot show.
+/// Fails if the run is too long.
 pub fn check_scenario(scenario: &Scenario) -> Result<(), Error> {
-    if !scenario.clock_steps().is_empty() {
-        let what = "this run has clock faults, which the lab cannot show: run it with `make simulate SCENARIO=…`";
-        return Err(Error::Asked(what.into()));
-    }
-    at_most(MAX_STEPS, scenario.steps.len() + scenario.faults.places().count(), "steps")?;
+    let faults = scenario.faults.places().count() + scenario.clock_steps().len();
+    at_most(MAX_STEPS, scenario.steps.len() + faults, "steps")?;
     let end = scenario.final_time.unwrap_or(scenario.end());
     at_most(MAX_SECONDS, end.seconds().ceil() as usize, "seconds")
 }
@@ -43,6 +38,6 @@ fn at_most(limit: usize, count: usize, things: &str) -> Result<(), Error> {
         return Ok(());
     }
     Err(Error::Asked(format!(
-        "this run has {count} {things}, and the lab takes at most {limit}: `make shrink` finds a smaller run"
+        "this run has {count} {things}, and the lab takes at most {limit}: `make simulate` takes larger scenarios"
     )))
 }

@@ -5,6 +5,7 @@
 //!
 //! The page, in `page/`, asks a [`Question`] for each click. `make watch` hands it to the stage's program.
 
+mod clock_steps;
 mod experiment;
 mod limits;
 mod promise;
@@ -32,6 +33,7 @@ pub const SCRIPT: &str = concat!(
     include_str!("page/targets.js"),
     include_str!("page/menu.js"),
     include_str!("page/verdict.js"),
+    include_str!("page/replies.js"),
     include_str!("page/board.js"),
     include_str!("page/operations.js"),
     include_str!("page/experiment.js"),

@@ -33,5 +33,10 @@ pub fn promise(options: &Options) -> String {
         let which = if options.targets.excuse_outages { " to a running node" } else { "" };
         sentences.push(format!("Every request{which} succeeds"));
     }
+    if let Some(limit) = options.added().liveness {
+        let seconds = limit.as_secs_f64();
+        sentences
+            .push(format!("After the faults, a connected majority answers within {seconds} s"));
+    }
     sentences.join(". ") + "."
 }

@@ -139,5 +139,6 @@ fn faults(challenge: &Options) -> Vec<String> {
     let by_chance = [("loss", challenge.loss), ("duplicate", challenge.duplicate)];
     let by_chance = by_chance.into_iter().filter(|(_, chance)| *chance > 0.0);
     let named = nemesis.chain(chosen).map(|fault| fault.get_name().to_owned());
-    named.chain(by_chance.map(|(name, _)| name.to_owned())).collect()
+    let clock = challenge.has_clock_faults().then_some("clock");
+    named.chain(by_chance.map(|(name, _)| name).chain(clock).map(str::to_owned)).collect()
 }
