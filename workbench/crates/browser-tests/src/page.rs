@@ -128,7 +128,7 @@ impl Page {
         self.evaluate::<Json>(script).await.map(drop)
     }
 
-    /// Waits until a piece of JavaScript is true, for ten seconds.
+    /// Waits until a piece of JavaScript is true, for a minute, which is enough on a busy machine too.
     ///
     /// Fails if it is not by then.
     pub async fn wait_for(&self, condition: &str) -> Result<()> {
@@ -143,10 +143,13 @@ impl Page {
                 look();
             }})"
         );
-        match self.evaluate(&script).await? {
-            true => Ok(()),
-            false => Err(format!("ten seconds, and still not: {condition}").into()),
+        // A single request to the browser would time out sooner.
+        for _ in 0..6 {
+            if self.evaluate(&script).await? {
+                return Ok(());
+            }
         }
+        Err(format!("a minute, and still not: {condition}").into())
     }
 
     /// Clicks the first element that `selector` finds, where it is on the screen.

@@ -3,8 +3,14 @@
 // Its host has `offers(target)`; `extras(target)`, more for a target's menu; `take(step)`; and `verdictOf(step)`,
 // which gives nothing unless weak spots are to be shown.
 
+/** The range of the picture's height, however low or high the window is. */
+const MIN_PICTURE_HEIGHT = 280, MAX_PICTURE_HEIGHT = 540;
+
+/** The height of a book's menu bar, which stays at the top of the window. */
+const MENU_BAR_HEIGHT = 56;
+
 class Board {
-  /** `tools` are the host's buttons above the picture. */
+  /** `tools` are the host's buttons. */
   constructor(host, tools) {
     this.host = host;
     this.clock = new LabClock();
@@ -16,14 +22,17 @@ class Board {
     this.picture.stage.append(this.menu.root);
     this.verdict = new VerdictView((time, value) => this.look(time, value));
     this.status = make("p", { class: "lab-status", role: "status" });
-    this.side = make("div", { class: "lab-side" }, this.verdict.why, this.picture.facts);
+    [this.replies, this.repliesBefore] = [0, 1].map(() => new Replies((time) => this.clock.seek(time)));
+    this.side = make("div", { class: "lab-side" }, this.verdict.why, this.picture.facts, this.replies.root);
     this.before.root.classList.add("lab-before");
-    this.before.facts.classList.add("lab-before");
     this.root = make(
       "div",
       { class: "lab-board replay-player lab-empty" },
-      make("div", { class: "lab-top" }, this.status, make("div", { class: "replay-buttons" }, ...tools)),
-      this.picture.root, this.before.root, this.timeline.root, this.side, this.before.facts,
+      this.status,
+      make("div", { class: "lab-main" }, this.picture.root, this.before.root, this.timeline.root),
+      make("div", { class: "replay-buttons lab-tools" }, ...tools),
+      this.side,
+      make("div", { class: "lab-side lab-before" }, this.before.facts, this.repliesBefore.root),
     );
     this.listen();
   }
@@ -42,6 +51,8 @@ class Board {
       this.repaint();
     };
     new ResizeObserver(() => this.repaint()).observe(this.picture.stage);
+    new ResizeObserver(() => this.repaint()).observe(document.body);
+    window.addEventListener("resize", () => this.repaint());
     new MutationObserver(recolour).observe(document.documentElement, { attributes: true });
     window.matchMedia("(prefers-color-scheme: dark)").addEventListener("change", recolour);
   }
@@ -54,10 +65,18 @@ class Board {
     if (earlier) {
       this.compare(this.picture, "Now", run, earlier);
       this.compare(this.before, "Before", earlier, run);
+      this.repliesBefore.show(earlier);
     } else this.picture.show(run);
+    this.replies.show(run);
     this.clock.fit(earlier ? [run, earlier] : [run]);
     this.timeline.show(run);
     this.verdict.show(run, notes);
+  }
+
+  /** Shows no run and no verdict. */
+  clear() {
+    this.root.classList.add("lab-empty");
+    this.verdict.clear();
   }
 
   /** Shows why there is no run. */
@@ -80,7 +99,7 @@ class Board {
   /** Says what has happened, or what to try. */
   say(words, isProblem = false) {
     this.status.textContent = words;
-    this.status.classList.toggle("lab-is-invalid", isProblem);
+    this.status.classList.toggle("lab-problem", isProblem);
   }
 
   /** The moment of a step that is added now. */
@@ -108,7 +127,17 @@ class Board {
     if (!target) return;
     const body = target.kind === "message" ? [make("pre", {}, this.run.trace.body(target.message))] : [];
     const more = [...body, ...this.host.extras(target)];
-    this.menu.open(target, this.targets.buttons.get(target.key), this.offers(target), more);
+    this.menu.open({ ...target, area: this.areaOf(target) }, this.targets.buttons.get(target.key), this.offers(target), more);
+  }
+
+  /** The part of the picture that a target's menu must not cover: the target, and the ends of a link or a message. */
+  areaOf(target) {
+    const { ring, run: { trace } } = this.picture;
+    const ends = target.kind === "message" ? [trace.src, trace.dest].map((end) => ring.placeOf(end[target.message])) : target.line;
+    const points = [target, ...(ends ?? [])];
+    const [xs, ys] = [points.map(({ x }) => x), points.map(({ y }) => y)];
+    const margin = ring.radius + 16;
+    return { left: Math.min(...xs) - margin, right: Math.max(...xs) + margin, bottom: Math.max(...ys) + margin };
   }
 
   take(step) {
@@ -142,12 +171,32 @@ class Board {
     this.queued ??= requestAnimationFrame(() => this.paint());
   }
 
+  /** Limits the picture's height, so that the verdict, the cluster and the timeline fit into the window together. */
+  fitWindow() {
+    const { verdict, picture, before, timeline } = this;
+    const box = (element) => element.getBoundingClientRect();
+    const above = box(picture.stage).top - box(verdict.banner).top;
+    const roomWith = (control) => document.documentElement.clientHeight - above - 4
+      - (box(control).bottom - box((this.earlier ? before : picture).stage).bottom);
+    const offset = box(verdict.banner).top + scrollY;
+    // Best is that everything fits without scrolling, then that Play does. A lab far down its page has to be scrolled to.
+    const heights = [roomWith(timeline.scrubber) - offset, roomWith(timeline.play) - offset, roomWith(timeline.scrubber) - MENU_BAR_HEIGHT];
+    const height = heights.find((room) => room >= MIN_PICTURE_HEIGHT) ?? MIN_PICTURE_HEIGHT;
+    this.root.style.setProperty("--replay-height", `${Math.floor(Math.min(height, MAX_PICTURE_HEIGHT))}px`);
+  }
+
   paint() {
     this.queued = undefined;
     if (!this.run || !this.picture.stage.clientWidth) return;
     this.palette ??= readPalette(this.root);
+    this.fitWindow();
+    const now = this.clock.time + MOMENT;
     this.picture.paint(this.palette);
-    if (this.earlier) this.before.paint(this.palette);
+    this.replies.paint(now);
+    if (this.earlier) {
+      this.before.paint(this.palette);
+      this.repliesBefore.paint(now);
+    }
     this.timeline.paint(this.palette);
     this.root.classList.toggle("lab-playing", this.clock.isPlaying);
     this.targets.find();

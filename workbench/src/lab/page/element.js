@@ -1,9 +1,9 @@
 // The element <cluster-lab>: puts the parts together, and has each experiment run by `make watch`.
 //
-// Methods: `refresh(token)`, whenever the stage may have been built; `openScenario(text)`.
+// Methods: `refresh(token)`, whenever the stage may have been built; `openScenario(text, command)`.
 // Event: `labrun`, which bubbles, after each run that is shown. Its `detail` has the `run` and the `experiment`.
-// Property: `puzzle`, optional, set before `refresh`. It is `{ start, par, allows(step) }`: the experiment to start
-// from, whose steps are fixed; how many more steps it takes to break the guarantee; and which steps are offered.
+// Property: `puzzle`, optional, set before `refresh`. It has `start`, the experiment to start from, whose steps are fixed;
+// `par`, how many more steps break the guarantee; `allows(step)`, which filters the offers; and `at`, the first moment.
 
 const WELCOME = "This is your code, stopped mid-run. Click a node, a link or a message to change what happens next.";
 const PUZZLE_WELCOME = "Click a node, a link or a message to change what happens next.";
@@ -14,6 +14,9 @@ const KEYS = "Space plays, ← and → step. Tab goes to a node, a link or a mes
 
 /** After so many milliseconds without an answer, the page shows that it is waiting. */
 const SLOW = 500;
+
+/** A cluster that must first elect a leader gets its first request after so many seconds, in a run of so many. */
+const WARM_UP = 2, WARM_TIME_LIMIT = 5;
 
 class ClusterLab extends HTMLElement {
   connectedCallback() {
@@ -55,11 +58,12 @@ class ClusterLab extends HTMLElement {
 
   /** Gives the server's answer. Throws what it says instead; `isOfRun` if the request was fine and the run was not. */
   async post(path, body) {
-    const request = { method: "POST", headers: { "X-Token": this.token }, body: JSON.stringify(body) };
+    const text = JSON.stringify(body, (_, value) => toServer(value));
+    const request = { method: "POST", headers: { "X-Token": this.token }, body: text };
     const answer = await fetch(`lab/${path}`, request).catch(() => {
       throw new Error("The workbench is not responding. Run make lab again, and this page will reconnect.");
     });
-    if (answer.ok) return answer.json();
+    if (answer.ok) return JSON.parse(await answer.text(), (_, value) => fromServer(value));
     throw Object.assign(new Error((await answer.text()).trim()), { isOfRun: answer.status === 500 });
   }
 
@@ -70,7 +74,8 @@ class ClusterLab extends HTMLElement {
 
   complain({ message }) {
     // No line of the scenario was typed here, so its number would not help.
-    this.board.say(asSentence(message.split("\n")[0].replace(/^the scenario, line \d+: /, "")), true);
+    this.failure = asSentence(message.split("\n")[0].replace(/^the scenario, line \d+: /, ""));
+    this.board.say(this.failure, true);
   }
 
   refresh(token = this.token) {
@@ -85,6 +90,7 @@ class ClusterLab extends HTMLElement {
     this.shelf.show(state, build !== this.build);
     if (state.builds === 0 || build === this.build) return;
     this.build = build;
+    if (this.isOpening) return;
     if (this.experiment && isSameWorkload(this.experiment, this.puzzle?.start ?? state.first ?? state.blank)) {
       await this.go(this.edits, "The same experiment, with your new code");
     } else if (this.experiment || !location.hash.startsWith(LINK)) {
@@ -97,18 +103,39 @@ class ClusterLab extends HTMLElement {
   }
 
   /** Starts a new experiment: the puzzle, or a single operation. */
-  begin() {
+  async begin() {
     if (this.puzzle) return this.open(inPuzzle(this.puzzle, []));
     const { blank } = this.state;
     const node = settingOf(blank, "nodes")?.split(",")[0] ?? "n0";
-    const forms = formsOf(settingOf(blank, "workload"), 1).slice(0, 1);
-    return this.open(withSteps(blank, forms.map((form) => requestStep(form, node, 0))));
+    const [form] = formsOf(settingOf(blank, "workload"), 1);
+    if (!form) return this.open(blank);
+    const requests = [0, WARM_UP].map((at) => requestStep(form, node, at));
+    // If this fails, so does the run below, which reports it.
+    const [early, late] = await this.post("ask", { try: [blank, requests] }).catch(() => []);
+    const needsWarmUp = early?.kind !== "valid" && late?.kind === "valid";
+    return this.open(needsWarmUp
+      ? withSteps(withSetting(blank, "time-limit", WARM_TIME_LIMIT), [requests[1]])
+      : withSteps(blank, [requests[0]]));
   }
 
-  openScenario(text) {
-    return this.attempt(this.refreshed.then(async () => {
-      await this.openShrunk(await this.post("read", text), "This is the smallest run that fails. Untick a step to see what it does");
-    }));
+  /** Opens the smallest failing run in place of the current one. If it can't, it shows `command`, which runs it. */
+  async openScenario(text, command) {
+    this.isOpening = true;
+    this.asked = this.run = this.failure = undefined;
+    this.aside.hidden = true;
+    this.board.clear();
+    this.board.say("Opening the smallest run that fails …");
+    await this.refreshed;
+    const words = "This is the smallest run that fails. Untick a step to see what it does";
+    const isShown = await this.attempt(this.post("read", text).then((experiment) => this.openShrunk(experiment, words)));
+    this.isOpening = false;
+    // Without a complaint, another run has overtaken this one.
+    if (isShown || !this.failure) return;
+    this.board.showFailure(`The lab can't open this run\n${this.failure}\n\nTo run it without the lab:\n${command}`);
+    this.board.say("The Results tab has this run's report and replay. Start over for a new experiment.");
+    this.aside.hidden = false;
+    this.list.clear();
+    this.par.show(undefined);
   }
 
   /** Shrinking drops what has no part in the failure, but the next click may need it to be judged fairly. */
@@ -135,10 +162,10 @@ class ClusterLab extends HTMLElement {
     return this.complain(new Error(`This link is for ${workload}, but this stage uses ${own}. Run make lab with another stage`));
   }
 
-  /** Shows another experiment, from its first step. */
+  /** Shows another experiment, from its start. */
   async open(experiment, words, isOwn = true) {
     const isShown = await this.go(this.edits.add(experiment), words, isOwn);
-    if (isShown) this.board.clock.seek(this.run.stopAfter(experiment.steps.find(({ op }) => op)?.at ?? 0));
+    if (isShown) this.board.clock.seek(this.puzzle?.at ?? this.run.firstStop());
     return isShown;
   }
 
@@ -181,13 +208,14 @@ class ClusterLab extends HTMLElement {
     } else if (answer.isOfRun) {
       this.run = undefined;
       this.par.show(undefined);
+      this.failure = answer.message;
       this.board.showFailure(answer.message);
       this.board.say("Undo the last change, or fix your code and save it.");
     } else {
       this.edits = this.accepted;
       this.complain(answer);
     }
-    if (this.board.run) this.list.show(this.experiment, this.board.run);
+    if (this.board.run && this.experiment) this.list.show(this.experiment, this.board.run);
     this.showEdits();
     const detail = { run: this.run, experiment: edits.experiment };
     if (isRun) this.dispatchEvent(new CustomEvent("labrun", { bubbles: true, detail }));
@@ -248,7 +276,7 @@ class ClusterLab extends HTMLElement {
 
   async take(step) {
     const { board, board: { moment } } = this;
-    const words = `At ${seconds(moment)}: ${describeStep(step, board.run)}`;
+    const words = describeTimedStep(step, board.run);
     if (!this.allows(step)) {
       board.say("This puzzle doesn't allow that request.", true);
       return;

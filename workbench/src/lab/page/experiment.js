@@ -14,6 +14,27 @@ const withSetting = (experiment, name, value) => {
 
 const withSteps = (experiment, steps) => ({ ...experiment, steps: steps.toSorted((one, other) => one.at - other.at) });
 
+/** In the page, a clock step is a step like any other. The server keeps them all in this setting. */
+const CLOCK_STEPS = "clock-steps";
+
+const isExperiment = (value) => Array.isArray(value?.settings) && Array.isArray(value.steps);
+
+/** An experiment as the server takes it. Any other value is unchanged. */
+const toServer = (value) => {
+  const clocks = isExperiment(value) ? value.steps.filter((step) => step.do === "clock") : [];
+  if (!clocks.length) return value;
+  const others = value.steps.filter((step) => step.do !== "clock");
+  return withSetting({ ...value, steps: others }, CLOCK_STEPS, JSON.stringify(clocks.filter((step) => !step.off)));
+};
+
+/** The reverse of `toServer`. */
+const fromServer = (value) => {
+  const text = isExperiment(value) && settingOf(value, CLOCK_STEPS);
+  if (!text) return value;
+  const clocks = JSON.parse(text).map((step) => ({ ...step, do: "clock" }));
+  return withSteps(withSetting(value, CLOCK_STEPS), [...clocks, ...value.steps]);
+};
+
 /** A message has one step at most. */
 const withStep = (experiment, step) =>
   withSteps(experiment, [...experiment.steps.filter((other) => !isSameMessage(other, step)), step]);
@@ -41,10 +62,11 @@ const puzzleAllows = (puzzle, step) =>
   (puzzle.allows?.(step) ?? true) && !puzzle.start.steps.some((fixed) => isSameMessage(fixed, step));
 
 /** A puzzle's experiment with the player's steps added. They may come from a link, which can hold anything. */
-const inPuzzle = (puzzle, steps) => withSteps(puzzle.start, [
-  ...puzzle.start.steps.map((step) => ({ ...step, fixed: true })),
-  ...steps.filter((step) => !step.fixed && (step.recovery || puzzleAllows(puzzle, step))),
-]);
+const inPuzzle = (puzzle, steps) => {
+  const start = fromServer(puzzle.start);
+  const own = steps.filter((step) => !step.fixed && (step.recovery || puzzleAllows(puzzle, step)));
+  return withSteps(start, [...start.steps.map((step) => ({ ...step, fixed: true })), ...own]);
+};
 
 /** An experiment with those before it and those that were undone. */
 class Edits {

@@ -3,6 +3,13 @@
 const NODE_COUNTS = [1, 2, 3, 4, 5, 6, 7];
 const LATENCIES = [0, 10, 50, 100, 200, 500];
 
+/** A step's words for the list: a link is never wrapped, and the name of a message gets a line of its own. */
+const stepLabel = (step, words) => {
+  const [action, ...message] = step.do === "message" ? words.split(": ") : [words];
+  const parts = action.split(/(\S+ [→–] \S+)/).map((part, at) => (at % 2 ? make("span", { class: "lab-unbroken" }, part) : part));
+  return message.length ? [...parts, " ", make("small", {}, message.join(": "))] : parts;
+};
+
 class StepList {
   /** `change` is given the new experiment, and words for what has changed. */
   constructor(clock, change) {
@@ -18,11 +25,19 @@ class StepList {
     this.rows = [
       ...experiment.steps.map((step, place) => this.stepRow(step, place)),
       ...recoveryOf(run).map((step) => this.fixedRow(step.at, `${describeStep(step, run)} (automatic)`)),
+      ...(settingOf(experiment, "liveness") ? [this.fixedRow(run.end, "liveness check (automatic)")] : []),
       ...(last ? [this.fixedRow(last.at, "final reads (automatic)")] : []),
     ].sort((one, other) => one.at - other.at);
     refill(this.root, this.rows.map(({ item }) => item));
     this.showSettings();
     this.showTime();
+  }
+
+  clear() {
+    this.rows = [];
+    this.shownSettings = undefined;
+    this.root.replaceChildren();
+    this.settings.replaceChildren();
   }
 
   showTime() {
@@ -51,7 +66,7 @@ class StepList {
     tick.addEventListener("change", () => replace(step.off ? "With" : "Without", { ...step, off: !step.off }));
     const remove = labButton("×", () => replace("Removed"),
       { class: "lab-quiet", "aria-label": `Remove ${words}`, "data-key": `remove ${place}` });
-    const item = make("li", {}, tick, this.moment(at), make("label", { for: tick.id }, words), remove);
+    const item = make("li", {}, tick, this.moment(at), make("label", { for: tick.id }, ...stepLabel(step, words)), remove);
     if (step.do === "message" && !step.off) item.append(...this.warning(step, message, replace));
     return { at, item };
   }

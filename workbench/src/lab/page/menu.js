@@ -33,16 +33,17 @@ class Menu {
     (items[0] ?? close).focus({ preventScroll: true });
   }
 
-  /** To the right of the target, or to its left if the window ends there. Never over it. */
+  /** To the right of the target's `area`, or else to its left, or else below it. Never over it. */
   place() {
-    const { root, target, opener } = this;
-    const { right, bottom } = opener.getBoundingClientRect();
-    const gap = opener.offsetWidth / 2 + 8;
-    const fits = right + 8 + root.offsetWidth < document.documentElement.clientWidth;
-    root.style.setProperty("--x", `${fits ? target.x + gap : target.x - gap - root.offsetWidth}px`);
-    root.style.setProperty("--y", `${target.y - Math.max(24, bottom + root.offsetHeight - innerHeight)}px`);
-    const hidden = bottom + 16 - root.getBoundingClientRect().top;
-    if (getComputedStyle(root).position === "fixed" && hidden > 0) window.scrollBy(0, hidden);
+    const { root, target: { area, x, y }, root: { offsetWidth: width, offsetHeight: height } } = this;
+    const stage = root.parentElement.getBoundingClientRect();
+    const [min, max] = [-stage.left, document.documentElement.clientWidth - stage.left - width];
+    const beside = [area.right, area.left - width].find((left) => left >= min && left <= max);
+    const top = beside === undefined ? area.bottom : Math.min(y - 24, innerHeight - stage.top - height - 8);
+    root.style.setProperty("--x", `${beside ?? Math.max(Math.min(x - width / 2, max), min)}px`);
+    root.style.setProperty("--y", `${top}px`);
+    const covered = stage.top + area.bottom - root.getBoundingClientRect().top;
+    if (getComputedStyle(root).position === "fixed" && covered > 0) window.scrollBy({ top: covered, behavior: "instant" });
   }
 
   close() {

@@ -30,7 +30,7 @@ class Shelf {
 
   say(words, isProblem = false) {
     this.status.textContent = words;
-    this.status.classList.toggle("lab-is-invalid", isProblem);
+    this.status.classList.toggle("lab-problem", isProblem);
   }
 
   report(doing) {

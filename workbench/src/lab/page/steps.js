@@ -44,11 +44,32 @@ const operationInWords = (step, run) => {
   return run.trace.values.length && op !== "read" && number >= 0 ? `${op} ${number}` : op;
 };
 
-const messageFaultInWords = ({ from, to, nth, lost, duplicated, latency }) => {
-  const message = `message ${nth} of ${from} → ${to}`;
-  if (lost) return `drop ${message}`;
-  if (latency === HELD) return `hold ${message}`;
-  return `deliver ${message}${duplicated ? " twice" : ""}${Number.isFinite(latency) ? ` after ${latency} ms` : ""}`;
+/** The message that a step names, as its menu calls it. Its number is only given if nothing else identifies it. */
+const messageInWords = (step, run) => {
+  const { trace } = run;
+  const message = run.messageOf(step);
+  if (message === undefined) return step.was ?? `message ${step.nth}`;
+  const kind = kindOf(trace, message);
+  const isTwin = (other) => run.nth[other] !== step.nth && trace.src[other] === trace.src[message]
+    && trace.dest[other] === trace.dest[message] && kindOf(trace, other) === kind;
+  return run.messages.some(isTwin) ? `${kind} (message ${step.nth})` : kind;
+};
+
+/** `drop n0 → n1` */
+const messageFaultInWords = ({ from, to, lost, duplicated, latency }) => {
+  const link = `${from} → ${to}`;
+  if (lost) return `drop ${link}`;
+  if (latency === HELD) return `hold ${link}`;
+  return `deliver ${link}${duplicated ? " twice" : ""}${Number.isFinite(latency) ? ` after ${latency} ms` : ""}`;
+};
+
+/** `set n1's clock 0.250 s behind, 1% fast` */
+const clockInWords = ({ node, offset, drift }) => {
+  const errors = [
+    offset && `${seconds(Math.abs(offset))} ${offset < 0 ? "behind" : "ahead"}`,
+    drift && `${Number((100 * Math.abs(drift)).toFixed(4))}% ${drift < 0 ? "slow" : "fast"}`,
+  ].filter(Boolean);
+  return errors.length ? `set ${node}'s clock ${errors.join(", ")}` : `correct ${node}'s clock`;
 };
 
 /** `cut off n3` */
@@ -65,8 +86,16 @@ const describeStep = (step, run) => {
     case "partition":
       return owner ? `cut off only ${owner}` : `cut ${step.links.length ? `only ${linksInWords(step.links)}` : "nothing"}`;
     case "message":
-      return messageFaultInWords(step);
+      return `${messageFaultInWords(step)}: ${messageInWords(step, run)}`;
+    case "clock":
+      return clockInWords(step);
     default:
       return `${step.do === "start" ? "restart" : step.do} ${listed(step.nodes)}`;
   }
 };
+
+/** A step with its time. The time of a message's step is when the message was sent, whenever it was clicked. */
+const describeTimedStep = (step, run) =>
+  step.do === "message"
+    ? `${describeStep(step, run)}, sent at ${seconds(step.at)}`
+    : `At ${seconds(step.at)}: ${describeStep(step, run)}`;

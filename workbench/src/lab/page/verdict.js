@@ -25,8 +25,8 @@ class VerdictView {
     const small = (words) => make("p", { class: "lab-small" }, words);
     this.banner.dataset.verdict = kind;
     this.banner.replaceChildren(
-      make("div", {}, small(kind === "valid" ? "The guarantee. Can you break it?" : "The guarantee"), make("p", {}, promise)),
-      make("div", { class: "lab-verdict" }, make("p", {}, verdictBadge(verdict)), make("p", {}, asSentence(headline))),
+      promise ? make("p", {}, make("b", {}, "Guarantee: "), promise) : "",
+      make("p", { class: "lab-verdict" }, verdictBadge(verdict), ` ${asSentence(headline)}${kind === "valid" ? " Can you break it?" : ""}`),
     );
     this.why.replaceChildren(
       ...why.flatMap((reason) => this.explain(reason)),
@@ -35,6 +35,12 @@ class VerdictView {
       ...notes.map(small),
     );
     this.why.hidden = !this.why.firstChild;
+  }
+
+  clear() {
+    this.banner.replaceChildren();
+    delete this.banner.dataset.verdict;
+    this.why.hidden = true;
   }
 
   /** Each moment that a line names leads there. */

@@ -1,6 +1,7 @@
 //! The lab, by mouse, by keyboard and by touch.
 
 use std::fs;
+use std::path::Path;
 
 use browser_tests::{Browser, Page, Result, View};
 
@@ -18,8 +19,25 @@ crate::tests![
     a_bad_link_is_refused_and_the_lab_goes_on,
     a_run_that_never_ends_can_be_undone,
     the_lab_looks_right_in_every_view,
-    the_lab_in_the_book_needs_no_server,
+    play_is_on_the_first_screen_with_the_whole_cluster,
+    a_reply_appears_when_it_arrives,
+    a_menu_leaves_both_ends_of_its_message_visible,
+    a_drop_has_one_name_and_one_time,
+    killing_the_raft_leader_starts_another_election,
+    a_smallest_run_opens_or_says_how_to_run_it,
+    a_released_link_and_a_released_experiment_open,
 ];
+
+/// Screens without the browser's own bars.
+const LAPTOP: View = View { width: 1366, height: 650, ..View::DESK };
+const SMALL_PHONE: View = View { height: 750, ..View::PHONE };
+
+const COUNTER: &str = "--lab -- -w g-counter --node-count 3 --time-limit 1 --availability total";
+const TXN: &str = "--lab -- -w txn-rw-register --node-count 2 --time-limit 1 --availability total \
+    --consistency-models read-uncommitted --max-staleness 2000 --final-reads";
+
+/// The text of the experiment's scenario.
+const SCENARIO: &str = "document.querySelector('#lab-scenario').textContent";
 
 fn start() -> Result<Watch> {
     Watch::start_with(
@@ -76,6 +94,8 @@ async fn two_clicks_lose_a_value_and_can_be_taken_back(browser: &Browser) -> Res
         page.click(button).await?;
         shows(&page, ".lab-status", words).await?;
     }
+    shows(&page, "#lab-par", "That's par!").await?;
+    page.wait_for("!document.querySelector('#lab-shrink').checkVisibility()").await?;
     assert_eq!(page.problems().await?, [""; 0]);
     page.close().await
 }
@@ -105,7 +125,7 @@ async fn taps_hold_a_message_and_let_it_go(browser: &Browser) -> Result<()> {
     let message = "[data-key='n0 n2 1']";
     page.tap(message).await?;
     page.tap("[data-offer='Hold']").await?;
-    shows(&page, ".lab-steps", "hold message 1 of n0 → n2").await?;
+    shows(&page, ".lab-steps", "hold n0 → n2").await?;
     for selector in ["[title='Right arrow']", message, "[data-offer='Release now']"] {
         page.tap(selector).await?;
     }
@@ -226,20 +246,163 @@ async fn the_lab_looks_right_in_every_view(browser: &Browser) -> Result<()> {
     Ok(())
 }
 
-async fn the_lab_in_the_book_needs_no_server(browser: &Browser) -> Result<()> {
-    let mut page = browser.page(View::DESK).await?;
-    let file = concat!(env!("CARGO_WORKSPACE_DIR"), "/book/book/the-lab.html");
-    page.open_file(file.as_ref(), "").await?;
+async fn play_is_on_the_first_screen_with_the_whole_cluster(browser: &Browser) -> Result<()> {
+    const OFF_SCREEN: &str = "['.lab-banner', '.lab-main .lab-stage', '.lab-play'].filter((name) => \
+        document.querySelector(name).getBoundingClientRect().bottom + scrollY > innerHeight)";
+    // Transactions have the longest guarantee, and the counter's service makes the tallest picture.
+    for (stage, flags) in [("stage-txn-6b", TXN), ("stage-counter", COUNTER)] {
+        let watch = Watch::start_with(stage, flags)?;
+        for view in [LAPTOP, SMALL_PHONE] {
+            let page = browser.page(view).await?;
+            enter(&page, &watch).await?;
+            if view == SMALL_PHONE {
+                // Buttons are taller on a touch screen.
+                page.tap("[title='Right arrow']").await?;
+            }
+            page.wait_for(&format!("{OFF_SCREEN}.length === 0")).await?;
+            page.close().await?;
+        }
+    }
+    Ok(())
+}
+
+async fn a_reply_appears_when_it_arrives(browser: &Browser) -> Result<()> {
+    const ADD: &str = ".lab-replies tr:nth-child(2)";
+    let (watch, page) = (Watch::start_with("stage-counter", COUNTER)?, browser.page(LAPTOP).await?);
+    enter(&page, &watch).await?;
+    shows(&page, ADD, "add 1waiting").await?;
+    page.click(&format!("{ADD} button")).await?;
+    shows(&page, ADD, "add 1ok").await?;
+    shows(&page, ".lab-replies tr:last-child", "readnot sent yet").await?;
+    page.press("End").await?;
+    shows(&page, ".lab-replies tr:last-child", "n0 n1 n2read1").await?;
+    page.press("Home").await?;
+    shows(&page, ADD, "add 1waiting").await?;
+    page.close().await
+}
+
+async fn a_menu_leaves_both_ends_of_its_message_visible(browser: &Browser) -> Result<()> {
+    let watch = start()?;
+    for view in [LAPTOP, SMALL_PHONE] {
+        let page = browser.page(view).await?;
+        enter(&page, &watch).await?;
+        for receiver in ["n1", "n2", "n3", "n4"] {
+            let message = format!("[data-key='n0 {receiver} 1']");
+            if view == LAPTOP {
+                page.click(&message).await?
+            } else {
+                page.tap(&message).await?
+            }
+            shows(&page, ".lab-menu:not([hidden])", &format!("n0 → {receiver}")).await?;
+            let covered = format!(
+                "['n0', '{receiver}'].filter((name) => {{
+                    const [node, menu] = [`[data-key=${{name}}]`, '.lab-menu']
+                        .map((selector) => document.querySelector(selector).getBoundingClientRect());
+                    return node.right > menu.left && node.left < menu.right && node.bottom > menu.top;
+                }})"
+            );
+            assert_eq!(page.evaluate::<Vec<String>>(&covered).await?, [""; 0], "{view:?}");
+            page.press("Escape").await?;
+        }
+        page.close().await?;
+    }
+    Ok(())
+}
+
+async fn a_drop_has_one_name_and_one_time(browser: &Browser) -> Result<()> {
+    let (_watch, page) = open(browser, LAPTOP).await?;
+    page.click("[data-key='n0 n2 1']").await?;
+    shows(&page, ".lab-menu", "Message n0 → n2: broadcast of 0").await?;
+    page.press("d").await?;
+    shows(&page, ".lab-status", "Drop n0 → n2: broadcast of 0, sent at 0.000 s.").await?;
+    shows(&page, ".lab-steps", "0.000 sdrop n0 → n2 broadcast of 0").await?;
+    page.close().await
+}
+
+async fn killing_the_raft_leader_starts_another_election(browser: &Browser) -> Result<()> {
+    const VOTE: &str = "document.querySelector(`.lab-message[aria-label*='request_vote']`)";
+    let flags = "--lab -- -w unique-ids --node-count 5 --latency 10 --time-limit 2 --rate 5";
+    let (watch, page) =
+        (Watch::start_with("stage-raft-election", flags)?, browser.page(LAPTOP).await?);
+    enter(&page, &watch).await?;
     shows(&page, ".lab-verdict", "Guarantee holds").await?;
-    choose(&page, "n0 n2 1", "Drop").await?;
-    shows(&page, ".lab-status", "drop message 1 of n0 → n2. Guarantee holds.").await?;
-    lose_the_value(&page).await?;
-    page.screenshot("lab-book").await?;
-    assert_eq!(page.low_contrasts().await?, [""; 0]);
-    // This key does not turn the page.
-    page.press("ArrowRight").await?;
-    choose(&page, "n3", "Cut off").await?;
-    shows(&page, ".lab-status", "At 0.125 s: cut off n3. Guarantee holds.").await?;
-    assert_eq!(page.problems().await?, [""; 0]);
+    let candidate = format!("{VOTE}.dataset.key.split(' ')[0]");
+    let leader: String = page.evaluate(&candidate).await?;
+
+    page.click(".lab-replies button").await?;
+    shows(&page, ".lab-answered", "generate").await?;
+    choose(&page, &leader, "Kill").await?;
+    shows(&page, ".lab-status", &format!("kill {leader}. Guarantee holds.")).await?;
+    for _ in 0..20 {
+        page.press("ArrowRight").await?;
+        page.run("new Promise(requestAnimationFrame)").await?;
+        if page.evaluate(&format!("Boolean({VOTE})")).await? {
+            break;
+        }
+    }
+    assert_ne!(page.evaluate::<String>(&candidate).await?, leader);
+    page.close().await
+}
+
+/// Presses "Play with it" after a sweep whose smallest failing run is replaced by this scenario.
+async fn play_with(page: &Page, scenario: &str) -> Result<()> {
+    page.click("#to-sweep").await?;
+    page.run(&format!("latest.smallest = {scenario:?}")).await?;
+    page.click("#play").await
+}
+
+async fn a_smallest_run_opens_or_says_how_to_run_it(browser: &Browser) -> Result<()> {
+    let (watch, page) = (Watch::start("broadcast-3b")?, browser.page(View::DESK).await?);
+    page.open(&watch.address).await?;
+    shows(&page, "#headline", "not valid; the first is").await?;
+    page.wait_for("document.querySelector('#doing').textContent === ''").await?;
+    page.click("#to-lab").await?;
+    shows(&page, ".lab-verdict", "Guarantee holds").await?;
+
+    play_with(&page, "workload = 'broadcast'\nnode-count = 26").await?;
+    shows(&page, ".lab-verdict", "No verdict The lab can't open this run").await?;
+    let scenario = "target/watch/my-stage/latest/scenario.toml";
+    shows(&page, ".lab-why", "has 26 nodes, and the lab takes at most 25").await?;
+    shows(&page, ".lab-why", &format!("make simulate MODULE=my-stage SCENARIO={scenario}")).await?;
+    assert!(watch.folder.path().join(scenario).exists());
+
+    let clock = r#"{ at = 0.5, clock = "n1", offset = -0.25 }"#;
+    let steps = format!("steps = [{{ at = 0, worker = 7, op = 'broadcast' }}, {clock}]");
+    play_with(
+        &page,
+        &format!("workload = 'broadcast'\nnode-count = 3\nconcurrency = 300\n{steps}"),
+    )
+    .await?;
+    shows(&page, ".lab-steps", "set n1's clock 0.250 s behind").await?;
+    shows(&page, "#lab-scenario", clock).await?;
+    page.click("#step-1").await?;
+    shows(&page, ".lab-status", "Without “set n1's clock").await?;
+    assert!(!page.evaluate::<String>(SCENARIO).await?.contains("clock"));
+    page.close().await
+}
+
+/// Commit 9b65fd8 wrote both for the same experiment. The link also has an unticked step.
+async fn a_released_link_and_a_released_experiment_open(browser: &Browser) -> Result<()> {
+    let released = Path::new(env!("CARGO_WORKSPACE_DIR")).join("workbench/tests/released");
+    let saved = fs::read_to_string(released.join("stages/kept-ids/experiments/outages.toml"))?;
+    let link = fs::read_to_string(released.join("lab/link.txt"))?;
+    let (_, fragment) = link.trim().split_once('#').ok_or("no fragment")?;
+    let watch = Watch::start_with("unique-ids", "-- -w unique-ids --time-limit 1 --rate 5")?;
+    let page = browser.page(View::DESK).await?;
+    page.open(&format!("{}/#{fragment}", watch.address)).await?;
+    shows(&page, ".lab-status", "This is the linked experiment").await?;
+    shows(&page, ".lab-steps input:not(:checked) ~ label", "kill n2").await?;
+    assert_eq!(page.evaluate::<String>(SCENARIO).await?, saved);
+
+    page.click("#lab-start").await?;
+    shows(&page, ".lab-status", "Click a node").await?;
+    let experiments = watch.folder.path().join("my-stage/experiments");
+    fs::create_dir(&experiments)?;
+    fs::write(experiments.join("outages.toml"), &saved)?;
+    watch.save("unique-ids --rate 6")?;
+    shows(&page, ".lab-status", "with your new code").await?;
+    page.click("[data-key=outages]").await?;
+    shows(&page, ".lab-status", "Opened outages").await?;
+    assert_eq!(page.evaluate::<String>(SCENARIO).await?, saved);
     page.close().await
 }

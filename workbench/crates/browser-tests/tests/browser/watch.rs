@@ -23,7 +23,7 @@ crate::tests![
 const CARGO: &str = "#!/bin/sh
 read source <my-stage/src/lib.rs
 case $source in
-    broadcast-*) echo $source >built;;
+    broadcast-*|stage-*|unique-ids) echo $source >built;;
     *) echo \"error: cannot find \\`$source\\` in this scope, nor in any other that is as wide as this\" >&2
        exit 101;;
 esac

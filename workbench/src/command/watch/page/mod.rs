@@ -9,6 +9,7 @@ use serde::Serialize;
 use tokio::sync::mpsc;
 use world::error::Error;
 
+use super::STORE;
 use super::round::{RoundKind, RoundOutcome};
 use crate::http::{HttpResponse, LocalServer};
 use crate::lab;
@@ -47,6 +48,8 @@ struct Shown {
     report_version: Option<u64>,
     /// The scenario of the report, if that is of the smallest run that fails.
     smallest: Option<String>,
+    /// The command that runs that scenario without the lab.
+    run_smallest: String,
     /// Whether there is a lab. It needs a stage that can be simulated.
     has_lab: bool,
     /// Whether the page shows the lab at first.
@@ -102,6 +105,10 @@ impl WatchPage {
         };
         shown.is_stale = true;
         shown.next = None;
+        // With the new source, that run may no longer fail.
+        shown.smallest = None;
+        shown.run_smallest =
+            format!("make simulate MODULE={stage} SCENARIO={STORE}/{stage}/latest/scenario.toml");
     }
 
     /// Shows what a round does now.

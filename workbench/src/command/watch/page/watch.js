@@ -83,7 +83,7 @@ element("to-sweep").onclick = () => showLab(false);
 element("to-lab").onclick = () => showLab(true);
 element("play").onclick = () => {
   showLab(true);
-  element("lab").openScenario(latest.smallest);
+  element("lab").openScenario(latest.smallest, latest.run_smallest);
 };
 window.addEventListener("hashchange", () => {
   if (location.hash.startsWith("#lab")) showLab(true);
