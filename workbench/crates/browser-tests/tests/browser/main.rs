@@ -51,6 +51,7 @@ fn main() -> Result<ExitCode> {
         checks::tests,
         diagram::tests,
         index::tests,
+        node_state::tests,
         replay::tests,
         report::tests,
         watch::tests,
