@@ -1,8 +1,6 @@
 // @ts-check
 // Starts a puzzle in the lab, reacts when it is solved, and keeps the ticks of the list.
 
-"use strict";
-
 /**
  * @typedef {Record<string, unknown>} Step
  * @typedef {{ start: object, at: number | null, par: number, allows: Step[] }} Rules
@@ -42,7 +40,7 @@ function recordScore(name, count) {
   }
 }
 
-/** Shows the best score in each element that names a puzzle, and the total. */
+/** Shows the best score for each puzzle of the list, and the total. */
 function showScores() {
   const entries = /** @type {HTMLElement[]} */ ([...document.querySelectorAll("[data-par]")]);
   for (const entry of entries) {
@@ -51,11 +49,11 @@ function showScores() {
     if (best === Infinity) continue;
     entry.classList.add("solved");
     entry.querySelector(".tick")?.replaceChildren("✓");
-    entry.querySelector(".score")?.replaceChildren(`${best <= par ? "★ " : ""}Solved in ${best}, par ${par}`);
+    entry.querySelector(".score")?.replaceChildren(`${best <= par ? "★ " : ""}${stepsInWords(best)}, par ${par}`);
   }
   const solved = entries.filter((entry) => entry.classList.contains("solved")).length;
   const total = solved === entries.length ? `You have solved all ${solved}.` : `${solved} of ${entries.length} solved`;
-  document.getElementById("progress")?.replaceChildren(total);
+  element("progress").textContent = total;
 }
 
 /**
@@ -75,7 +73,8 @@ function reaction(count, par) {
  */
 async function correctStageSurvives(lab, experiment) {
   const headers = { "X-Token": lab.dataset.token ?? "" };
-  const answer = await fetch("correct/lab/ask", { method: "POST", headers, body: JSON.stringify({ judge: experiment }) });
+  const body = JSON.stringify({ judge: experiment });
+  const answer = await fetch("correct/lab/ask", { method: "POST", headers, body });
   return answer.ok && (await answer.json()).kind === "valid";
 }
 
@@ -100,9 +99,7 @@ function reactToRuns(lab, par) {
     panel.hidden = false;
     panel.classList.toggle("solved", isSolved);
     element("reaction").textContent = isSolved ? reaction(count, par) : BEYOND_THE_BUG;
-    if (!isSolved) return;
-    recordScore(lab.dataset.name ?? "", count);
-    showScores();
+    if (isSolved) recordScore(lab.dataset.name ?? "", count);
   });
   element("close").addEventListener("click", () => {
     panel.hidden = true;
@@ -124,12 +121,10 @@ function startPuzzle(lab) {
   link.addEventListener("click", () => {
     link.hash = location.hash;
   });
-  // The lab fits its picture into the rest of the window.
-  lab.style.setProperty("--lab-above", `${lab.offsetTop}px`);
   lab.refresh(lab.dataset.token);
 }
 
-// This event also fires when the Back button restores the page.
-window.addEventListener("pageshow", showScores);
 const puzzleLab = /** @type {Lab | null} */ (document.querySelector("cluster-lab"));
 if (puzzleLab) startPuzzle(puzzleLab);
+// This event also fires when the Back button restores the list.
+else window.addEventListener("pageshow", showScores);

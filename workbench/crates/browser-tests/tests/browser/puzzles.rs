@@ -1,1 +1,151 @@
-//! The puzzles.
+//! The puzzles, by mouse, by keyboard and by touch.
+
+use std::io::{BufRead, BufReader};
+use std::process::{Child, Command, Stdio};
+
+use browser_tests::{Browser, Page, Result, View, built};
+
+use crate::looks::Looks;
+
+crate::tests![
+    clicks_solve_a_puzzle_and_its_tick_survives_a_reload,
+    keys_solve_a_puzzle_above_par_and_then_at_par,
+    taps_solve_a_puzzle_and_the_correct_stage_survives,
+    steps_that_also_break_the_correct_stage_do_not_count,
+    the_puzzles_look_right_in_every_view,
+];
+
+/// The running program, which ends when this is dropped.
+struct Puzzles {
+    program: Child,
+    address: String,
+}
+
+impl Puzzles {
+    /// Starts it with these arguments. Its address is the one that it prints.
+    fn start(arguments: &[&str]) -> Result<Puzzles> {
+        let path = built()?.join("puzzles");
+        let mut command = Command::new(&path);
+        command.args(["--port", "0"]).args(arguments).stdin(Stdio::null()).stdout(Stdio::piped());
+        let mut program = command.spawn().map_err(|error| {
+            format!("{}: {error}. `make test-browser` builds it first", path.display())
+        })?;
+        let stdout = BufReader::new(program.stdout.take().ok_or("no stdout")?);
+        let address = stdout.lines().map_while(|line| line.ok()).find_map(|line| {
+            line.split(' ').find(|word| word.starts_with("http://")).map(str::to_owned)
+        });
+        Ok(Puzzles { program, address: address.ok_or("no address")? })
+    }
+}
+
+impl Drop for Puzzles {
+    fn drop(&mut self) {
+        let _ = self.program.kill();
+        let _ = self.program.wait();
+    }
+}
+
+async fn open(browser: &Browser, view: View, name: &str) -> Result<(Puzzles, Page)> {
+    let (puzzles, page) = (Puzzles::start(&[name])?, browser.page(view).await?);
+    page.open(&puzzles.address).await?;
+    shows(&page, "#lab-par", "You: 0 steps").await?;
+    Ok((puzzles, page))
+}
+
+/// Waits until an element is visible and has these words, and the page is drawn.
+async fn shows(page: &Page, selector: &str, words: &str) -> Result<()> {
+    let element = format!("document.querySelector({selector:?})");
+    let has_words = format!("{element}.textContent.includes({words:?})");
+    page.wait_for(&format!("{element}?.checkVisibility() && {has_words}")).await?;
+    page.run("new Promise(requestAnimationFrame)").await
+}
+
+/// Waits until a link has led to that path. A wait that starts on the old page fails when that page is unloaded.
+async fn arrive_at(page: &Page, path: &str) -> Result<()> {
+    let has_arrived = format!("location.pathname === {path:?}");
+    if page.wait_for(&has_arrived).await.is_err() {
+        page.wait_for(&has_arrived).await?;
+    }
+    Ok(())
+}
+
+/// Focuses a target, and presses a key.
+async fn press_on(page: &Page, target: &str, key: &str) -> Result<()> {
+    let element = format!("document.querySelector(\"[data-key='{target}']\")");
+    page.wait_for(&element).await?;
+    page.run(&format!("{element}.focus()")).await?;
+    page.press(key).await
+}
+
+async fn cut_off_n3(page: &Page) -> Result<()> {
+    page.click("[data-key='n3']").await?;
+    page.click("[data-offer='Cut off']").await?;
+    shows(page, "#reaction", "Solved in 1 step. That's par!").await
+}
+
+async fn clicks_solve_a_puzzle_and_its_tick_survives_a_reload(browser: &Browser) -> Result<()> {
+    let (puzzles, mut page) = (Puzzles::start(&[])?, browser.page(View::DESK).await?);
+    page.open(&puzzles.address).await?;
+    // An earlier test may have had the same port.
+    page.run("localStorage.clear()").await?;
+    page.click("[data-name='partition']").await?;
+    arrive_at(&page, "/partition/").await?;
+    shows(&page, "#lab-par", "You: 0 steps").await?;
+    cut_off_n3(&page).await?;
+    let offers = "[...document.querySelectorAll('[data-offer]')].map((one) => one.dataset.offer)";
+    assert_eq!(page.evaluate::<Vec<String>>(offers).await?, ["Cut off"]);
+    page.open(&puzzles.address).await?;
+    shows(&page, "[data-name='partition']", "✓").await?;
+    shows(&page, "#progress", "1 of").await?;
+    assert_eq!(page.problems().await?, [""; 0]);
+    page.close().await
+}
+
+async fn keys_solve_a_puzzle_above_par_and_then_at_par(browser: &Browser) -> Result<()> {
+    let (_puzzles, page) = open(browser, View::DESK, "partition").await?;
+    assert_eq!(page.focus_problems().await?, [""; 0]);
+    press_on(&page, "n0 n1", "x").await?;
+    shows(&page, "#lab-par", "You: 1 step").await?;
+    press_on(&page, "n3", "x").await?;
+    shows(&page, "#reaction", "Solved in 2 steps. Can you do it in 1?").await?;
+    press_on(&page, "tick 1", " ").await?;
+    shows(&page, "#reaction", "Solved in 1 step. That's par!").await?;
+    page.close().await
+}
+
+async fn taps_solve_a_puzzle_and_the_correct_stage_survives(browser: &Browser) -> Result<()> {
+    let (_puzzles, page) = open(browser, View::PHONE, "lost-update").await?;
+    page.tap("[data-key='n1']").await?;
+    page.tap("[data-offer='Add']").await?;
+    shows(&page, "#lesson", "compare-and-set").await?;
+    page.tap("#other-server").await?;
+    arrive_at(&page, "/lost-update/correct/").await?;
+    shows(&page, ".lab-verdict", "Guarantee holds").await?;
+    shows(&page, "#lab-par", "You: 1 step").await?;
+    page.close().await
+}
+
+async fn steps_that_also_break_the_correct_stage_do_not_count(browser: &Browser) -> Result<()> {
+    let (_puzzles, page) = open(browser, View::DESK, "anti-entropy").await?;
+    page.press("Home").await?;
+    press_on(&page, "n0", "k").await?;
+    shows(&page, "#reaction", "That doesn't count").await?;
+    page.close().await
+}
+
+async fn the_puzzles_look_right_in_every_view(browser: &Browser) -> Result<()> {
+    let puzzles = Puzzles::start(&[])?;
+    let address = &puzzles.address;
+    let mut looks = Looks::new(browser, &[View::PHONE, View::DESK], address);
+    let solve = async |page: &Page| {
+        page.open(&format!("{address}reordering/")).await?;
+        shows(page, "#lab-par", "You: 0 steps").await?;
+        page.click("#change summary").await?;
+        press_on(page, "n0 n1 1", "d").await?;
+        shows(page, "#reaction", "That's par!").await
+    };
+    looks.look("puzzle", solve).await?;
+    looks.look("puzzles", async |page| page.open(address).await).await?;
+    looks.assert_right();
+    Ok(())
+}
