@@ -53,7 +53,7 @@ impl LocalServer {
                 if is_taken { ", perhaps by the same command in another terminal" } else { "" };
             Error::Asked(format!(
                 "cannot listen on {address}: {error}{hint}. \
-                 Choose another port with PORT=, or any free one with PORT=0"
+                 Choose another port with PORT=, or any free one with PORT=0 (without make: --port)"
             ))
         })?;
         let address = listener.local_addr().unwrap_or(address);
