@@ -56,6 +56,7 @@ fn main() -> Result<ExitCode> {
         report::tests,
         watch::tests,
         lab::tests,
+        puzzles::tests,
         book::tests,
         start_here::tests,
     ];

@@ -63,7 +63,7 @@ async fn keys_play_the_first_picture_without_turning_the_page(browser: &Browser)
 }
 
 async fn the_first_screen_has_the_cluster_and_play(browser: &Browser) -> Result<()> {
-    const BELOW_THE_SCREEN: &str = "['.lab-stage', '.replay-play'].filter((name) => \
+    const BELOW_THE_SCREEN: &str = "['.lab-stage', '.lab-play'].filter((name) => \
         document.querySelector(`packed-lab ${name}`).getBoundingClientRect().bottom > innerHeight)";
     for view in [View::PHONE, View { width: 1366, height: 650, ..View::DESK }] {
         let page = open(browser, view).await?;
