@@ -35,11 +35,8 @@ impl ProcessSweepArguments {
         sweep(&nodes, &options, self.seeds())
     }
 
-    /// A latency target applies only to the whole run, so no seed is short, and few such runs fit on a machine.
     fn seeds(&self) -> u64 {
-        let targets = &self.options.targets;
-        let limits_latency = targets.max_latency.or(targets.max_median_latency).is_some();
-        self.seeds.unwrap_or(if limits_latency { 10 } else { 100 })
+        self.seeds.unwrap_or_else(|| default_seeds(&self.options))
     }
 
     fn prepare(&self) -> Result<(Nodes, Options), Error> {
@@ -48,6 +45,14 @@ impl ProcessSweepArguments {
         options.check_sweep()?;
         Ok((Nodes::Processes(ProcessPool::new(self.program.command())), options))
     }
+}
+
+/// How many seeds of real processes to run. A latency target applies only to the whole run, so with one, no seed is
+/// short, and few runs fit on a machine.
+pub(super) fn default_seeds(options: &Options) -> u64 {
+    let limits_latency =
+        options.targets.max_latency.or(options.targets.max_median_latency).is_some();
+    if limits_latency { 10 } else { 100 }
 }
 
 /// Runs a program with many seeds at once, and prints how each run ended

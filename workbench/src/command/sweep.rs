@@ -243,7 +243,12 @@ fn tally(
 ) -> Result<(Tally, bool), Error> {
     let failed = || Error::path("write", store.path().join("runs.jsonl"));
     let mut runs = store.stream("runs.jsonl")?;
-    let bar = progress_bar(Some(seeds), "{wide_bar} {pos} of {len} seeds, {eta} left, {msg}");
+    let template = match nodes {
+        Nodes::Simulated(_) => "{wide_bar} {pos} of {len} seeds, {eta} left, {msg}",
+        // Real runs end in bursts, so an estimate of the remaining time would mislead.
+        Nodes::Processes(_) => "{wide_bar} {pos} of {len} seeds after {elapsed}, {msg}",
+    };
+    let bar = progress_bar(Some(seeds), template);
     let mut tally = Tally::default();
     let mut keep = |outcome: SeedOutcome, tally: &mut Tally| {
         let line = serde_json::to_string(&outcome).map_err(io::Error::from);

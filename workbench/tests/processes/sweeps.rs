@@ -16,6 +16,7 @@ crate::tests![
     a_node_that_crashes_in_every_run_is_quoted_once,
     a_delayed_run_is_repeated,
     a_run_that_is_always_delayed_is_unknown,
+    a_liveness_check_that_fails_after_a_delay_leaves_no_verdict,
     a_low_limit_on_open_files_means_fewer_runs_at_once,
     flags_that_need_a_simulation_or_a_single_run_are_rejected,
     a_signal_leaves_no_process_and_no_folder,
@@ -169,6 +170,15 @@ fn a_run_that_is_always_delayed_is_unknown() {
     let words = ["1: 1 unknown", "1 run with too much load to be judged", "was delayed by"];
     let finished = ends(one_request(DELAY_AND_FAIL), Some(2), &words);
     assert_eq!(pids(finished.folder.path()).len(), 1 + 3, "a trial start, and three attempts");
+}
+
+fn a_liveness_check_that_fails_after_a_delay_leaves_no_verdict() {
+    let fail = r#"reply '"type":"error","code":11'"#;
+    let script = format!(r#"if mkdir "$OUT/delayed"; then {DELAY_AND_FAIL}; else {fail}; fi"#);
+    let run = scripted("test", &generator(&script));
+    let run =
+        run.flags("-w unique-ids --node-count 1 --time-limit 0.3 --rate 20 --liveness 1 --seed 1");
+    run.run().fails(255, &["could not judge the run: the workbench was delayed"]);
 }
 
 fn a_low_limit_on_open_files_means_fewer_runs_at_once() {

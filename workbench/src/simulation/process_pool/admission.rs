@@ -138,7 +138,7 @@ impl Admission {
         const FIRST_MEMORY: f64 = 50e6;
         const FIRST_THREADS: f64 = 20.0;
         let nodes = run.nodes as f64;
-        let processors = run.usage.map_or(self.estimate.processors, |usage| usage.processors);
+        let processors = run.usage.map_or(self.estimate.processors, processors_wanted);
         [
             processors.max(run.reserved * self.budget[0]),
             nodes * self.estimate.memory_per_node.unwrap_or(FIRST_MEMORY),
@@ -155,7 +155,7 @@ impl Admission {
         let Some(usage) = usage else { return };
         // The first window is in the main phase, where a run is most expensive.
         if run.usage.replace(usage).is_none() {
-            self.estimate.add_processors(usage.processors);
+            self.estimate.add_processors(processors_wanted(usage));
         }
         let Estimate { memory_per_node, threads_per_node, .. } = &mut self.estimate;
         for (most, used) in [(memory_per_node, usage.memory), (threads_per_node, usage.threads)] {
@@ -173,6 +173,12 @@ impl Admission {
             self.estimate.add_processors(0.0);
         }
     }
+}
+
+/// How many processors a run would have used without waiting. On a busy machine it gets less, and must not look cheap.
+fn processors_wanted(usage: Usage) -> f64 {
+    const MAX_STARVED: f64 = 0.9;
+    usage.processors / (1.0 - usage.starved.min(MAX_STARVED))
 }
 
 impl Estimate {
@@ -218,7 +224,7 @@ mod tests {
     #[test]
     fn the_number_of_runs_follows_from_their_measured_usage() {
         assert_eq!(fill(&mut machine(), None), 4);
-        assert_eq!(fill(&mut machine(), Some(usage(0.0625))), 19);
+        assert_eq!(fill(&mut machine(), Some(usage(0.06))), 20);
         assert_eq!(fill(&mut machine(), Some(usage(0.5))), 2);
         assert_eq!(fill(&mut machine(), Some(usage(2.0))), 1, "one run is always admitted");
         assert_eq!(fill(&mut machine(), Some(usage(0.0))), 2 * RUNS_PER_PROCESSOR);
@@ -243,6 +249,14 @@ mod tests {
         assert_eq!(try_start(&mut admission, 25, 0.0), None);
         admission.report(first, true, None);
         assert!(try_start(&mut admission, 25, 0.0).is_some());
+    }
+
+    #[test]
+    fn fewer_runs_start_on_a_busy_machine() {
+        let mut contended = usage(0.075);
+        assert_eq!(fill(&mut machine(), Some(contended)), 16);
+        contended.starved = 0.25;
+        assert_eq!(fill(&mut machine(), Some(contended)), 12);
     }
 
     #[test]
