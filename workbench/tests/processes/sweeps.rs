@@ -23,7 +23,8 @@ crate::tests![
     a_closed_stdout_leaves_no_process_and_no_folder,
 ];
 
-const SHORT: &str = "--time-limit 0.3 --rate 50 --node-count 2 --no-draw";
+/// Each node has several clients, so it gets several requests however slowly it answers.
+const SHORT: &str = "--time-limit 0.3 --rate 50 --node-count 2 --concurrency 4n --no-draw";
 
 /// A sweep with a script for `sh` as every node. The script can call `reply FIELDS` to answer the request in `$line`.
 /// It runs in the sweep's temporary folder, or in one below that, and `$OUT` is the test's folder.
@@ -104,6 +105,7 @@ fn a_failing_run_is_kept_as_it_happened() {
 }
 
 fn the_printed_commands_sample_exactly_if_the_sweep_did() {
+    let fixed = " -w unique-ids --node-count 1 --concurrency 4 --time-limit 0.3 --rate 50";
     let make = "make run BIN=node WORKLOAD=unique-ids";
     for (flags, reproduce, shrink) in [
         (&[][..], "--bin sh --draw --seed 2 -- -c", "--bin sh --draw --seed 2 -- -c"),
@@ -116,12 +118,9 @@ fn the_printed_commands_sample_exactly_if_the_sweep_did() {
     ] {
         let sweep = scripted("sweep", &generator(SAME_ID))
             .with(|command, _| command.args(flags))
-            .flags("-w unique-ids --node-count 1 --time-limit 0.3 --rate 50 --seed 2 --seeds 1");
+            .flags(&format!("{fixed} --seed 2 --seeds 1"));
         let finished = ends(sweep.run(), Some(1), &[]);
-        let without_flags = |text: &str| {
-            let fixed = " -w unique-ids --node-count 1 --time-limit 0.3 --rate 50";
-            text.replace(fixed, "")
-        };
+        let without_flags = |text: &str| text.replace(fixed, "");
         assert!(without_flags(&finished.stdout).contains(reproduce), "{}", finished.stdout);
         assert!(without_flags(&finished.stderr).contains(shrink), "{}", finished.stderr);
         assert_eq!(finished.stderr.contains("varied by each seed"), flags.is_empty());
