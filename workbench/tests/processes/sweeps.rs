@@ -16,13 +16,15 @@ crate::tests![
     a_node_that_crashes_in_every_run_is_quoted_once,
     a_delayed_run_is_repeated,
     a_run_that_is_always_delayed_is_unknown,
+    a_liveness_check_that_fails_after_a_delay_leaves_no_verdict,
     a_low_limit_on_open_files_means_fewer_runs_at_once,
     flags_that_need_a_simulation_or_a_single_run_are_rejected,
     a_signal_leaves_no_process_and_no_folder,
     a_closed_stdout_leaves_no_process_and_no_folder,
 ];
 
-const SHORT: &str = "--time-limit 0.3 --rate 50 --node-count 2 --no-draw";
+/// Each node has several clients, so it gets several requests however slowly it answers.
+const SHORT: &str = "--time-limit 0.3 --rate 50 --node-count 2 --concurrency 4n --no-draw";
 
 /// A sweep with a script for `sh` as every node. The script can call `reply FIELDS` to answer the request in `$line`.
 /// It runs in the sweep's temporary folder, or in one below that, and `$OUT` is the test's folder.
@@ -103,6 +105,7 @@ fn a_failing_run_is_kept_as_it_happened() {
 }
 
 fn the_printed_commands_sample_exactly_if_the_sweep_did() {
+    let fixed = " -w unique-ids --node-count 1 --concurrency 4 --time-limit 0.3 --rate 50";
     let make = "make run BIN=node WORKLOAD=unique-ids";
     for (flags, reproduce, shrink) in [
         (&[][..], "--bin sh --draw --seed 2 -- -c", "--bin sh --draw --seed 2 -- -c"),
@@ -115,12 +118,9 @@ fn the_printed_commands_sample_exactly_if_the_sweep_did() {
     ] {
         let sweep = scripted("sweep", &generator(SAME_ID))
             .with(|command, _| command.args(flags))
-            .flags("-w unique-ids --node-count 1 --time-limit 0.3 --rate 50 --seed 2 --seeds 1");
+            .flags(&format!("{fixed} --seed 2 --seeds 1"));
         let finished = ends(sweep.run(), Some(1), &[]);
-        let without_flags = |text: &str| {
-            let fixed = " -w unique-ids --node-count 1 --time-limit 0.3 --rate 50";
-            text.replace(fixed, "")
-        };
+        let without_flags = |text: &str| text.replace(fixed, "");
         assert!(without_flags(&finished.stdout).contains(reproduce), "{}", finished.stdout);
         assert!(without_flags(&finished.stderr).contains(shrink), "{}", finished.stderr);
         assert_eq!(finished.stderr.contains("varied by each seed"), flags.is_empty());
@@ -169,6 +169,15 @@ fn a_run_that_is_always_delayed_is_unknown() {
     let words = ["1: 1 unknown", "1 run with too much load to be judged", "was delayed by"];
     let finished = ends(one_request(DELAY_AND_FAIL), Some(2), &words);
     assert_eq!(pids(finished.folder.path()).len(), 1 + 3, "a trial start, and three attempts");
+}
+
+fn a_liveness_check_that_fails_after_a_delay_leaves_no_verdict() {
+    let fail = r#"reply '"type":"error","code":11'"#;
+    let script = format!(r#"if mkdir "$OUT/delayed"; then {DELAY_AND_FAIL}; else {fail}; fi"#);
+    let run = scripted("test", &generator(&script));
+    let run =
+        run.flags("-w unique-ids --node-count 1 --time-limit 0.3 --rate 20 --liveness 1 --seed 1");
+    run.run().fails(255, &["could not judge the run: the workbench was delayed"]);
 }
 
 fn a_low_limit_on_open_files_means_fewer_runs_at_once() {
