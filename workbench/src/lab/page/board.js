@@ -75,6 +75,7 @@ class Board {
 
   /** Shows no run and no verdict. */
   clear() {
+    this.run = undefined;
     this.root.classList.add("lab-empty");
     this.verdict.clear();
   }

@@ -64,6 +64,7 @@ class ClusterLab extends HTMLElement {
       throw new Error("The workbench is not responding. Run make lab again, and this page will reconnect.");
     });
     if (answer.ok) return JSON.parse(await answer.text(), (_, value) => fromServer(value));
+    if (answer.status === 413) throw new Error(`This run takes ${Math.ceil(text.length / 1024)} KiB, and the lab accepts at most ${MOST_UNPACKED >> 10}`);
     throw Object.assign(new Error((await answer.text()).trim()), { isOfRun: answer.status === 500 });
   }
 

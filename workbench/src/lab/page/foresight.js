@@ -66,6 +66,7 @@ class Par {
     this.root.hidden = puzzle ? !run : !isBroken(run?.verdict);
     if (this.root.hidden) return;
     if (puzzle) return this.scorePuzzle(run, puzzle.par);
+    if (this.lab.experiment === this.smallest) return this.compare(run, this.smallest, run.names.length);
     this.score(["Is there a smaller run that fails like this?"]);
     // Whoever clicks Shrink is told what went wrong.
     if (isEager && run.verdict.kind === "invalid") this.timer = setTimeout(() => this.find().catch(() => {}), SETTLED);
@@ -98,10 +99,15 @@ class Par {
     this.searching = asked.catch(() => {});
     const { experiment, nodes } = await asked;
     if (asked !== this.found) return undefined;
+    this.compare(run, experiment, nodes);
+    return (this.smallest = experiment);
+  }
+
+  /** Scores a run against the smallest experiment, which has that many nodes. */
+  compare(run, smallest, nodes) {
     const size = ({ steps }, count) => `${counted(steps.length, "step")} on ${counted(count, "node")}`;
-    const isAtPar = run.steps.length <= experiment.steps.length && run.names.length <= nodes;
-    this.score([`You: ${size(run, run.names.length)}`, `Par: ${size(experiment, nodes)}`], isAtPar && "That's par!");
-    return experiment;
+    const isAtPar = run.steps.length <= smallest.steps.length && run.names.length <= nodes;
+    this.score([`You: ${size(run, run.names.length)}`, `Par: ${size(smallest, nodes)}`], isAtPar && "That's par!");
   }
 
   async shrink() {

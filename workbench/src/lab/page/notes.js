@@ -16,6 +16,10 @@ const faultsBeyond = ({ steps, names }, faults) => {
 
 /** Sentences for a run with that latency, of a stage whose challenge has those faults. */
 const notesOn = (run, latency, faults) => {
+  const isDown = ({ node, at }) => run.trace.outageAt(run.names.indexOf(node), at);
+  if (run.verdict.kind !== "valid" && run.replies.length && run.replies.every(isDown)) {
+    return ["Every request went to a node that was down, so there is nothing to check. Send one to a running node."];
+  }
   if (run.verdict.kind !== "invalid") return [];
   const beyond = faults.includes("any") ? [] : faultsBeyond(run, faults);
   if (beyond.length) return [`This goes beyond the stage's challenge, which has no ${beyond.join(" or ")}.`];

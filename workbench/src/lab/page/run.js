@@ -54,9 +54,9 @@ class LabRun {
   /** Where to start watching: at the first request or, if the nodes talk before that, at their first messages. */
   firstStop() {
     const { trace, nth } = this;
-    const request = this.steps.find(({ op }) => op)?.at ?? 0;
-    const sent = this.messages.filter((message) => nth[message] > 0).map((message) => trace.sent[message]);
-    return this.stopAfter(sent.reduce((first, time) => (time > 0 ? Math.min(first, time) : first), request));
+    const request = this.steps.find(({ op }) => op)?.at;
+    const sent = trace.sent.filter((time, message) => time > 0 && nth[message] > 0);
+    return this.stopAfter(sent.reduce((first, time) => Math.min(first, time), request ?? sent[0] ?? 0));
   }
 
   /** The moment of a step that is added while `time` is shown: after all that has been seen to happen. */

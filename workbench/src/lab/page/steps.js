@@ -49,10 +49,10 @@ const messageInWords = (step, run) => {
   const { trace } = run;
   const message = run.messageOf(step);
   if (message === undefined) return step.was ?? `message ${step.nth}`;
-  const kind = kindOf(trace, message);
+  const summary = summarise(trace, message);
   const isTwin = (other) => run.nth[other] !== step.nth && trace.src[other] === trace.src[message]
-    && trace.dest[other] === trace.dest[message] && kindOf(trace, other) === kind;
-  return run.messages.some(isTwin) ? `${kind} (message ${step.nth})` : kind;
+    && trace.dest[other] === trace.dest[message] && summarise(trace, other) === summary;
+  return run.messages.some(isTwin) ? `${summary} (message ${step.nth})` : summary;
 };
 
 /** `drop n0 → n1` */

@@ -26,7 +26,8 @@ class VerdictView {
     this.banner.dataset.verdict = kind;
     this.banner.replaceChildren(
       promise ? make("p", {}, make("b", {}, "Guarantee: "), promise) : "",
-      make("p", { class: "lab-verdict" }, verdictBadge(verdict), ` ${asSentence(headline)}${kind === "valid" ? " Can you break it?" : ""}`),
+      make("p", { class: "lab-verdict" }, verdictBadge(verdict), kind === "valid" ? " Can you break it? " : " ",
+        make("span", {}, asSentence(headline))),
     );
     this.why.replaceChildren(
       ...why.flatMap((reason) => this.explain(reason)),

@@ -312,10 +312,10 @@ async fn a_menu_leaves_both_ends_of_its_message_visible(browser: &Browser) -> Re
 async fn a_drop_has_one_name_and_one_time(browser: &Browser) -> Result<()> {
     let (_watch, page) = open(browser, LAPTOP).await?;
     page.click("[data-key='n0 n2 1']").await?;
-    shows(&page, ".lab-menu", "Message n0 → n2: broadcast of 0").await?;
+    shows(&page, ".lab-menu", "Message n0 → n2: broadcast 0").await?;
     page.press("d").await?;
-    shows(&page, ".lab-status", "Drop n0 → n2: broadcast of 0, sent at 0.000 s.").await?;
-    shows(&page, ".lab-steps", "0.000 sdrop n0 → n2 broadcast of 0").await?;
+    shows(&page, ".lab-status", "Drop n0 → n2: broadcast 0, sent at 0.000 s.").await?;
+    shows(&page, ".lab-steps", "0.000 sdrop n0 → n2 broadcast 0").await?;
     page.close().await
 }
 
