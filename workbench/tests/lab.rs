@@ -66,7 +66,14 @@ messages = [
 "#;
     let run = LabRun::of(&Program::of::<Server>(), &experiment).unwrap();
     assert_eq!(run.scenario, expected);
-    assert_eq!(run.trace.get(), trace(&in_a_test(expected).whole_window()));
+    // Only the lab asks the nodes what they hold.
+    let [in_lab, in_test] =
+        [run.trace.get(), &trace(&in_a_test(expected).whole_window())].map(|trace| {
+            let mut trace: Json = serde_json::from_str(trace).unwrap();
+            trace["states"].take();
+            trace
+        });
+    assert_eq!(in_lab, in_test);
 }
 
 #[test]

@@ -399,7 +399,7 @@ async fn a_released_link_and_a_released_experiment_open(browser: &Browser) -> Re
     let experiments = watch.folder.path().join("my-stage/experiments");
     fs::create_dir(&experiments)?;
     fs::write(experiments.join("outages.toml"), &saved)?;
-    watch.save("unique-ids --rate 6")?;
+    watch.save("unique-ids\n")?;
     shows(&page, ".lab-status", "with your new code").await?;
     page.click("[data-key=outages]").await?;
     shows(&page, ".lab-status", "Opened outages").await?;

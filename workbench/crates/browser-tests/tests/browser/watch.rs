@@ -189,7 +189,7 @@ async fn the_page_says_when_watching_has_ended(browser: &Browser) -> Result<()> 
     page.open(&watch.address).await?;
     wait_for_report(&page, "Valid").await?;
     watch.end()?;
-    page.wait_for("document.querySelector('#doing').textContent === 'make watch has stopped'")
+    page.wait_for("document.querySelector('#doing').textContent === 'The workbench has stopped'")
         .await?;
     page.close().await
 }

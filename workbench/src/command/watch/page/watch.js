@@ -67,7 +67,7 @@ async function look() {
     if (state.version !== seen) show(state);
     seen = state.version;
   } catch {
-    element("doing").textContent = "make watch has stopped";
+    element("doing").textContent = "The workbench has stopped";
     seen = undefined;
   }
   setTimeout(look, PAUSE_MS);
