@@ -80,7 +80,7 @@ class Replies {
   /** @param {ReplyRow} row */
   row({ reply, phase, nodes, last }) {
     const [asked, told] = replyInWords(reply);
-    const outcome = { unsent: "not sent yet", waiting: "waiting …", answered: told }[phase];
+    const outcome = { unsent: "not sent yet", waiting: "waiting", answered: told }[phase];
     const moment = labButton(reply.is_final ? "final" : seconds(reply.at), () => this.seek(last), {
       class: "lab-moment",
       title: "Go to the reply",
