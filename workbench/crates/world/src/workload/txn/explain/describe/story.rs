@@ -143,7 +143,8 @@ impl Reason for AnomalyStory {
     }
 
     fn focus(&self) -> Focus {
-        Focus { words: self.noun.to_owned(), messages: FocusMessages::AskedAt(self.asked()) }
+        let words = format!("the {}", self.noun);
+        Focus { words, messages: FocusMessages::AskedAt(self.asked()) }
     }
 
     fn suspects(&self) -> Vec<(String, Time)> {
