@@ -52,7 +52,7 @@ async fn an_overwrite_shows_its_messages_and_the_value_that_it_replaced(
     seek(&page, 0.09).await?;
     let labels = "document.querySelector('run-replay').ring.labels.map(({ text }) => text)";
     assert_eq!(page.evaluate::<Vec<String>>(labels).await?, ["write sum = 1", "write sum = 2"]);
-    assert_eq!(card(&page, "n1").await?, ["client: add 2 waits"]);
+    assert_eq!(card(&page, "n1").await?, ["client: add 2 waiting"]);
     assert_eq!(card(&page, "lin-kv").await?, ["no keys"]);
     seek(&page, 0.199).await?;
     assert_eq!(card(&page, "lin-kv").await?, ["sum 1"]);

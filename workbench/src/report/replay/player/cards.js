@@ -54,11 +54,8 @@ class Cards {
       const { entries, omitted } = entriesOf(value, "");
       return Array.isArray(value) ? 1 : clamp(entries.size + omitted, 1, MOST_KEYS);
     };
-    const data = Math.max(
-      most("held", dataRows),
-      most("service", dataRows),
-      most("seen", (seen) => dataRows(seen) + 1),
-    );
+    const seen = tracks.dependsOnSeen(end) ? most("seen", dataRows) + 1 : 0;
+    const data = Math.max(most("held", dataRows), most("service", dataRows), seen);
     const shown = most(
       "shown",
       (value) => shownRows({ value, previous: null, since: 0, isRecent: false }, 0, 0).length,
@@ -131,7 +128,7 @@ class Cards {
       [tracks.has("held", Array.isArray), "sign-absent", "missing value"],
       [tracks.has("service") || tracks.has("held", isScalar), "sign-replaced", "last change"],
       [tracks.has("held", isScalar) && this.trace.nodes > 1, "sign-differs", "nodes disagree"],
-      [tracks.has("seen"), "sign-seen", "last read by a client"],
+      [this.cards.some((_, end) => tracks.dependsOnSeen(end)), "sign-seen", "as a client last saw it"],
     ];
     return this.heights.length ? signs.filter(([isUsed]) => isUsed).map((sign) => sign.slice(1)) : [];
   }

@@ -90,11 +90,18 @@ const cardsInRows = (polygon, { width: all, radius, reach, cards }, height) => {
   return polygon.map((unit, corner) => {
     const [x, y, dy] = [unit.x * width, unit.y * height, rowOf(unit)];
     const row = polygon.filter((other) => rowOf(other) === dy);
-    const share = (all + CARD_GAP) / row.length;
-    const left = -all / 2 + share * row.filter((other) => other.x < unit.x).length;
+    const share = (all - CARD_GAP) / row.length;
+    const left = CARD_GAP - all / 2 + share * row.filter((other) => other.x < unit.x).length;
     const cardWidth = Math.min(share - CARD_GAP, CARD_WIDTH.most);
-    const card = boxAround({ x, y: dy * (height / 2 + reach + cards[corner] / 2) }, cardWidth, cards[corner]);
+    // A corner that is further in than the rest of its row gets its card as close as the edge to its neighbour allows.
+    const inset = height / 2 - dy * y;
+    const outwards = inset > 1 ? Math.sign(x) : 0;
+    const card = boxAround({ x: x + outwards * (cardWidth / 2 - radius), y }, cardWidth, cards[corner]);
     card.x = clamp(card.x, left, left + share - CARD_GAP - cardWidth);
+    const neighbour = polygon.at((corner + outwards * dy) % polygon.length) ?? unit;
+    const slope = outwards && Math.abs((neighbour.y * height - y) / (neighbour.x * width - x));
+    const overhang = outwards < 0 ? card.x + cardWidth - x : x - card.x;
+    card.y += dy * (clamp(slope * overhang + radius + 4, reach, reach + inset) + card.height / 2);
     return { x, y, dx: 0, dy, card };
   });
 };
@@ -105,7 +112,7 @@ const cardsInRows = (polygon, { width: all, radius, reach, cards }, height) => {
  */
 const framed = (corners, { width, radius, reach, cards }) => {
   // The margin around a node has room for a message's label, or for its clients if they aren't next to a card.
-  const margin = cards.length ? radius + 14 : reach + 10;
+  const margin = cards.length ? radius + (corners.length === 2 ? 36 : 14) : reach + 10;
   const boxes = corners.flatMap((corner) => [boxAround(corner, 2 * margin), corner.card ?? []].flat());
   const top = Math.min(...boxes.map(({ y }) => y)) - 1;
   const bottom = Math.max(...boxes.map(({ y, height }) => y + height)) + 1;

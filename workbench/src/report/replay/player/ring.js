@@ -27,8 +27,8 @@ const HIGHEST = 460;
 /** Below this width, nodes are a little smaller. */
 const NARROW = 480;
 
-/** With more messages in the picture, none has a label. */
-const TOO_BUSY = 24;
+/** With more messages in the picture, none has a label; and with more than a few, no bare acknowledgement has one. */
+const TOO_BUSY = 24, FEW = 4;
 
 /** A leader's crown, as the corners of its outline. */
 const CROWN = [[-7, 4], [-8, -4], [-3.5, 0], [0, -5], [3.5, 0], [8, -4], [7, 4]];
@@ -98,8 +98,7 @@ class Ring {
   drawTethers() {
     Object.assign(this.pen, { strokeStyle: this.palette.line, lineWidth: 3 });
     this.arrangement.corners.forEach(({ x, y, card }, end) => {
-      if (!card || this.cards.isEmpty(end)) return;
-      this.line({ x, y }, { x: clamp(x, card.x, card.x + card.width), y: clamp(y, card.y, card.y + card.height) });
+      if (card && !this.cards.isEmpty(end)) this.line({ x, y }, nearestPoint(card, { x, y }));
     });
   }
 
@@ -128,8 +127,9 @@ class Ring {
   /** The values of messages between servers. A client's request is on its node's card. */
   drawLabels(dots) {
     const { trace, pen, palette, arrangement: { corners } } = this;
-    const needsLabel = ({ message }) =>
-      trace.src[message] >= 0 && trace.dest[message] >= 0 && trace.onlyValue(message) === undefined;
+    const isBare = (message) => trace.request[message] >= 0 && !Object.keys(trace.payload(message)).length;
+    const needsLabel = ({ message }) => trace.src[message] >= 0 && trace.dest[message] >= 0
+      && trace.onlyValue(message) === undefined && (dots.length <= FEW || !isBare(message));
     const wanted = this.isSmall || dots.length > TOO_BUSY ? [] : dots.filter(needsLabel);
     pen.font = `500 11px ${palette.font}`;
     const labels = wanted.map((dot) => {
@@ -143,12 +143,16 @@ class Ring {
       ...dots.map((dot) => boxAround(dot, 2 * this.dot)),
     ];
     this.labels = this.labelLayout.place(labels, obstacles, this.canvas);
-    for (const { x, y, width, height, text, colour, opacity } of this.labels) {
-      pen.globalAlpha = 0.88 * opacity;
-      pen.fillStyle = palette.surface;
-      pen.fillRect(x, y, width, height);
+    for (const { box, text, colour, opacity, ...dot } of this.labels) {
+      Object.assign(pen, { globalAlpha: 0.5 * opacity, strokeStyle: colour, lineWidth: 1, fillStyle: palette.surface });
+      const edge = nearestPoint(box, dot);
+      this.line(between(dot, edge, Math.min(8 / Math.hypot(edge.x - dot.x, edge.y - dot.y), 1)), edge);
+      pen.beginPath();
+      pen.roundRect(box.x, box.y, box.width, box.height, 4);
+      pen.stroke();
       pen.globalAlpha = opacity;
-      this.write(text, { x: x + width / 2, y: y + height / 2 }, 11, colour, "500");
+      pen.fill();
+      this.write(text, { x: box.x + box.width / 2, y: box.y + box.height / 2 }, 11, colour, "500");
     }
     pen.globalAlpha = 1;
   }
@@ -185,18 +189,20 @@ class Ring {
     const outage = state.outages[node]?.kind;
     const role = this.cards.tracks.role(node, state.time);
     const isLeader = role === "leader";
-    const fill = palette[outage ?? (knows ? "follow" : isLeader ? "leader" : "surface")];
-    const isRunning = isLeader || role === "candidate";
-    this.circle({ x, y }, radius, { fill, stroke: isRunning ? palette.leader : palette.fg, width: isRunning ? 3.5 : 1.5 });
+    const isDown = outage === "killed";
+    const [fill, ink] = isDown ? ["line", "fg"] : outage ? ["paused", "on-outage"]
+      : knows ? ["follow", "on-follow"] : isLeader ? ["fg", "surface"] : ["surface", "fg"];
+    this.circle({ x, y }, radius, { fill: palette.surface });
+    this.circle({ x, y }, radius, { fill: palette[fill], stroke: !isDown && palette.fg, width: role === "candidate" ? 4 : 1.5 });
     if (isCutOff) {
       pen.setLineDash([3, 4]);
       this.circle({ x, y }, radius + (this.isSmall ? 2.5 : 5), { stroke: palette.fg, width: 1.5 });
       pen.setLineDash([]);
     }
-    const colourOfName = outage ? palette["on-outage"] : knows || isLeader ? palette["on-follow"] : palette.fg;
+    const colourOfName = palette[ink];
     const hasWord = outage && radius >= FOR_WORD;
     const hasCrown = isLeader && !outage && radius >= FOR_WORD;
-    if (hasWord) this.write(outage === "killed" ? "down" : "paused", { x, y: y + 8 }, 9, colourOfName, "600", 32);
+    if (hasWord) this.write(isDown ? "down" : "paused", { x, y: y + 8 }, 9, colourOfName, "600", 32);
     if (hasCrown) this.polygon(CROWN.map(([dx, dy]) => ({ x: x + dx, y: y + dy - 9 })), colourOfName);
     if (radius >= FOR_NAME) {
       const at = { x, y: hasWord ? y - 5 : hasCrown ? y + 6 : y };
@@ -356,6 +362,11 @@ class Ring {
     return found;
   }
 }
+
+const nearestPoint = (box, { x, y }) => ({
+  x: clamp(x, box.x, box.x + box.width),
+  y: clamp(y, box.y, box.y + box.height),
+});
 
 const between = (from, to, share) => ({
   x: from.x + (to.x - from.x) * share,

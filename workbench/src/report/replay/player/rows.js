@@ -153,6 +153,8 @@ const clientRow = (trace, message) => {
     spoken("client:"),
     rowPart("type", trace.type(request)),
     rowPart("text", payloadText(trace.payload(request))),
-    isReply ? rowPart("outcome", `→ ${summariseOutcome(trace, message)}`) : rowPart("name", "waits"),
+    isReply
+      ? rowPart("outcome", `→ ${summariseOutcome(trace, message)}`)
+      : make("span", { class: "replay-outcome", role: "img", "aria-label": "waiting" }, "→ ?"),
   );
 };

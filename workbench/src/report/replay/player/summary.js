@@ -70,7 +70,7 @@ const operationText = (operation) => {
 const payloadText = (payload) => {
   const { term, txn, code, entries, from, to } = payload;
   const fields = Object.entries(payload);
-  if (code !== undefined) return valueText(payload.text ?? code);
+  if (typeof code === "number") return `(${valueText(payload.text ?? code)})`;
   if (term !== undefined) {
     const answer = Object.values(payload).find((field) => typeof field === "boolean");
     const sign = answer === undefined ? "" : answer ? " ✓" : " ✗";

@@ -1,4 +1,4 @@
-// The trace, unpacked: who sent what to whom, when, and what became of it. See trace.rs.
+// The trace, unpacked: who sent what to whom, when, and what became of it. See trace/mod.rs.
 
 /** Units of the trace's times in a second. */
 const UNITS = 10_000;

@@ -1,5 +1,5 @@
 // @ts-check
-// The state of nodes and services over time. A track is one kind of state of one endpoint; see `states` in trace.rs.
+// The state of nodes and services over time. A track is one kind of state of one endpoint; see trace/states.rs.
 
 // biome-ignore-all lint/correctness/noUnusedVariables: the scripts share one scope
 
@@ -85,6 +85,15 @@ class Tracks {
   values(end, kind) {
     const changes = this.byName.get(`${end} ${kind}`)?.changes ?? [];
     return changes.map(([, value]) => value).filter((value) => value !== null);
+  }
+
+  /**
+   * Whether what clients have seen of a node is ever all that is known of it.
+   * @type {(node: number) => boolean}
+   */
+  dependsOnSeen(node) {
+    const times = ["held", "seen"].flatMap((kind) => this.byName.get(`${node} ${kind}`)?.times ?? []);
+    return times.some((time) => this.read(node, "seen", time) && !this.read(node, "held", time));
   }
 
   /**
