@@ -3,7 +3,7 @@
 use browser_tests::{Browser, Page, Result, View};
 use serde_json::{Value as Json, json};
 
-use crate::runs::{INVALID, KILLED, Run, VALID};
+use crate::runs::{INVALID, KILLED, Run, SMALL, VALID};
 
 crate::tests![
     the_player_plays_steps_and_scrubs,
@@ -43,7 +43,7 @@ pub fn empty_trace(nodes: usize) -> Json {
 
 /// Opens a page with nothing but a player of this trace.
 pub async fn open_trace(browser: &Browser, view: View, trace: &Json) -> Result<Page> {
-    let page = open(browser, VALID, view, "").await?;
+    let page = open(browser, SMALL, view, "").await?;
     show_trace(&page, trace).await?;
     Ok(page)
 }
@@ -142,28 +142,23 @@ async fn keys_do_what_buttons_do_and_do_not_reach_the_page(browser: &Browser) ->
     page.close().await
 }
 
-/// How many different moments a player shows in a second and a half.
+/// How many different moments a player shows in 16 frames, a tenth of a second apart.
 async fn moments_shown(browser: &Browser, view: View) -> Result<usize> {
-    let page = open(browser, VALID, view, "").await?;
-    let script = format!(
-        "new Promise((resolve) => {{
-            const times = new Set();
-            document.querySelector('.replay-play').click();
-            const look = () => {{ times.add({TIME}); setTimeout(look, 10); }};
-            look();
-            setTimeout(() => resolve(times.size), 1500);
-        }})"
-    );
-    let moments = page.evaluate(&script).await?;
+    let page = open_trace(browser, view, &empty_trace(1)).await?;
+    let script = "{
+        const { clock } = document.querySelector('run-replay');
+        clock.play();
+        const times = Array.from({ length: 16 }, (_, frame) => (clock.tick(100 * frame), clock.time));
+        new Set(times).size
+    }";
+    let moments = page.evaluate(script).await?;
     page.close().await?;
     Ok(moments)
 }
 
 async fn reduced_motion_is_respected(browser: &Browser) -> Result<()> {
-    let smooth = moments_shown(browser, View::DESK).await?;
-    let still = moments_shown(browser, View::DESK.reduced_motion()).await?;
-    assert!(smooth > 8, "{smooth}: it should slide");
-    assert!((2..=4).contains(&still), "{still}: it should step");
+    assert_eq!(moments_shown(browser, View::DESK).await?, 16, "it should slide");
+    assert_eq!(moments_shown(browser, View::DESK.reduced_motion()).await?, 3, "it should step");
     Ok(())
 }
 

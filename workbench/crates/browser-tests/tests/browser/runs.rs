@@ -51,6 +51,10 @@ pub const KILLED: Run = Run {
     ..VALID
 };
 
+/// A run whose report is quick to make and to open.
+pub const SMALL: Run =
+    Run { name: "small", flags: "-w broadcast --node-count 2 --time-limit 1 --rate 10", ..VALID };
+
 /// Many seeds of 3b in them, of which some fail.
 pub const SWEEP: Run = Run { name: "sweep", seeds: Some(40), seed: 1, ..INVALID };
 

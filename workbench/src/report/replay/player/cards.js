@@ -22,10 +22,9 @@ class Cards {
       return make("div", { class: "replay-card", role: "group", "aria-label": `State of ${name}`, "data-of": name });
     });
     this.slots = this.cards.map((card) => make("div", { class: "replay-slot" }, card));
-    const heights = this.cards.map((_, end) => this.mostRows(end) * CARD_ROW + CARD_PADDING);
     const isListed = this.cards.length > MOST_CARDS;
     /** The heights of the slots in the picture. */
-    this.heights = isListed ? [] : heights;
+    this.heights = isListed ? [] : this.cards.map((_, end) => this.mostRows(end) * CARD_ROW + CARD_PADDING);
     /** What goes on top of the canvas. */
     this.overlay = make("div", { class: "replay-cards" }, ...(isListed ? [] : this.slots));
     /** What goes next to the picture instead, for a large cluster. */
@@ -50,16 +49,10 @@ class Cards {
     /** @type {(kind: string, rows: (value: Json) => number) => number} */
     const most = (kind, rows) =>
       tracks.values(end, kind).reduce((/** @type {number} */ max, value) => Math.max(max, rows(value)), 0);
-    const dataRows = (/** @type {Json} */ value) => {
-      const { entries, omitted } = entriesOf(value, "");
-      return Array.isArray(value) ? 1 : clamp(entries.size + omitted, 1, MOST_KEYS);
-    };
+    const dataRows = (/** @type {Json} */ value) => (Array.isArray(value) ? 1 : Math.max(keyRowCount(value), 1));
     const seen = tracks.dependsOnSeen(end) ? most("seen", dataRows) + 1 : 0;
     const data = Math.max(most("held", dataRows), most("service", dataRows), seen);
-    const shown = most(
-      "shown",
-      (value) => shownRows({ value, previous: null, since: 0, isRecent: false }, 0, 0).length,
-    );
+    const shown = most("shown", shownRowCount);
     return Math.max(shown + data + most("disk", () => 1) + (tracks.exchanges[end]?.length ? 1 : 0), 1);
   }
 

@@ -109,6 +109,14 @@ class Controls {
     this.beside.prepend(list);
   }
 
+  /** Marks the current caption, and scrolls the list, but not the page, until it is visible. */
+  showCaption(link) {
+    link.setAttribute("aria-current", "true");
+    const list = link.closest("ol");
+    const [inner, outer] = [link, list].map((element) => element.getBoundingClientRect());
+    list.scrollTop += clamp(0, inner.bottom - outer.bottom, inner.top - outer.top);
+  }
+
   /** Shows what the clock says. */
   showClock(clock) {
     const [name, label] = clock.isPlaying ? ["pause", "Pause"] : ["play", "Play"];

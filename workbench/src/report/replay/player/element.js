@@ -213,8 +213,8 @@ class RunReplay extends HTMLElement {
     controls.showBody(marked);
     const current = this.captions.findLast(({ at }) => at <= clock.time + MOMENT);
     for (const caption of this.captions) {
-      if (caption === current) caption.link.setAttribute("aria-current", "true");
-      else caption.link.removeAttribute("aria-current");
+      if (caption !== current) caption.link.removeAttribute("aria-current");
+      else if (!caption.link.ariaCurrent) controls.showCaption(caption.link);
     }
     controls.ring.setAttribute("aria-label", `${counted(trace.nodes, "node")}. ${describeFaults(trace, state)}`);
   }

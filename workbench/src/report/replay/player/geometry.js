@@ -26,10 +26,10 @@ const CARD_GAP = 6;
 
 /** The polygon is never lower than this, and never much wider than it is high. */
 const LOWEST_RING = 110;
-const FLATTEST_RING = 1.7;
+const FLATTEST_RING = { rows: 1.7, columns: 1.4 };
 
 /** How far the card of the top or bottom corner extends past the corner's centre, towards the polygon. */
-const CARD_OVERHANG = 10;
+const CARD_OVERHANG = 4;
 
 /** @type {(value: number, least: number, most: number) => number} */
 const clamp = (value, least, most) => Math.max(Math.min(value, most), least);
@@ -72,7 +72,7 @@ const withoutCards = (polygon, space, height) => {
 /** @type {(polygon: Point[], space: Space, height: number) => Corner[]} */
 const cardsInColumns = (polygon, { width: all, reach, cards }, height) => {
   const cardWidth = clamp(all / 4.4, CARD_WIDTH.least, CARD_WIDTH.most);
-  const width = Math.min(all - 2 * (cardWidth + reach + 1), height * FLATTEST_RING);
+  const width = Math.min(all - 2 * (cardWidth + reach + 1), height * FLATTEST_RING.columns);
   return polygon.map((unit, corner) => {
     const [x, y] = [unit.x * width, unit.y * height];
     const card = boxAround({ x, y }, cardWidth, cards[corner]);
@@ -85,7 +85,7 @@ const cardsInColumns = (polygon, { width: all, reach, cards }, height) => {
 
 /** @type {(polygon: Point[], space: Space, height: number) => Corner[]} */
 const cardsInRows = (polygon, { width: all, radius, reach, cards }, height) => {
-  const width = Math.min(all - 4 * radius - 8, height ? Math.max(height * FLATTEST_RING, 280) : 400);
+  const width = Math.min(all - 4 * radius - 8, height ? Math.max(height * FLATTEST_RING.rows, 280) : 400);
   const rowOf = (/** @type {Point} */ { y }) => (y < 0.01 ? -1 : 1);
   return polygon.map((unit, corner) => {
     const [x, y, dy] = [unit.x * width, unit.y * height, rowOf(unit)];

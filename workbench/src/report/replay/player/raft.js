@@ -22,18 +22,21 @@ class RaftPanel {
   }
 
   /** @type {(state: PlayerState) => void} */
-  draw({ time }) {
+  draw({ time, outages }) {
     const { trace, tracks } = this;
     const cells = clamp(Math.floor((this.element.clientWidth - RAFT_NAME) / CELL), 1, MOST_ENTRIES);
     const readings = Array.from({ length: trace.nodes }, (_, node) => tracks.read(node, "shown", time));
-    const source = String([cells, readings.map((reading) => reading?.since)]);
+    const source = String([cells, readings.map((reading) => reading?.since), outages.map(Boolean)]);
     if (source === this.source) return;
     this.source = source;
     const last = Math.max(...readings.map((reading) => logOf(reading?.value)?.end ?? 0));
     const indexes = Array.from({ length: cells }, (_, offset) => Math.max(last - cells, 0) + offset + 1);
     const heads = indexes.map((index) => make("span", { class: "replay-cell" }, String(index)));
     const rows = readings.map((reading, node) => {
-      const row = cardRow("cells", rowPart("role", trace.nameOf(node)), ...logCells(reading?.value, last, cells));
+      const log = reading
+        ? logCells(reading.value, last, cells)
+        : [rowPart("name", outages[node] ? "down" : "unknown")];
+      const row = cardRow("cells", rowPart("role", trace.nameOf(node)), ...log);
       row.dataset.role = String(tracks.role(node, time) ?? "");
       return row;
     });

@@ -6,9 +6,6 @@
 /** How many keys a card shows. */
 const MOST_KEYS = 4;
 
-/** The fields of a server's own state that aren't plain rows. */
-const RAFT_FIELDS = ["role", "term", "log", "committed", "log_start"];
-
 /** How many colours terms cycle through. See replay.css. */
 const TERM_COLOURS = 4;
 
@@ -126,10 +123,31 @@ const shownRows = (reading, last, cells) => {
     rows.push(row);
   }
   if (logOf(value)) rows.push(cardRow("cells", spoken("log"), ...logCells(value, last, cells)));
-  const special = logOf(value) ? RAFT_FIELDS : RAFT_FIELDS.slice(0, 2);
-  const plain = (/** @type {Json | undefined} */ shown) =>
-    Object.fromEntries(Object.entries(isObject(shown) ? shown : {}).filter(([name]) => !special.includes(name)));
-  return [...rows, ...keyRows({ ...reading, value: plain(value), previous: plain(previous) }, "")];
+  return [...rows, ...keyRows({ ...reading, value: plainFields(value), previous: plainFields(previous) }, "")];
+};
+
+/**
+ * The fields of a server's own state that are rows of a name and a value.
+ * @type {(shown: Json | undefined) => Json}
+ */
+const plainFields = (shown) => {
+  if (!isObject(shown)) return null;
+  const special = ["role", "term", ...(Array.isArray(shown.log) ? ["log", "committed", "log_start"] : [])];
+  return Object.fromEntries(Object.entries(shown).filter(([name]) => !special.includes(name)));
+};
+
+/** @type {(value: Json) => number} */
+const keyRowCount = (value) => {
+  const { entries, omitted } = entriesOf(value, "");
+  return Math.min(entries.size + omitted, MOST_KEYS);
+};
+
+/** @type {(shown: Json) => number} */
+const shownRowCount = (shown) => {
+  if (!isObject(shown)) return keyRowCount(shown);
+  return (
+    Number("role" in shown || "term" in shown) + Number(Array.isArray(shown.log)) + keyRowCount(plainFields(shown))
+  );
 };
 
 /** @type {(reading: Reading) => HTMLElement} */
