@@ -8,6 +8,7 @@ use crate::replay::{LAPTOP, PHONE, empty_trace, open_trace, seek, show_trace};
 crate::tests![
     an_overwrite_shows_its_messages_and_the_value_that_it_replaced,
     cards_mark_where_nodes_disagree,
+    without_recorded_state_a_broadcast_node_has_what_it_received,
     raft_cards_show_role_term_and_committed_entries,
     cards_show_disks_and_what_a_client_last_saw,
     state_is_never_read_as_html,
@@ -76,6 +77,24 @@ async fn cards_mark_where_nodes_disagree(browser: &Browser) -> Result<()> {
     seek(&page, 0.5).await?;
     assert_eq!(card(&page, "n0").await?, ["0 1"]);
     assert_eq!(card(&page, "n1").await?, ["no 0 1"]);
+    page.close().await
+}
+
+async fn without_recorded_state_a_broadcast_node_has_what_it_received(
+    browser: &Browser,
+) -> Result<()> {
+    let mut trace = empty_trace(2);
+    trace["shapes"] = json!([[["type", "broadcast"], ["message"]]]);
+    (trace["routes"], trace["route"]) = (json!([[0, 1, 0]]), json!([0]));
+    (trace["ended"], trace["flight"], trace["fate"]) = (json!([1000]), json!([1000]), json!("d"));
+    (trace["fields"], trace["values"]) = (json!([7]), json!([7]));
+    (trace["told"], trace["copies"]) = (json!([[7], []]), json!([[0]]));
+    trace["outages"] = json!([{"node": 1, "kind": "killed", "from": 2000, "until": 3000}]);
+    let page = open_trace(browser, LAPTOP, &trace).await?;
+    for (time, rows) in [(0.05, &["no 7"][..]), (0.1, &["7"]), (0.4, &[])] {
+        seek(&page, time).await?;
+        assert_eq!(card(&page, "n1").await?, rows, "at {time} s");
+    }
     page.close().await
 }
 

@@ -13,6 +13,13 @@ interface Box extends Point {
   height: number;
 }
 
+/** One kind of state of one node or service. Each change is a time in seconds and the value from then on. */
+interface Track {
+  of: number;
+  kind: string;
+  changes: [number, Json][];
+}
+
 /** See trace.js. */
 interface PlayerTrace {
   nodes: number;
@@ -24,7 +31,12 @@ interface PlayerTrace {
   dest: Int32Array;
   /** By message: the request that it replies to, or -1. */
   request: Int32Array;
-  states: { of: number; kind: string; changes: [number, Json][] }[];
+  states: Track[];
+  kills: { node: number; from: number }[];
+  values: number[];
+  told: Set<number>[];
+  learned: { message: number; node: number; place: number }[];
+  handledAt(message: number): number;
   nameOf(end: number): string;
   type(message: number): string;
   payload(message: number): { [name: string]: Json };

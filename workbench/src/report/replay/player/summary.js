@@ -74,7 +74,8 @@ const payloadText = (payload) => {
   if (term !== undefined) {
     const answer = Object.values(payload).find((field) => typeof field === "boolean");
     const sign = answer === undefined ? "" : answer ? " ✓" : " ✗";
-    const added = Array.isArray(entries) && entries.length ? ` +${entries.length}` : "";
+    const count = Array.isArray(entries) ? entries.length : 0;
+    const added = count ? `, ${count} ${count === 1 ? "entry" : "entries"}` : "";
     return `term ${valueText(term)}${added}${sign}`;
   }
   if (Array.isArray(txn)) return txn.map(operationText).join(", ");

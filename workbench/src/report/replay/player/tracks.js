@@ -11,6 +11,9 @@
 /** For how many seconds of the run a change is highlighted, at most. */
 const RECENT = 0.3;
 
+/** How many received values are listed; a card has no room for more. */
+const MOST_RECEIVED = 8;
+
 /** The element that ends an abridged list or object. */
 const ABRIDGED = /^… (\d+) more$/;
 
@@ -46,12 +49,39 @@ const logOf = (shown) => {
   return { start, end: start + entries.length, entries };
 };
 
+/**
+ * The set of a broadcast node, for a trace that doesn't record it: the values that the node has received. After a kill,
+ * the set depends on the node's disk, and is unknown.
+ * @type {(trace: PlayerTrace, node: number) => Track}
+ */
+const receivedTrack = (trace, node) => {
+  const killed = trace.kills.find((kill) => kill.node === node)?.from ?? Infinity;
+  const values = [...trace.told[node]];
+  const abridged = () => {
+    const omitted = values.length - MOST_RECEIVED;
+    return [...values.slice(0, MOST_RECEIVED), ...(omitted > 0 ? [`… ${omitted} more`] : [])];
+  };
+  /** @type {Track["changes"]} */
+  const changes = [[-Infinity, abridged()]];
+  for (const { message, place } of trace.learned.filter((lesson) => lesson.node === node)) {
+    const time = trace.handledAt(message);
+    if (time >= killed) break;
+    values.push(trace.values[place]);
+    if (changes.at(-1)?.[0] === time) changes.pop();
+    changes.push([time, abridged()]);
+  }
+  return { of: node, kind: "held", changes: [...changes, [killed, null]] };
+};
+
 class Tracks {
   /** @param {PlayerTrace} trace */
   constructor(trace) {
     this.trace = trace;
     this.recent = Math.min(RECENT, (trace.to - trace.from) / 4);
-    const timed = trace.states.map((track) => ({ ...track, times: track.changes.map(([time]) => time) }));
+    const needsSets = trace.values.length > 0 && !trace.states.some(({ kind }) => kind === "held");
+    const sets = Array.from({ length: needsSets ? trace.nodes : 0 }, (_, node) => receivedTrack(trace, node));
+    this.all = [...trace.states, ...sets];
+    const timed = this.all.map((track) => ({ ...track, times: track.changes.map(([time]) => time) }));
     this.byName = new Map(timed.map((track) => [`${track.of} ${track.kind}`, track]));
     /** By node: the requests of its clients and its replies to them. */
     this.exchanges = Array.from({ length: trace.nodes }, () => /** @type {number[]} */ ([]));
@@ -101,7 +131,7 @@ class Tracks {
    * @type {(kind: string, test?: (value: Json) => unknown) => boolean}
    */
   has(kind, test = () => true) {
-    return this.trace.states.some((track) => track.kind === kind && this.values(track.of, kind).some(test));
+    return this.all.some((track) => track.kind === kind && this.values(track.of, kind).some(test));
   }
 
   /** @type {(node: number, time: number) => Json | undefined} */
