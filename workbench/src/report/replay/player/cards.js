@@ -120,7 +120,11 @@ class Cards {
       [tracks.has("held", Array.isArray), "known", "has value"],
       [tracks.has("held", Array.isArray), "sign-absent", "missing value"],
       [tracks.has("service") || tracks.has("held", isScalar), "sign-replaced", "last change"],
-      [tracks.has("held", isScalar) && this.trace.nodes > 1, "sign-differs", "nodes disagree"],
+      [
+        tracks.has("held", (value) => isScalar(value) || entriesOf(value, "").omitted) && this.trace.nodes > 1,
+        "sign-differs",
+        "nodes disagree",
+      ],
       [this.cards.some((_, end) => tracks.dependsOnSeen(end)), "sign-seen", "as a client last saw it"],
     ];
     return this.heights.length ? signs.filter(([isUsed]) => isUsed).map((sign) => sign.slice(1)) : [];

@@ -72,9 +72,14 @@ const setRow = ({ value, previous, isRecent }, peers, cells) => {
   const isAbridged = [own, ...others].some(({ omitted }) => omitted);
   if (!all.length) return cardRow("note", "empty set");
   if (isAbridged || all.length > cells || all.some((element) => element.length > 2)) {
-    const largest = Math.max(all.length, ...others.map(({ entries, omitted }) => entries.size + omitted));
-    const missing = largest > size ? [rowPart("differs", `−${largest - size}`), spoken("missing")] : [];
-    const row = cardRow("key", rowPart("value", counted(size, "value")), ...missing);
+    // Of abridged sets, only the sizes can be compared.
+    const differs = isAbridged && others.some(({ entries, omitted }) => entries.size + omitted !== size);
+    const missing = !isAbridged && all.length > size ? [rowPart("differs", `−${all.length - size}`)] : [];
+    const row = cardRow(
+      "key",
+      rowPart("value", counted(size, "value")),
+      ...(differs ? [rowPart("differs", "≠")] : missing),
+    );
     row.classList.toggle("replay-changed", isRecent);
     return row;
   }
