@@ -26,10 +26,10 @@ const CARD_GAP = 6;
 
 /** The polygon is never lower than this, and never much wider than it is high. */
 const LOWEST_RING = 110;
-const FLATTEST_RING = 1.7;
+const FLATTEST_RING = { rows: 1.7, columns: 1.4 };
 
 /** How far the card of the top or bottom corner extends past the corner's centre, towards the polygon. */
-const CARD_OVERHANG = 10;
+const CARD_OVERHANG = 4;
 
 /** @type {(value: number, least: number, most: number) => number} */
 const clamp = (value, least, most) => Math.max(Math.min(value, most), least);
@@ -72,7 +72,7 @@ const withoutCards = (polygon, space, height) => {
 /** @type {(polygon: Point[], space: Space, height: number) => Corner[]} */
 const cardsInColumns = (polygon, { width: all, reach, cards }, height) => {
   const cardWidth = clamp(all / 4.4, CARD_WIDTH.least, CARD_WIDTH.most);
-  const width = Math.min(all - 2 * (cardWidth + reach + 1), height * FLATTEST_RING);
+  const width = Math.min(all - 2 * (cardWidth + reach + 1), height * FLATTEST_RING.columns);
   return polygon.map((unit, corner) => {
     const [x, y] = [unit.x * width, unit.y * height];
     const card = boxAround({ x, y }, cardWidth, cards[corner]);
@@ -85,16 +85,23 @@ const cardsInColumns = (polygon, { width: all, reach, cards }, height) => {
 
 /** @type {(polygon: Point[], space: Space, height: number) => Corner[]} */
 const cardsInRows = (polygon, { width: all, radius, reach, cards }, height) => {
-  const width = Math.min(all - 4 * radius - 8, height ? Math.max(height * FLATTEST_RING, 280) : 400);
+  const width = Math.min(all - 4 * radius - 8, height ? Math.max(height * FLATTEST_RING.rows, 280) : 400);
   const rowOf = (/** @type {Point} */ { y }) => (y < 0.01 ? -1 : 1);
   return polygon.map((unit, corner) => {
     const [x, y, dy] = [unit.x * width, unit.y * height, rowOf(unit)];
     const row = polygon.filter((other) => rowOf(other) === dy);
-    const share = (all + CARD_GAP) / row.length;
-    const left = -all / 2 + share * row.filter((other) => other.x < unit.x).length;
+    const share = (all - CARD_GAP) / row.length;
+    const left = CARD_GAP - all / 2 + share * row.filter((other) => other.x < unit.x).length;
     const cardWidth = Math.min(share - CARD_GAP, CARD_WIDTH.most);
-    const card = boxAround({ x, y: dy * (height / 2 + reach + cards[corner] / 2) }, cardWidth, cards[corner]);
+    // A corner that is further in than the rest of its row gets its card as close as the edge to its neighbour allows.
+    const inset = height / 2 - dy * y;
+    const outwards = inset > 1 ? Math.sign(x) : 0;
+    const card = boxAround({ x: x + outwards * (cardWidth / 2 - radius), y }, cardWidth, cards[corner]);
     card.x = clamp(card.x, left, left + share - CARD_GAP - cardWidth);
+    const neighbour = polygon.at((corner + outwards * dy) % polygon.length) ?? unit;
+    const slope = outwards && Math.abs((neighbour.y * height - y) / (neighbour.x * width - x));
+    const overhang = outwards < 0 ? card.x + cardWidth - x : x - card.x;
+    card.y += dy * (clamp(slope * overhang + radius + 4, reach, reach + inset) + card.height / 2);
     return { x, y, dx: 0, dy, card };
   });
 };
@@ -105,7 +112,7 @@ const cardsInRows = (polygon, { width: all, radius, reach, cards }, height) => {
  */
 const framed = (corners, { width, radius, reach, cards }) => {
   // The margin around a node has room for a message's label, or for its clients if they aren't next to a card.
-  const margin = cards.length ? radius + 14 : reach + 10;
+  const margin = cards.length ? radius + (corners.length === 2 ? 36 : 14) : reach + 10;
   const boxes = corners.flatMap((corner) => [boxAround(corner, 2 * margin), corner.card ?? []].flat());
   const top = Math.min(...boxes.map(({ y }) => y)) - 1;
   const bottom = Math.max(...boxes.map(({ y, height }) => y + height)) + 1;

@@ -6,9 +6,6 @@
 /** How many keys a card shows. */
 const MOST_KEYS = 4;
 
-/** The fields of a server's own state that aren't plain rows. */
-const RAFT_FIELDS = ["role", "term", "log", "committed", "log_start"];
-
 /** How many colours terms cycle through. See replay.css. */
 const TERM_COLOURS = 4;
 
@@ -75,9 +72,14 @@ const setRow = ({ value, previous, isRecent }, peers, cells) => {
   const isAbridged = [own, ...others].some(({ omitted }) => omitted);
   if (!all.length) return cardRow("note", "empty set");
   if (isAbridged || all.length > cells || all.some((element) => element.length > 2)) {
-    const largest = Math.max(all.length, ...others.map(({ entries, omitted }) => entries.size + omitted));
-    const missing = largest > size ? [rowPart("differs", `−${largest - size}`), spoken("missing")] : [];
-    const row = cardRow("key", rowPart("value", counted(size, "value")), ...missing);
+    // Of abridged sets, only the sizes can be compared.
+    const differs = isAbridged && others.some(({ entries, omitted }) => entries.size + omitted !== size);
+    const missing = !isAbridged && all.length > size ? [rowPart("differs", `−${all.length - size}`)] : [];
+    const row = cardRow(
+      "key",
+      rowPart("value", counted(size, "value")),
+      ...(differs ? [rowPart("differs", "≠")] : missing),
+    );
     row.classList.toggle("replay-changed", isRecent);
     return row;
   }
@@ -126,10 +128,31 @@ const shownRows = (reading, last, cells) => {
     rows.push(row);
   }
   if (logOf(value)) rows.push(cardRow("cells", spoken("log"), ...logCells(value, last, cells)));
-  const special = logOf(value) ? RAFT_FIELDS : RAFT_FIELDS.slice(0, 2);
-  const plain = (/** @type {Json | undefined} */ shown) =>
-    Object.fromEntries(Object.entries(isObject(shown) ? shown : {}).filter(([name]) => !special.includes(name)));
-  return [...rows, ...keyRows({ ...reading, value: plain(value), previous: plain(previous) }, "")];
+  return [...rows, ...keyRows({ ...reading, value: plainFields(value), previous: plainFields(previous) }, "")];
+};
+
+/**
+ * The fields of a server's own state that are rows of a name and a value.
+ * @type {(shown: Json | undefined) => Json}
+ */
+const plainFields = (shown) => {
+  if (!isObject(shown)) return null;
+  const special = ["role", "term", ...(Array.isArray(shown.log) ? ["log", "committed", "log_start"] : [])];
+  return Object.fromEntries(Object.entries(shown).filter(([name]) => !special.includes(name)));
+};
+
+/** @type {(value: Json) => number} */
+const keyRowCount = (value) => {
+  const { entries, omitted } = entriesOf(value, "");
+  return Math.min(entries.size + omitted, MOST_KEYS);
+};
+
+/** @type {(shown: Json) => number} */
+const shownRowCount = (shown) => {
+  if (!isObject(shown)) return keyRowCount(shown);
+  return (
+    Number("role" in shown || "term" in shown) + Number(Array.isArray(shown.log)) + keyRowCount(plainFields(shown))
+  );
 };
 
 /** @type {(reading: Reading) => HTMLElement} */
@@ -153,6 +176,8 @@ const clientRow = (trace, message) => {
     spoken("client:"),
     rowPart("type", trace.type(request)),
     rowPart("text", payloadText(trace.payload(request))),
-    isReply ? rowPart("outcome", `→ ${summariseOutcome(trace, message)}`) : rowPart("name", "waits"),
+    isReply
+      ? rowPart("outcome", `→ ${summariseOutcome(trace, message)}`)
+      : make("span", { class: "replay-outcome", role: "img", "aria-label": "waiting" }, "→ ?"),
   );
 };

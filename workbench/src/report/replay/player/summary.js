@@ -70,11 +70,12 @@ const operationText = (operation) => {
 const payloadText = (payload) => {
   const { term, txn, code, entries, from, to } = payload;
   const fields = Object.entries(payload);
-  if (code !== undefined) return valueText(payload.text ?? code);
+  if (typeof code === "number") return `(${valueText(payload.text ?? code)})`;
   if (term !== undefined) {
     const answer = Object.values(payload).find((field) => typeof field === "boolean");
     const sign = answer === undefined ? "" : answer ? " ✓" : " ✗";
-    const added = Array.isArray(entries) && entries.length ? ` +${entries.length}` : "";
+    const count = Array.isArray(entries) ? entries.length : 0;
+    const added = count ? `, ${count} ${count === 1 ? "entry" : "entries"}` : "";
     return `term ${valueText(term)}${added}${sign}`;
   }
   if (Array.isArray(txn)) return txn.map(operationText).join(", ");
