@@ -19,7 +19,7 @@ use super::subject::Subject;
 use crate::command::child::{self, Finished};
 use crate::command::stage_program::{StageProgram, read_outcomes};
 use crate::output::run_info::RunInfo;
-use crate::output::seed_outcome::SeedOutcome;
+use crate::output::seed_outcome::{OVERLOAD, SeedOutcome};
 use crate::output::tally::Tally;
 use crate::report::REPORT;
 use crate::store::Store;
@@ -176,7 +176,15 @@ impl Round<'_> {
             return Ok(RoundOutcome::broken("The program does not run.", why));
         }
         let Some(failing) = &swept.first_failing else {
-            return self.show_valid_run(&swept, observer).await;
+            return match swept.tally.counts() {
+                (_, 0) => self.show_valid_run(&swept, observer).await,
+                (_, spoiled) => Ok(RoundOutcome::broken(
+                    &format!(
+                        "No run failed, but the machine was too busy to judge {spoiled} of {seeds}."
+                    ),
+                    "Close other programs, then save or rebuild the node to sweep again.\n".into(),
+                )),
+            };
         };
         let headline = judged(failing.seed, Some(failing));
         if let Some(error) = &failing.error {
@@ -238,7 +246,8 @@ impl Round<'_> {
         let flags = [&self.lesson.flags[..], &next].concat();
         let command = |flags: &[String]| self.subject.command("outcomes", flags);
         let ended = read_outcomes(command, &flags, seeds - done, |outcome| {
-            if !outcome.is_valid() && swept.first_failing.is_none() {
+            let is_spoiled = outcome.failure.as_deref() == Some(OVERLOAD);
+            if !outcome.is_valid() && !is_spoiled && swept.first_failing.is_none() {
                 swept.first_failing = Some(outcome.clone());
             }
             swept.tally.add(outcome);
