@@ -327,46 +327,6 @@ impl Case {
         (steps.remove(place).action == Action::Heal).then(|| self.with_steps(steps))
     }
 
-    /// The same with the ends of the main phase and of the recovery as a scenario has them that names none.
-    pub fn with_default_ends(&self) -> Case {
-        let scenario = Scenario { time_limit: None, final_time: None, ..self.scenario.clone() };
-        Case { scenario, ..self.clone() }
-    }
-
-    /// The same with so many milliseconds between each two steps, but none between those at one time.
-    pub fn with_spacing(&self, millis: i64) -> Case {
-        let clock_steps = self.scenario.clock_steps().iter().map(|step| step.at);
-        let mut moments: Vec<Time> =
-            self.scenario.steps.iter().map(|step| step.at).chain(clock_steps).collect();
-        moments.sort_compact();
-        moments.dedup();
-        self.retimed(|at| {
-            Time::from_millis(moments.partition_point(|moment| *moment < at) as i64 * millis)
-        })
-    }
-
-    /// The same with each step at the millisecond at which its timer fires.
-    pub fn in_whole_millis(&self) -> Case {
-        self.retimed(|at| Time::from_millis((at.nanos() + 999_999) / 1_000_000))
-    }
-
-    /// The same with all steps earlier by as many whole `unit`s of nanoseconds as come before the first.
-    pub fn with_earlier_start(&self, unit: i64) -> Case {
-        let idle = self.scenario.steps.first().map_or(0, |first| first.at.nanos() / unit * unit);
-        self.retimed(|at| Time::from_nanos((at.nanos() - idle).max(0)))
-    }
-
-    /// The same with a step at an earlier time that is a whole number of `unit` nanoseconds, but not before
-    /// the step before it.
-    pub fn with_earlier_step(&self, place: usize, unit: i64) -> Case {
-        let mut case = self.clone();
-        let steps = &mut case.scenario.steps;
-        let earliest = place.checked_sub(1).map_or(Time::ZERO, |before| steps[before].at);
-        let rounded = Time::from_nanos(steps[place].at.nanos() / unit * unit);
-        steps[place].at = rounded.max(earliest);
-        case
-    }
-
     /// How large it is, in words: `1 operation, 2 nodes and 1 partition`.
     pub fn size(&self) -> String {
         let partitions =

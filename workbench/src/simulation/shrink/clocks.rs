@@ -4,6 +4,7 @@ use world::clock::{ClockError, ClockStep};
 use world::time::Time;
 
 use super::case::Case;
+use super::judge::Judge;
 use super::minimize::minimize;
 use super::search::{Over, Search};
 
@@ -56,7 +57,7 @@ fn rounded(offset: f64, unit: f64) -> ClockError {
     ClockError::in_seconds((offset / unit + 1e-6).floor() * unit, 0.0)
 }
 
-impl<G: FnMut(&Case, usize) -> bool> Search<'_, G> {
+impl<J: Judge> Search<J> {
     /// Removes and simplifies clock steps.
     pub fn simplify_clocks(&mut self) -> Result<(), Over> {
         let case = self.best.clone();

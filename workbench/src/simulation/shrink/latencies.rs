@@ -8,6 +8,7 @@ use world::network::faults::{MessageFault, MessagePlace};
 
 use super::case::Case;
 use super::failure::FailureKind;
+use super::judge::Judge;
 use super::minimize::minimize;
 use super::search::{Over, Search};
 
@@ -39,7 +40,7 @@ impl Case {
     }
 }
 
-impl<G: FnMut(&Case, usize) -> bool> Search<'_, G> {
+impl<J: Judge> Search<J> {
     /// Replaces drawn latencies by named ones: by none, by a few, or else by all that were drawn. With all of them,
     /// every operation has a part in when the others happen, and little can be left out.
     pub(super) fn name_latencies(&mut self) -> Result<(), Over> {

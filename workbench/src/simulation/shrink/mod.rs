@@ -16,7 +16,7 @@
 //!   2   4           both are needed: done
 //! ```
 //!
-//! Other passes remove nodes, and simplify arguments, partitions, latencies and times; `search` has
+//! Other passes remove nodes, and simplify arguments, partitions, latencies and times; `passes` has
 //! their order. Random losses, duplicates and latencies are first replaced by explicit faults of
 //! single messages where possible, so that these can be removed one by one too.
 //!
@@ -35,12 +35,19 @@ mod clocks;
 mod exchanges;
 mod failing_operations;
 mod failure;
+mod faults;
+mod judge;
 mod latencies;
 mod line;
 mod liveness;
 mod minimize;
+mod nodes;
+mod operations;
+mod passes;
 mod search;
+mod simulator;
 mod story;
+mod times;
 
 pub use case::Case;
 pub use failure::FailureKind;
@@ -55,7 +62,9 @@ use world::workload::Paragraph;
 
 use self::abridge::{Part, abridge};
 use self::activity::disk_notes;
-use self::search::{Attempt, Search, attempt};
+use self::judge::Attempt;
+use self::search::Search;
+use self::simulator::{Simulator, attempt};
 pub use crate::compat::MAX_SHRINKING_TIME as MAX_TIME;
 use crate::options::{Drawing, Options};
 use crate::output::tally::SmallestRun;
@@ -187,9 +196,9 @@ pub fn shrink(
     program: &Program,
     options: &Options,
     seed: u64,
-    go_on: impl FnMut(&Case, usize) -> bool,
+    mut go_on: impl FnMut(&Case, usize) -> bool,
 ) -> Result<Shrunk, Error> {
-    shrink_within(MAX_MESSAGES, program, options, seed, go_on)
+    shrink_within(MAX_MESSAGES, program, options, seed, &mut go_on)
 }
 
 fn shrink_within(
@@ -197,7 +206,7 @@ fn shrink_within(
     program: &Program,
     options: &Options,
     seed: u64,
-    go_on: impl FnMut(&Case, usize) -> bool,
+    go_on: &mut dyn FnMut(&Case, usize) -> bool,
 ) -> Result<Shrunk, Error> {
     let options = Options { drawing: Drawing::Off, ..options.for_seed(seed) };
     let case = Case { scenario: options.whole_plan(seed)?, options, seed };
@@ -211,9 +220,9 @@ fn shrink_within(
         return Ok(Shrunk { case, failure, from, runs: 1, is_cut_short: false });
     }
     let case = Case { options: demanding_only(failure, case.options), ..case };
-    let mut search = Search::new(program, case, failure, max_work, go_on);
-    search.run(*first);
-    let Search { best: case, runs, is_cut_short, .. } = search;
+    let mut search = Search::new(Simulator::new(program, max_work, go_on), case, failure);
+    let is_cut_short = search.run(*first).is_err();
+    let Search { best: case, runs, .. } = search;
     Ok(Shrunk { case, failure, from, runs, is_cut_short })
 }
 
@@ -228,7 +237,7 @@ pub fn shrink_briefly(
 ) -> Result<Shrunk, Error> {
     const MAX_OPERATIONS: usize = 100_000;
     let mut tried = 0;
-    shrink_within(MAX_MESSAGES / 3, program, options, seed, |best, _| {
+    shrink_within(MAX_MESSAGES / 3, program, options, seed, &mut |best, _| {
         tried += best.operations().len();
         tried < MAX_OPERATIONS && go_on()
     })

@@ -1,0 +1,115 @@
+//! The passes that remove and simplify partitions, kills, pauses, and the faults of single messages.
+
+use world::network::faults::{MessageFault, MessagePlace};
+use world::plan::scenario::Action;
+use world::record::outages::Verb;
+
+use super::case::{FaultKind, Span};
+use super::judge::Judge;
+use super::minimize::minimize;
+use super::search::{Over, Search};
+use crate::options::Options;
+
+impl<J: Judge> Search<J> {
+    /// Tries the run without each kind of fault. One run can remove dozens of faults.
+    pub(super) fn drop_kinds_of_faults(&mut self) -> Result<(), Over> {
+        self.keep_if_fails(self.best.with_faults(std::iter::empty()))?;
+        self.keep_if_fails(self.best.with_clock_steps([]))?;
+        for kind in FaultKind::ALL {
+            self.keep_if_fails(self.best.without(kind))?;
+        }
+        Ok(())
+    }
+
+    /// Removes partitions, kills and pauses.
+    pub(super) fn drop_spans(&mut self) -> Result<(), Over> {
+        let (case, operations) = (self.best.clone(), self.best.operations());
+        minimize(self.best.spans(), |left: &[Span]| {
+            self.keep_if_fails(case.with(&operations, left))
+        })?;
+        Ok(())
+    }
+
+    /// Of a few kills, removes single ones with other seeds. What a kill does to a disk is random, so an earlier kill
+    /// may be there only because it advances the node's generator.
+    pub(super) fn drop_kills_with_some_seed(&mut self) -> Result<(), Over> {
+        const FEW: usize = 6;
+        let is_kill = |span: &Span| matches!(&span[0].action, Action::Nodes(fault) if fault.verb == Verb::Kill);
+        for index in (0..self.best.spans().len()).rev() {
+            let mut spans = self.best.spans();
+            let kills = spans.iter().filter(|span| is_kill(span)).count();
+            if (2..=FEW).contains(&kills) && is_kill(&spans.remove(index)) {
+                self.keep_if_fails_with_some_seed(self.best.with(&self.best.operations(), &spans))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Tries kills and pauses of fewer nodes.
+    pub(super) fn spare_nodes(&mut self) -> Result<(), Over> {
+        for place in 0..self.best.scenario.steps.len() {
+            for node in (0..self.best.options.nodes.count()).rev() {
+                if let Some(case) = self.best.sparing(place, node) {
+                    self.keep_if_fails(case)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Tries partitions that cut off a single node, and partitions without a heal: the end of the main phase
+    /// heals them, too.
+    pub(super) fn simplify_partitions(&mut self) -> Result<(), Over> {
+        for place in (0..self.best.scenario.steps.len()).rev() {
+            let case = self.best.clone();
+            let nodes = 0..case.options.nodes.count();
+            self.keep_first_that_fails(
+                nodes.filter_map(|node| case.with_one_cut_off(place, node)),
+            )?;
+            if let Some(unhealed) = self.best.without_heal(place) {
+                self.keep_if_fails(unhealed)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Removes the faults of single messages.
+    pub(super) fn drop_faults(&mut self) -> Result<(), Over> {
+        let case = self.best.clone();
+        let faults: Vec<(MessagePlace, MessageFault)> = case.scenario.faults.iter().collect();
+        minimize(faults, |left| self.keep_if_fails(case.with_faults(left.iter().copied())))?;
+        Ok(())
+    }
+
+    /// Tries earlier messages in the place of those that have a fault, so that the operations before them can
+    /// be left out.
+    pub(super) fn move_faults(&mut self) -> Result<(), Over> {
+        const EARLIEST: u64 = 8;
+        let faults: Vec<(MessagePlace, MessageFault)> = self.best.scenario.faults.iter().collect();
+        for (place, fault) in faults {
+            let case = self.best.clone();
+            let moved = |nth| {
+                let others = case.scenario.faults.iter().filter(|(other, _)| *other != place);
+                case.with_faults(others.chain([(MessagePlace { nth, ..place }, fault)]))
+            };
+            self.keep_first_that_fails((1..place.nth.min(EARLIEST)).map(moved))?;
+        }
+        Ok(())
+    }
+
+    /// Tries without latencies, with constant ones, and with the default topology.
+    pub(super) fn simplify_conditions(&mut self) -> Result<(), Over> {
+        self.keep_if_fails(self.best.without_latency())?;
+        let simpler: [fn(&mut Options); 3] = [
+            |options| options.latency_until = None,
+            |options| options.latency_dist = None,
+            |options| options.topology = None,
+        ];
+        for simplify in simpler {
+            let mut case = self.best.clone();
+            simplify(&mut case.options);
+            self.keep_if_fails(case)?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,129 @@
+//! The passes that remove and simplify operations.
+
+use super::case::Case;
+use super::judge::Judge;
+use super::minimize::{minimize, thin_out};
+use super::search::{Over, Search};
+
+impl<J: Judge> Search<J> {
+    /// Binds operations to nodes instead of workers. Only then can a node be removed.
+    pub(super) fn pin_operations(&mut self) -> Result<(), Over> {
+        let as_planned = self.best.with_operations_at_nodes();
+        if as_planned != self.best && !self.keep_if_fails_as_slow(as_planned)? {
+            self.keep_if_fails_as_slow(self.best.with_operations_as(&self.invocations))?;
+        }
+        Ok(())
+    }
+
+    /// Of many operations with random latencies, repeatedly removes the later half. Up to that point, the run
+    /// is unchanged.
+    pub(super) fn cut_the_end(&mut self) -> Result<(), Over> {
+        const MANY: usize = 1_000;
+        let mut operations = self.best.operations();
+        while operations.len() > MANY && !self.delays.is_empty() {
+            operations.truncate(operations.len() / 2);
+            if !self.keep_if_fails(self.best.with(&operations, &self.best.spans()))? {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Of many operations, tries the first few alone, a second apart and without partitions. What does not need
+    /// haste or faults to fail is then small after one run, and after hundreds otherwise.
+    pub(super) fn begin_with_few(&mut self) -> Result<(), Over> {
+        const MANY: usize = 1_000;
+        const FEW: usize = 100;
+        let operations = self.best.operations();
+        if operations.len() >= MANY {
+            self.keep_if_fails(self.best.with(&operations[..FEW], &[]).with_spacing(1_000))?;
+        }
+        Ok(())
+    }
+
+    /// If each operation shifts the random numbers of all later ones, hardly any can be removed. Then it is easier to
+    /// find the failure again in short parts of the run: with other seeds, or with all operations of a part at once.
+    pub(super) fn begin_with_a_part_of(&mut self, whole: &Case) -> Result<(), Over> {
+        const LENGTH: usize = 24;
+        const TRIES: u64 = 60;
+        let operations = whole.operations();
+        let parts = operations.chunks(LENGTH).cycle().zip(1..=TRIES).flat_map(|(part, seed)| {
+            let part = Case { seed, ..whole.with(part, &[]).with_earlier_start(1) };
+            [part.without_latency().with_operations_at_nodes().with_spacing(0), part]
+        });
+        if self.best.operations().len() > 2 * LENGTH {
+            self.keep_first_that_fails(parts)?;
+        }
+        self.name_latencies()
+    }
+
+    /// Reduces a run that seems to need many operations. Proving that each of them is needed is expensive, so the
+    /// faults come first. Bursts then make a bug that depends on load less sensitive to timing.
+    pub(super) fn reduce_long_run(&mut self) -> Result<(), Over> {
+        if !self.is_long() {
+            return Ok(());
+        }
+        self.drop_delays()?;
+        self.drop_whole_nodes()?;
+        self.drop_kinds_of_faults()?;
+        self.drop_spans()?;
+        for is_early in [true, false] {
+            self.keep_if_fails_as_slow(self.best.with_bursts(is_early))?;
+        }
+        let spans = self.best.spans();
+        thin_out(self.best.operations(), |left| {
+            self.keep_if_fails_as_slow(self.best.with(left, &spans))
+        })?;
+        Ok(())
+    }
+
+    /// Removes latencies and then operations, in at most that many runs. Returns whether they were enough.
+    pub(super) fn drop_operations_within(&mut self, runs: usize) -> Result<bool, Over> {
+        self.drop_delays()?;
+        let (spans, last) = (self.best.spans(), self.runs + runs);
+        let ended = minimize(self.best.operations(), |left| match self.runs < last {
+            true => self.keep_if_fails_as_slow(self.best.with(left, &spans)).map_err(Some),
+            false => Err(None),
+        });
+        match ended {
+            Err(Some(over)) => Err(over),
+            ended => Ok(ended.is_ok()),
+        }
+    }
+
+    /// Removes single operations with other seeds, if several remain. With one request fewer, a service with
+    /// random replies gives different ones.
+    pub(super) fn drop_operations_with_some_seed(&mut self) -> Result<(), Over> {
+        const ENOUGH: usize = 3;
+        const MOST: usize = 12;
+        for place in (0..self.best.operations().len().min(MOST)).rev() {
+            let mut operations = self.best.operations();
+            if operations.len() > ENOUGH {
+                operations.remove(place);
+                let case = self.best.with(&operations, &self.best.spans());
+                self.keep_if_fails_with_some_seed(case)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Tries operations that ask for less, as long as there is less to ask for.
+    pub(super) fn simplify_operations(&mut self) -> Result<(), Over> {
+        let session = self.best.options.session();
+        for place in 0..self.best.scenario.steps.len() {
+            loop {
+                let case = self.best.clone();
+                let Some(request) = case.request(place) else { break };
+                for value in session.smaller(&request) {
+                    if self.keep_if_fails_as_slow(case.with_value(place, value))? {
+                        break;
+                    }
+                }
+                if self.best == case {
+                    break;
+                }
+            }
+        }
+        Ok(())
+    }
+}

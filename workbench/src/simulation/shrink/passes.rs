@@ -1,0 +1,117 @@
+//! The order of the passes. A *pass* tries one kind of simplification, such as removing nodes.
+
+use world::network::faults::MessageFaults;
+use world::record::history::History;
+use world::record::recording::Recording;
+
+use super::MAX_RUNS;
+use super::case::Case;
+use super::judge::Judge;
+use super::liveness::NO_PROGRESS;
+use super::search::{Over, Search};
+
+/// How often the refinements are repeated at most.
+const MAX_CYCLES: usize = 8;
+
+/// Tries simpler versions of the best run, and keeps those that fail.
+pub type Pass<J> = fn(&mut Search<J>) -> Result<(), Over>;
+
+impl<J: Judge> Search<J> {
+    /// The passes that follow the removal of operations. They are repeated until nothing changes.
+    pub(super) const REFINEMENTS: [Pass<J>; 13] = [
+        |search| search.keep_if_fails_as_slow(search.best.with_operations_at_nodes()).map(drop),
+        Self::simplify_operations,
+        Self::drop_spans,
+        Self::simplify_clocks,
+        Self::drop_kills_with_some_seed,
+        Self::drop_nodes,
+        Self::spare_nodes,
+        Self::drop_faults,
+        Self::move_faults,
+        Self::round_latencies,
+        Self::simplify_conditions,
+        Self::simplify_partitions,
+        Self::simplify_times,
+    ];
+
+    /// The last passes. Each of them may change the run's random numbers.
+    pub(super) const FINISHING: [Pass<J>; 4] = [
+        Self::drop_operations_with_some_seed,
+        |search| search.keep_if_fails_with_some_seed(search.best.with_final_order_of_seed()),
+        |search| search.keep_if_fails(search.best.with_numbered_nodes()).map(drop),
+        |search| search.keep_if_fails(Case { seed: 1, ..search.best.clone() }).map(drop),
+    ];
+
+    /// Searches until there is nothing left to try. `first` is the record of the first run.
+    ///
+    /// Fails if the search was cut short.
+    pub(super) fn run(&mut self, first: Recording) -> Result<(), Over> {
+        self.remember(&first);
+        self.replace_liveness_check(&first.history)?;
+        self.try_all(first.faults, MAX_CYCLES)
+    }
+
+    /// Turns the liveness check into ordinary steps, unless it is what failed.
+    fn replace_liveness_check(&mut self, history: &History) -> Result<(), Over> {
+        let case = self.best.with_liveness_check_as_steps(history);
+        self.keep_first_that_fails(case.filter(|_| self.failure != NO_PROGRESS))
+    }
+
+    /// Stops at once when it is over: with many operations, even to list what could be tried takes minutes.
+    /// Also fails if the last of `cycles` still made progress.
+    fn try_all(&mut self, faults: MessageFaults, cycles: usize) -> Result<(), Over> {
+        const PATIENCE: usize = 200;
+        self.keep_if_fails(self.best.with_faults_by_name(faults))?;
+        self.drop_kinds_of_faults()?;
+        self.cut_the_end()?;
+        let drawn = self.best.clone();
+        self.name_latencies()?;
+        self.pin_operations()?;
+        self.begin_with_few()?;
+        self.try_single_nodes()?;
+        if !self.drop_operations_within(PATIENCE)? && !self.is_small() {
+            self.begin_with_a_part_of(&drawn)?;
+        }
+        let mut is_settled = false;
+        for _ in 0..cycles {
+            let before = self.best.clone();
+            self.reduce_long_run()?;
+            if !self.is_long() {
+                self.drop_operations_within(MAX_RUNS)?;
+            }
+            Self::REFINEMENTS.iter().try_for_each(|pass| pass(self))?;
+            is_settled = self.best == before;
+            if is_settled {
+                break;
+            }
+        }
+        Self::FINISHING.iter().try_for_each(|pass| pass(self))?;
+        if is_settled { Ok(()) } else { Err(Over) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use runner::cluster::tasks::Program;
+
+    use super::*;
+    use crate::options::Options;
+    use crate::simulation::shrink::failure::FailureKind;
+    use crate::simulation::shrink::simulator::Simulator;
+
+    #[test]
+    fn a_search_is_cut_short_if_its_cycles_or_its_work_run_out() {
+        let silent = Program::new(|_inbox, _outbox, _seed| std::future::pending());
+        let options: Options = "-w echo --node-count 3 --time-limit 5".parse().unwrap();
+        let case = Case { scenario: options.whole_plan(1).unwrap(), options, seed: 1 };
+        let is_complete = |cycles, max_work| {
+            let mut go_on = |_: &Case, _| true;
+            let judge = Simulator::new(&silent, max_work, &mut go_on);
+            let mut search = Search::new(judge, case.clone(), FailureKind::NodeFailed);
+            search.try_all(MessageFaults::default(), cycles).is_ok()
+        };
+        assert!(is_complete(MAX_CYCLES, u64::MAX));
+        assert!(!is_complete(1, u64::MAX));
+        assert!(!is_complete(MAX_CYCLES, 3));
+    }
+}

@@ -1,0 +1,77 @@
+//! The judge that simulates each candidate, within a budget of work.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use runner::cluster::tasks::Program;
+use world::network::delays::Delay;
+use world::plan::Plan;
+use world::record::journal::Journal;
+
+use super::MAX_RUNS;
+use super::case::Case;
+use super::failure::FailureKind;
+use super::judge::{Attempt, Judge};
+use crate::run::check;
+use crate::simulation::{SimulatedRun, simulate_plan};
+
+/// The work of one turn of a node that has its own process, in messages.
+const MESSAGES_PER_TURN: u64 = 30;
+
+/// Simulates candidates, one at a time.
+pub struct Simulator<'a> {
+    program: &'a Program,
+    /// What the runs have cost so far, in messages.
+    work: u64,
+    max_work: u64,
+    go_on: &'a mut dyn FnMut(&Case, usize) -> bool,
+}
+
+impl<'a> Simulator<'a> {
+    /// A judge that ends the search after `max_work`, or when `go_on` returns false.
+    pub fn new(
+        program: &'a Program,
+        max_work: u64,
+        go_on: &'a mut dyn FnMut(&Case, usize) -> bool,
+    ) -> Simulator<'a> {
+        Simulator { program, work: 0, max_work, go_on }
+    }
+}
+
+impl Judge for Simulator<'_> {
+    fn may_continue(&mut self, best: &Case, runs: usize) -> bool {
+        runs < MAX_RUNS && self.work < self.max_work && (self.go_on)(best, runs)
+    }
+
+    fn attempt(&mut self, case: &Case, delays: &[Delay]) -> Attempt {
+        attempt(self.program, case, delays, &mut self.work)
+    }
+}
+
+/// Simulates and judges a run, in which the messages are slow that are sent when those of `delays` were. Adds the
+/// run's cost, in messages, to `work`.
+pub fn attempt(program: &Program, case: &Case, delays: &[Delay], work: &mut u64) -> Attempt {
+    let Case { options, seed, scenario } = case;
+    let mut plan = options.complete_plan(Plan::written(scenario, options.workers(), *seed), *seed);
+    plan.delays = Some(delays.to_vec());
+    let turns = Arc::new(AtomicU64::new(0));
+    let program = program.counting_turns(turns.clone());
+    let run = simulate_plan(program, options, plan, *seed, Journal::counting(), None);
+    let SimulatedRun { recording, outcome, .. } = match run {
+        Ok(run) => run,
+        Err(error) => return Attempt::NoVerdict(error),
+    };
+    *work += recording.traffic.all.messages + MESSAGES_PER_TURN * turns.load(Ordering::Relaxed);
+    let (failure, verdict) = match outcome {
+        Ok(()) => {
+            let results = check(&recording, options);
+            (FailureKind::of(&results), Ok(results.verdict))
+        }
+        Err(error) => (FailureKind::of_error(&error), Err(error)),
+    };
+    match (failure, verdict) {
+        (Some(failure), _) => Attempt::Failed(failure, Box::new(recording)),
+        (None, Ok(verdict)) => Attempt::Passed(verdict),
+        (None, Err(error)) => Attempt::NoVerdict(error),
+    }
+}
