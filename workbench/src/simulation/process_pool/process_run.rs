@@ -57,6 +57,20 @@ impl ProcessRun {
         }
     }
 
+    /// The same as [`ProcessRun::finished`], without consuming the run.
+    pub fn borrowed(&self) -> FinishedRun<'_> {
+        let ending = match &self.outcome {
+            Ok(results) => results.verdict.into(),
+            Err(error) => RunOutcome::NoVerdict(error.to_string()),
+        };
+        FinishedRun {
+            info: RunInfo::new(&self.options, self.seed, &self.recording, ending),
+            history: Cow::Borrowed(&self.recording.history),
+            results: self.outcome.as_ref().ok().cloned(),
+            journal: KeptJournal::InMemory(Cow::Borrowed(&self.journal)),
+        }
+    }
+
     /// Writes the journal and the logs into the folder of a run. Returns the run, from which the other files are written.
     pub fn store(self, store: &Store) -> Result<FinishedRun<'static>, Error> {
         store.write("journal.jsonl", |file| file.write_all(self.journal.as_bytes()))?;

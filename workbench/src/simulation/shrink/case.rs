@@ -4,18 +4,19 @@ use serde_json::Value as Json;
 use world::clock::ClockStep;
 use world::compact::SortCompact;
 use world::endpoint::Endpoint;
+use world::error::Error;
 use world::names::NodeNames;
 use world::network::faults::{MessageFault, MessageFaults, MessagePlace};
 use world::network::partition::Partition;
 use world::plan::generator::Assignment;
 use world::plan::node_faults::NodeFault;
-use world::plan::scenario::{Action, Scenario, Step};
+use world::plan::scenario::{Action, Scenario, ScenarioFile, Step};
 use world::record::outages::Verb;
 use world::text::{counted, joined};
 use world::time::Time;
 use world::workload::Request;
 
-use crate::options::{Concurrency, Options};
+use crate::options::{Concurrency, Drawing, Options};
 
 /// What a run is a function of, besides the server.
 #[derive(Debug, Clone, PartialEq)]
@@ -57,6 +58,18 @@ impl FaultKind {
 }
 
 impl Case {
+    /// The run of `options` and `seed`, with its plan written out as a scenario.
+    pub(super) fn of_seed(options: &Options, seed: u64) -> Result<Case, Error> {
+        let options = Options { drawing: Drawing::Off, ..options.for_seed(seed) };
+        Ok(Case { scenario: options.whole_plan(seed)?, options, seed })
+    }
+
+    /// The options that `--scenario` reads from this case's file.
+    pub(super) fn as_options(&self) -> Result<Options, Error> {
+        let text = self.options.render_scenario(&self.scenario, self.seed);
+        Options::of_scenario(ScenarioFile::new("scenario.toml", text))
+    }
+
     /// Operations, in order.
     pub fn operations(&self) -> Vec<Step> {
         self.scenario.steps.iter().filter(|step| is_operation(step)).cloned().collect()

@@ -32,7 +32,8 @@ pub fn find(info: &RunInfo, history: &History) -> Vec<usize> {
     indices
 }
 
-fn is_in_focus(
+/// Whether an explanation with that focus is about an operation at `node`.
+pub fn is_in_focus(
     focus: &FocusMessages,
     node: &str,
     invoked: &Event,

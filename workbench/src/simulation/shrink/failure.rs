@@ -2,9 +2,11 @@
 
 use std::fmt;
 
-use world::checker::{Finding, Verdict, targets};
+use world::checker::{Finding, Targets, Verdict, targets};
 use world::error::Error;
 use world::workload::Results;
+
+use super::case::Case;
 
 /// How a run failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -49,6 +51,19 @@ impl FailureKind {
                 None
             }
         }
+    }
+}
+
+impl Case {
+    /// The same without the requirements that have nothing to do with this failure.
+    pub(super) fn demanding_only(mut self, failure: FailureKind) -> Case {
+        let options = &mut self.options;
+        options.added_mut().max_bytes_per_op = None;
+        options.strict &= failure != FailureKind::Found(Finding::LOST);
+        if failure != FailureKind::Found(Finding::FAILURES) {
+            (options.availability, options.targets) = (None, Targets::default());
+        }
+        self
     }
 }
 

@@ -68,7 +68,7 @@ impl<J: Judge> Search<J> {
     }
 
     /// Whether messages may take longer than they did. If requests failed, a timeout could take the place of the cause.
-    fn may_slow_down(&self) -> bool {
+    pub(super) fn may_slow_down(&self) -> bool {
         ![Finding::FAILURES, Finding::NEVER_OK, Finding::NO_PROGRESS]
             .map(FailureKind::Found)
             .contains(&self.failure)

@@ -24,6 +24,9 @@
 //! so a busy machine finds the same run unless the caller stops the search. A run that only missed
 //! a performance target is not shrunk, because a target is about the whole run.
 //!
+//! Real processes are too slow to try one candidate at a time. For them, `parallel` runs the candidates of many passes
+//! at once.
+//!
 //! The algorithm in `minimize` is `ddmin`, from Zeller and Hildebrandt, "Simplifying and Isolating
 //! Failure-Inducing Input" (IEEE Transactions on Software Engineering, 2002).
 
@@ -43,6 +46,7 @@ mod liveness;
 mod minimize;
 mod nodes;
 mod operations;
+pub(crate) mod parallel;
 mod passes;
 mod search;
 mod simulator;
@@ -53,9 +57,8 @@ pub use case::Case;
 pub use failure::FailureKind;
 use runner::cluster::tasks::Program;
 pub use story::story;
-use world::checker::{Finding, Targets, Verdict};
+use world::checker::{Finding, Verdict};
 use world::error::Error;
-use world::plan::scenario::ScenarioFile;
 use world::text::counted;
 use world::time::Time;
 use world::workload::Paragraph;
@@ -66,7 +69,7 @@ use self::judge::Attempt;
 use self::search::Search;
 use self::simulator::{Simulator, attempt};
 pub use crate::compat::MAX_SHRINKING_TIME as MAX_TIME;
-use crate::options::{Drawing, Options};
+use crate::options::Options;
 use crate::output::tally::SmallestRun;
 use crate::report::message_window::{MessageWindow, Window};
 use crate::run::FinishedRun;
@@ -114,9 +117,7 @@ impl Shrunk {
         if self.is_whole() {
             return Ok(Options { seed: Some(seed), ..options.clone() });
         }
-        let Case { options: own, seed: own_seed, scenario } = &self.case;
-        let text = own.render_scenario(scenario, *own_seed);
-        let mut small = Options::of_scenario(ScenarioFile::new("scenario.toml", text))?;
+        let mut small = self.case.as_options()?;
         small.reproduced_by = Some(options.shrink_command(seed));
         small.store = options.store.clone();
         Ok(small)
@@ -143,14 +144,18 @@ impl Shrunk {
 
     /// The same for a run that may have no verdict.
     pub(crate) fn describe(&self, seconds: f64, run: Option<&FinishedRun>) -> String {
-        let Shrunk { case, failure, from, runs, is_cut_short } = self;
+        self.describe_with(&format!("{}, {seconds:.1} s", counted(self.runs, "run")), run)
+    }
+
+    /// The same with another account of the search's `effort`.
+    fn describe_with(&self, effort: &str, run: Option<&FinishedRun>) -> String {
+        let Shrunk { case, failure, from, is_cut_short, .. } = self;
         if self.is_whole() {
             return format!(
                 "{failure}: {from}\n  Targets apply to a whole run, so this run is not shrunk.\n\n"
             );
         }
-        let runs = counted(*runs as u64, "run");
-        let mut text = format!("{failure}: {from}\n  -> {}; {runs}, {seconds:.1} s\n", case.size());
+        let mut text = format!("{failure}: {from}\n  -> {}; {effort}\n", case.size());
         if *is_cut_short {
             text += "  The search was cut short, so a smaller run may exist.\n";
         }
@@ -208,8 +213,7 @@ fn shrink_within(
     seed: u64,
     go_on: &mut dyn FnMut(&Case, usize) -> bool,
 ) -> Result<Shrunk, Error> {
-    let options = Options { drawing: Drawing::Off, ..options.for_seed(seed) };
-    let case = Case { scenario: options.whole_plan(seed)?, options, seed };
+    let case = Case::of_seed(options, seed)?;
     let (failure, first) = match attempt(program, &case, &[], &mut 0) {
         Attempt::Failed(failure, recording) => (failure, recording),
         Attempt::Passed(verdict) => return Err(Error::Asked(not_failing(verdict))),
@@ -219,7 +223,7 @@ fn shrink_within(
     if failure == MISSED_TARGETS {
         return Ok(Shrunk { case, failure, from, runs: 1, is_cut_short: false });
     }
-    let case = Case { options: demanding_only(failure, case.options), ..case };
+    let case = case.demanding_only(failure);
     let mut search = Search::new(Simulator::new(program, max_work, go_on), case, failure);
     let is_cut_short = search.run(*first).is_err();
     let Search { best: case, runs, .. } = search;
@@ -241,19 +245,6 @@ pub fn shrink_briefly(
         tried += best.operations().len();
         tried < MAX_OPERATIONS && go_on()
     })
-}
-
-/// The options without the requirements that have nothing to do with this failure.
-fn demanding_only(failure: FailureKind, mut options: Options) -> Options {
-    options.added_mut().max_bytes_per_op = None;
-    let is_about_failures = failure == FailureKind::Found(Finding::FAILURES);
-    let targets = if is_about_failures { options.targets } else { Targets::default() };
-    Options {
-        strict: options.strict && failure != FailureKind::Found(Finding::LOST),
-        availability: options.availability.filter(|_| is_about_failures),
-        targets,
-        ..options
-    }
 }
 
 fn not_failing(verdict: Verdict) -> String {

@@ -54,20 +54,25 @@ impl<J: Judge> Search<J> {
         self.best.operations().len() > MANY
     }
 
+    /// Whether a failure of `case` would not show the same bug. Without operations, for example, nothing shows what a
+    /// check found.
+    pub(super) fn is_pointless(&self, case: &Case) -> bool {
+        match self.failure {
+            NO_PROGRESS => case.is_unfair_to_liveness(&self.best),
+            FailureKind::Found(_) => case.operations().is_empty(),
+            FailureKind::NodeFailed | FailureKind::Storm => false,
+        }
+    }
+
     /// Tries a run, and keeps it if it fails in the same way. Says whether it did. The best run so far is
-    /// not tried again, and one without operations has nothing to show what a check found.
+    /// not tried again.
     pub(super) fn keep_if_fails(&mut self, case: Case) -> Result<bool, Over> {
         self.try_run(case, &[])
     }
 
     /// The same where the messages are slow that are sent when the `planned` ones were.
     pub(super) fn try_run(&mut self, case: Case, planned: &[Delay]) -> Result<bool, Over> {
-        let is_pointless = match self.failure {
-            NO_PROGRESS => case.is_unfair_to_liveness(&self.best),
-            FailureKind::Found(_) => case.operations().is_empty(),
-            FailureKind::NodeFailed | FailureKind::Storm => false,
-        };
-        if case == self.best || is_pointless {
+        if case == self.best || self.is_pointless(&case) {
             return Ok(false);
         }
         if !self.judge.may_continue(&self.best, self.runs) {

@@ -14,6 +14,7 @@
 //! told in another [`Style`], with repeats folded. A story that is still too long is abridged.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use common::{ErrorCode, excerpt};
 use serde_json::value::RawValue;
@@ -218,8 +219,7 @@ fn plain_messages(
         return (vec![], (nodes.count() > 1).then(|| "and no message between nodes".to_owned()));
     }
     let listed_until = listed_until(messages, history);
-    let is_slow =
-        |message: &Message| matches!(message.fate, Fate::Delivered { at } if at > message.sent);
+    let is_slow = |message: &Message| matches!(message.fate, Fate::Delivered { at } if is_later(at, message.sent));
     let has_few_slow = messages.iter().filter(|message| is_slow(message)).count() <= MAX_MESSAGES;
     let is_listed = |message: &Message| {
         listed_until.is_some_and(|end| message.sent < end)
@@ -395,7 +395,7 @@ fn operations(
         // The timing of final operations does not matter.
         let later = completed.filter(|event| {
             let is_answer = event.failure != Some(Failure::Timeout);
-            is_answer && event.time > invoked.time && !invoked.is_final
+            is_answer && is_later(event.time, invoked.time) && !invoked.is_final
         });
         let later = later.map_or_else(String::new, |event| format!(", answered at {}", event.time));
         let line = format!("{is_final}{} at {node}: {answer}{later}", asked.trim());
@@ -447,7 +447,7 @@ fn describe(message: &Message, nodes: &NodeNames) -> String {
     const MAX_BODY: usize = 40;
     let [src, dest] = [message.src, message.dest].map(|end| nodes.of_endpoint(end));
     let fate = match message.fate {
-        Fate::Delivered { at: time } if time == message.sent => String::new(),
+        Fate::Delivered { at: time } if !is_later(time, message.sent) => String::new(),
         Fate::Delivered { at: time } => format!(", arrives at {time}"),
         Fate::Dropped { .. } => ", dropped by partition".into(),
         Fate::Lost { .. } => ", lost by network".into(),
@@ -459,6 +459,11 @@ fn describe(message: &Message, nodes: &NodeNames) -> String {
     let room = MAX_CHARS.saturating_sub(format!("{src} -> {dest} …{copy}{fate}").chars().count());
     let body = truncate(&excerpt(&*without_ids(message.body.get())), room.min(MAX_BODY));
     truncate(&format!("{src} -> {dest} {body}{copy}{fate}"), MAX_CHARS)
+}
+
+/// Whether a story should tell two times apart. With real processes, everything takes some microseconds.
+fn is_later(time: Time, earlier: Time) -> bool {
+    time.since(earlier) >= Duration::from_millis(1)
 }
 
 /// A body without `msg_id` and `in_reply_to`: the story makes clear which reply belongs to which request.

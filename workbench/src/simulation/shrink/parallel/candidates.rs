@@ -1,0 +1,192 @@
+//! The candidates of a round.
+//!
+//! Most come from a *dry run* of a pass: the pass is told that every candidate is valid, so it lists all that it would
+//! try. The others are [`guesses`], and combinations of simplifications that worked separately in the last round.
+
+use std::cmp::Reverse;
+
+use world::checker::Verdict;
+use world::compact::SortCompact;
+use world::network::delays::Delay;
+use world::network::faults::MessageFaults;
+
+use super::evidence::{clues, message_faults};
+use super::guesses;
+use super::rank::{has_concurrent_operations, is_simpler};
+use crate::run::FinishedRun;
+use crate::simulation::shrink::MAX_RUNS;
+use crate::simulation::shrink::case::Case;
+use crate::simulation::shrink::failure::FailureKind;
+use crate::simulation::shrink::judge::{Attempt, Judge};
+use crate::simulation::shrink::liveness::NO_PROGRESS;
+use crate::simulation::shrink::passes::Pass;
+use crate::simulation::shrink::search::{Search, invocations};
+
+/// The most steps that the cases of one dry run may have together.
+const MAX_STEPS: usize = 100_000;
+
+/// Some passes repeat a candidate with many seeds. Only seeds up to this one are worth a real run.
+const MAX_OTHER_SEED: u64 = 2;
+
+/// How many candidates a promising source contributes for each one from another source.
+const PROMISING: usize = 5;
+
+/// A case to run.
+#[derive(Clone)]
+pub struct Candidate {
+    pub case: Case,
+    /// How it was derived, if a pass listed it.
+    pub edit: Option<Edit>,
+}
+
+/// A simplification that can be applied to another case too: a pass, and an index into the cases that it lists.
+#[derive(Clone, Copy)]
+pub struct Edit {
+    pass: Pass<DryRun>,
+    index: usize,
+}
+
+/// The judge of a dry run.
+#[derive(Default)]
+struct DryRun {
+    cases: Vec<Case>,
+    steps: usize,
+}
+
+impl Judge for DryRun {
+    fn may_continue(&mut self, _best: &Case, _runs: usize) -> bool {
+        self.steps < MAX_STEPS
+    }
+
+    fn attempt(&mut self, case: &Case, _delays: &[Delay]) -> Attempt {
+        self.steps += case.scenario.steps.len();
+        self.cases.push(case.clone());
+        Attempt::Passed(Verdict::Valid)
+    }
+}
+
+/// The source of a round's candidates: a failing case, and a run in which it failed.
+pub struct Candidates<'a> {
+    search: Search<DryRun>,
+    run: &'a FinishedRun<'a>,
+}
+
+impl<'a> Candidates<'a> {
+    pub fn new(case: &Case, failure: FailureKind, run: &'a FinishedRun<'a>) -> Candidates<'a> {
+        let as_steps = case.with_liveness_check_as_steps(&run.history);
+        let case = as_steps.filter(|_| failure != NO_PROGRESS).unwrap_or_else(|| case.clone());
+        let mut search = Search::new(DryRun::default(), case.demanding_only(failure), failure);
+        search.invocations = invocations(&run.history);
+        Candidates { search, run }
+    }
+
+    /// All candidates, in an order in which any prefix has some from each source. `edits` are those that have just
+    /// worked.
+    pub fn all(&self, edits: &[Edit]) -> Vec<Candidate> {
+        let base = &self.search.best;
+        let mut passes: Vec<Pass<DryRun>> = vec![
+            Search::pin_operations,
+            Search::drop_kinds_of_faults,
+            Search::try_single_nodes,
+            Search::drop_whole_nodes,
+        ];
+        if self.search.is_long() {
+            passes.extend([
+                Search::drop_spans,
+                Search::simplify_conditions,
+                Search::simplify_times,
+            ]);
+        } else {
+            passes.extend(Search::REFINEMENTS.into_iter().chain(Search::FINISHING));
+        }
+        let faults = message_faults(self.run);
+        let (combined, guessed) = (self.combined(edits), self.guessed(&faults));
+        let mut reshaped = guesses::smaller_clusters(base);
+        reshaped.push(base.with_faults_by_name(faults));
+        let fewer = self.list(base, |search| search.drop_operations_within(MAX_RUNS).map(drop));
+        let promising = [combined, guessed, reshaped, fewer];
+        let promising = promising.map(|cases| (PROMISING, self.admissible(cases)));
+        let others = passes.into_iter().map(|pass| (1, self.of_pass(base, pass)));
+        let mut all = interleave(promising.into_iter().chain(others).collect());
+        all.retain(|new| !self.narrows_race(&new.case));
+        all
+    }
+
+    /// Candidates of the same size that may fail more often.
+    pub fn steadier(&self) -> Vec<Candidate> {
+        self.admissible(guesses::steadier(&self.search.best))
+    }
+
+    /// The cases that a dry run of `pass` lists for `case`.
+    fn list(&self, case: &Case, pass: Pass<DryRun>) -> Vec<Case> {
+        let mut search = Search::new(DryRun::default(), case.clone(), self.search.failure);
+        search.invocations.clone_from(&self.search.invocations);
+        // A list that is cut short is still useful.
+        let _ = pass(&mut search);
+        search.judge.cases
+    }
+
+    /// Whether `new` takes the latency away from concurrent operations. If they race, they would then have to meet
+    /// within microseconds. That may work five times here, and never on another machine.
+    fn narrows_race(&self, new: &Case) -> bool {
+        let has_latency = |case: &Case| !case.options.latency.is_zero();
+        let traffic = self.run.results.as_ref().map(|results| results.net.traffic.servers);
+        let uses_network = traffic.is_some_and(|servers| servers.sent > 0);
+        uses_network
+            && has_latency(&self.search.best)
+            && !has_latency(new)
+            && has_concurrent_operations(new)
+    }
+
+    /// The candidates of a pass. Those with another seed come last.
+    fn of_pass(&self, case: &Case, pass: Pass<DryRun>) -> Vec<Candidate> {
+        let listed = self.list(case, pass).into_iter().enumerate();
+        let listed =
+            listed.map(|(index, case)| Candidate { case, edit: Some(Edit { pass, index }) });
+        let (mut same, other): (Vec<_>, Vec<_>) =
+            listed.partition(|new| new.case.seed == case.seed);
+        same.extend(other.into_iter().filter(|new| new.case.seed <= MAX_OTHER_SEED));
+        same
+    }
+
+    /// The case with all `edits` applied, then with one fewer, and so on.
+    fn combined(&self, edits: &[Edit]) -> Vec<Case> {
+        let mut edits = edits.to_vec();
+        // An edit may shift the later entries in its pass's list, so those go first.
+        edits.sort_compact_by_key(|edit| Reverse(edit.index));
+        let mut cases: Vec<Case> = vec![];
+        for Edit { pass, index } in edits {
+            let case = cases.last().unwrap_or(&self.search.best);
+            let edited = self.list(case, pass).into_iter().nth(index);
+            let edited = edited.filter(|edited| is_simpler(edited, case));
+            cases.extend(edited);
+        }
+        cases.reverse();
+        cases
+    }
+
+    fn guessed(&self, faults: &MessageFaults) -> Vec<Case> {
+        let pinned = self.search.best.with_operations_as(&self.search.invocations);
+        let clues = clues(self.run).into_iter();
+        interleave(clues.map(|clue| (2, guesses::from_clue(&pinned, &clue, faults))).collect())
+    }
+
+    /// The cases that could show the same failure as fairly as the original does.
+    fn admissible(&self, cases: Vec<Case>) -> Vec<Candidate> {
+        let search = &self.search;
+        let is_slower = |case: &Case| case.options.latency > search.best.options.latency;
+        let is_fair = |case: &Case| search.may_slow_down() || !is_slower(case);
+        let cases = cases.into_iter().filter(|case| !search.is_pointless(case) && is_fair(case));
+        cases.map(|case| Candidate { case, edit: None }).collect()
+    }
+}
+
+/// Merges lists by taking turns. Each list comes with the number of items that it contributes per turn.
+fn interleave<T>(lists: Vec<(usize, Vec<T>)>) -> Vec<T> {
+    let turns = lists.into_iter().flat_map(|(share, list)| {
+        list.into_iter().enumerate().map(move |(index, item)| (index / share, item))
+    });
+    let mut turns: Vec<(usize, T)> = turns.collect();
+    turns.sort_compact_by_key(|(turn, _)| *turn);
+    turns.into_iter().map(|(_, item)| item).collect()
+}

@@ -1,0 +1,61 @@
+//! What a failing run reveals about the cause of its failure.
+
+use std::collections::BTreeMap;
+
+use world::compact::SortCompact;
+use world::network::faults::{MessageFault, MessageFaults, MessagePlace};
+use world::record::journal::Fate;
+use world::time::Time;
+
+use crate::run::FinishedRun;
+use crate::simulation::shrink::failing_operations::is_in_focus;
+
+/// How many violations are used. The first one may have been a close call.
+const MAX_CLUES: usize = 3;
+
+/// What the explanation of one violation points to.
+pub struct Clue {
+    /// The operations that it is about, by their positions in the order of invocation.
+    pub operations: Vec<usize>,
+    /// When things went wrong.
+    pub at: Time,
+}
+
+/// The clues of the run's first violations. There are none if the run has no explanation.
+pub fn clues(run: &FinishedRun) -> Vec<Clue> {
+    let explanation = run.explain().unwrap_or_default();
+    let clues = explanation.reasons.iter().take(MAX_CLUES).map(|reason| {
+        let focus = reason.focus().messages;
+        let planned = run.history.pairs().filter(|(_, invoked, _)| !invoked.is_final);
+        let named = planned.enumerate().filter(|(_, (operation, invoked, completed))| {
+            is_in_focus(&focus, &run.info.nodes[operation.node], invoked, *completed)
+        });
+        let operations = named.map(|(position, _)| position).collect();
+        Clue { operations, at: reason.in_words(&run.info.partitions).at }
+    });
+    clues.collect()
+}
+
+/// The messages that the network lost or duplicated. There are none if the journal cannot be read.
+pub fn message_faults(run: &FinishedRun) -> MessageFaults {
+    let mut messages = vec![];
+    let read = run.messages(|message| {
+        if message.is_between_servers() {
+            let is_lost = matches!(message.fate, Fate::Lost { .. });
+            messages.push((message.id, message.duplicate, (message.src, message.dest), is_lost));
+        }
+    });
+    if read.is_err() {
+        return MessageFaults::default();
+    }
+    // A duplicate has the ID of its original.
+    messages.sort_compact();
+    let mut sent = BTreeMap::new();
+    let faults = messages.into_iter().filter_map(|(_, is_duplicated, (src, dest), is_lost)| {
+        let nth = sent.entry((src, dest)).or_default();
+        *nth += u64::from(!is_duplicated);
+        let fault = MessageFault { is_lost, is_duplicated, latency: None };
+        (is_lost || is_duplicated).then_some((MessagePlace { src, dest, nth: *nth }, fault))
+    });
+    faults.collect()
+}

@@ -1,0 +1,110 @@
+//! Runs the cases of a round, all at once.
+
+use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
+use std::thread;
+use std::time::Duration;
+
+use tokio::time::Instant;
+use world::error::Error;
+
+use crate::run::FinishedRun;
+use crate::simulation::process_pool::{ProcessPool, ProcessRun};
+use crate::simulation::shrink::case::Case;
+use crate::simulation::shrink::failure::FailureKind;
+
+/// How long [`Executor::next`] waits at most, so that its caller can react to Ctrl-C.
+const POLL: Duration = Duration::from_millis(100);
+
+/// Runs many cases at once.
+pub(super) trait Executor {
+    type Run: Run;
+
+    /// Abandons the current round, and starts another. If there isn't room for all cases, the first ones go first.
+    fn start(&mut self, cases: Vec<Case>);
+
+    /// Waits briefly for a run to end. Returns the index of its case, and the run or why it says nothing about the nodes.
+    fn next(&mut self) -> Option<(usize, Result<Self::Run, Error>)>;
+
+    /// The time since the round started.
+    fn elapsed(&self) -> Duration;
+}
+
+/// A run that is over.
+pub trait Run {
+    /// How it failed, if it did.
+    fn failure(&self) -> Option<FailureKind>;
+
+    fn record(&self) -> FinishedRun<'_>;
+}
+
+impl Run for ProcessRun {
+    fn failure(&self) -> Option<FailureKind> {
+        self.outcome.as_ref().map_or_else(FailureKind::of_error, FailureKind::of)
+    }
+
+    fn record(&self) -> FinishedRun<'_> {
+        self.borrowed()
+    }
+}
+
+/// Runs cases as real processes. Once it is dropped, they have all ended.
+pub(super) struct ProcessExecutor {
+    pool: ProcessPool,
+    /// The scope of the current round's runs.
+    round: ProcessPool,
+    started: Instant,
+    ended: Receiver<(usize, Result<ProcessRun, Error>)>,
+}
+
+impl ProcessExecutor {
+    pub fn new(pool: &ProcessPool) -> ProcessExecutor {
+        let pool = pool.scope();
+        ProcessExecutor { round: pool.scope(), pool, started: Instant::now(), ended: channel().1 }
+    }
+}
+
+impl Executor for ProcessExecutor {
+    type Run = ProcessRun;
+
+    fn start(&mut self, cases: Vec<Case>) {
+        self.round.cancel();
+        let (sender, ended) = channel();
+        (self.round, self.started, self.ended) = (self.pool.scope(), Instant::now(), ended);
+        for (index, case) in cases.into_iter().enumerate() {
+            let (round, own_sender) = (self.round.clone(), sender.clone());
+            // Sending fails only if the round has been abandoned.
+            let run = move || drop(own_sender.send((index, run_case(&round, &case))));
+            if let Err(source) = thread::Builder::new().name("shrink".into()).spawn(run) {
+                let error = Error::System { doing: "start a run".into(), source };
+                drop(sender.send((index, Err(error))));
+            }
+        }
+    }
+
+    fn next(&mut self) -> Option<(usize, Result<ProcessRun, Error>)> {
+        match self.ended.recv_timeout(POLL) {
+            Ok(ended) => Some(ended),
+            Err(RecvTimeoutError::Timeout) => None,
+            Err(RecvTimeoutError::Disconnected) => panic!("a run's thread ended without a result"),
+        }
+    }
+
+    fn elapsed(&self) -> Duration {
+        self.started.elapsed()
+    }
+}
+
+impl Drop for ProcessExecutor {
+    fn drop(&mut self) {
+        self.pool.cancel_and_wait();
+    }
+}
+
+/// Runs the case from the text of its scenario, exactly as the user will.
+fn run_case(pool: &ProcessPool, case: &Case) -> Result<ProcessRun, Error> {
+    let run = pool.run_seed(&case.as_options()?, case.seed)?;
+    match run.outcome {
+        Err(error) if FailureKind::of_error(&error).is_none() => Err(error),
+        _ => Ok(run),
+    }
+}

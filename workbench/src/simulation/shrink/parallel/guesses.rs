@@ -1,0 +1,152 @@
+//! Guesses: small cases that are built directly from the explanation of a failure.
+//!
+//! Delta debugging takes several rounds to find the one operation that matters, but the explanation often names it:
+//! "value 17 was lost, and its copies were dropped at 1.3 s". So one guess is that broadcast alone, inside the
+//! partition that was active at 1.3 s. A wrong guess costs one run.
+
+use std::time::Duration;
+
+use world::compact::SortCompact;
+use world::network::faults::{MessageFaults, MessagePlace};
+use world::plan::generator::Assignment;
+use world::plan::scenario::{Action, DEFAULT_SEED, Step};
+use world::record::outages::Verb;
+use world::time::Time;
+
+use super::evidence::Clue;
+use super::rank::MARGIN;
+use crate::simulation::shrink::case::{Case, Span};
+
+/// A latency that is much longer than the scheduler's jitter, so that simultaneous operations always overlap.
+const RACE_LATENCY: Duration = Duration::from_millis(50);
+
+/// How many nearby operations are guessed to take part in a race.
+const RACERS: [usize; 2] = [2, 6];
+
+/// How many nearby operations are in an excerpt.
+const EXCERPT: usize = 16;
+
+/// The guesses for a clue, the most likely first. The operations of `case` must be at their nodes, in the order of
+/// their invocation. `message_faults` are those of its run.
+pub fn from_clue(case: &Case, clue: &Clue, message_faults: &MessageFaults) -> Vec<Case> {
+    let mut guesses = vec![];
+    let racers = if clue.operations.is_empty() { &RACERS[..] } else { &[0, RACERS[0]] };
+    for &count in racers {
+        // A read rarely causes anything.
+        let operations = suspects(case, clue, count, |f| f != "read");
+        let Some(first) = operations.first().map(|step| step.at) else { continue };
+        let with = |spans: &[Span]| case.with(&operations, spans).plain();
+        if let Some(partition) = partition_at(case, clue.at) {
+            let partitioned = with(&[vec![Step { at: first, ..partition.clone() }]]).spaced();
+            let node = partitioned.involved_nodes()[0];
+            guesses.extend(partitioned.with_one_cut_off(0, node).map(|case| case.with_nodes(2)));
+            guesses.push(partitioned);
+        }
+        guesses.extend(kill_after(case, first).map(|kill| with(&[vec![kill.clone()]]).spaced()));
+        if !message_faults.is_empty() {
+            let firsts = message_faults.iter();
+            let firsts = firsts.map(|(place, fault)| (MessagePlace { nth: 1, ..place }, fault));
+            guesses.push(with(&[]).spaced().with_faults(firsts));
+        }
+        guesses.extend((operations.len() > 1).then(|| with(&[]).racing().with_nodes(2)));
+        guesses.push(with(&[]).spaced());
+    }
+    guesses.push(excerpt(case, &suspects(case, clue, EXCERPT, |_| true)));
+    guesses
+}
+
+/// The case on smaller clusters, without the nodes that get no operations.
+pub fn smaller_clusters(case: &Case) -> Vec<Case> {
+    [2, 3, case.options.nodes.count() / 2].map(|count| case.with_nodes(count)).into()
+}
+
+/// Versions of a flaky case that depend less on timing.
+pub fn steadier(case: &Case) -> Vec<Case> {
+    let calm = case.without_latency().with_default_ends();
+    vec![calm.spaced(), calm.with_spacing(1_000), calm.racing(), calm.spaced().with_race_latency()]
+}
+
+/// The operations that a clue names, and the `count` others nearest to its time whose name `is_wanted`.
+fn suspects(case: &Case, clue: &Clue, count: usize, is_wanted: fn(&str) -> bool) -> Vec<Step> {
+    let operations = case.operations();
+    let is_other = |position: &usize| {
+        !clue.operations.contains(position)
+            && matches!(operations[*position].action, Action::Operation { f, .. } if is_wanted(f))
+    };
+    let mut positions: Vec<usize> = (0..operations.len()).filter(is_other).collect();
+    positions.sort_compact_by_key(|&other| operations[other].at.nanos().abs_diff(clue.at.nanos()));
+    positions.truncate(count);
+    positions.extend(&clue.operations);
+    positions.sort_compact();
+    positions.into_iter().filter_map(|position| operations.get(position).cloned()).collect()
+}
+
+/// The start of the partition that is active at `time`, or within [`MARGIN`] after it.
+fn partition_at(case: &Case, time: Time) -> Option<&Step> {
+    let changes = case.scenario.steps.iter();
+    let changes = changes.filter(|step| matches!(step.action, Action::Partition(_) | Action::Heal));
+    let active = changes.clone().take_while(|step| step.at <= time).last();
+    let soon = changes.filter(|step| time < step.at && step.at <= time + MARGIN);
+    active.into_iter().chain(soon).find(|step| step.action != Action::Heal)
+}
+
+fn kill_after(case: &Case, time: Time) -> Option<&Step> {
+    let mut later = case.scenario.steps.iter().filter(|step| step.at >= time);
+    later.find(|step| matches!(&step.action, Action::Nodes(fault) if fault.verb == Verb::Kill))
+}
+
+/// Those operations with their original timing, and without the partitions that end before them.
+fn excerpt(case: &Case, operations: &[Step]) -> Case {
+    let start = operations.first().map_or(Time::ZERO, |step| step.at);
+    let mut spans = case.spans();
+    spans.retain(|span| span.get(1).is_none_or(|heal| heal.at > start));
+    case.with(operations, &spans).with_earlier_start(1).with_default_ends()
+}
+
+impl Case {
+    /// The same on a reliable network, with as few settings as possible. The nodes that get operations are read first
+    /// in the final phase, because a value counts as lost only if a later read misses it.
+    fn plain(&self) -> Case {
+        let case = self.without_latency().with_faults_by_name(MessageFaults::default());
+        let mut case = case.with_faults(std::iter::empty()).with_default_ends();
+        let involved = case.involved_nodes();
+        if let Some(order) = &mut case.scenario.final_order {
+            order.sort_compact_by_key(|node| !involved.contains(node));
+        }
+        Case { seed: DEFAULT_SEED, ..case }
+    }
+
+    /// The same with enough time between steps for a node to act on each.
+    fn spaced(&self) -> Case {
+        self.with_spacing(MARGIN.as_millis() as i64)
+    }
+
+    /// The same where operations start together, and take long enough to overlap.
+    fn racing(&self) -> Case {
+        self.with_bursts(true).spaced().with_race_latency()
+    }
+
+    /// The latency ends with the main phase, so that it doesn't slow down recovery.
+    fn with_race_latency(mut self) -> Case {
+        self.options.latency = RACE_LATENCY;
+        self.options.latency_until = Some(self.scenario.end().since(Time::ZERO));
+        self
+    }
+
+    /// The node of each operation that is at a node.
+    fn involved_nodes(&self) -> Vec<usize> {
+        let nodes = self.scenario.steps.iter().filter_map(|step| match step.action {
+            Action::Operation { assignment: Assignment::Node(node), .. } => Some(node),
+            _ => None,
+        });
+        nodes.collect()
+    }
+
+    /// The same with `count` nodes, as far as removing nodes that get no operations can achieve that.
+    fn with_nodes(&self, count: usize) -> Case {
+        let (all, involved) = (self.options.nodes.count(), self.involved_nodes());
+        let idle = (0..all).rev().filter(|node| !involved.contains(node));
+        let gone = idle.take(all.saturating_sub(count));
+        gone.fold(self.clone(), |case, node| case.without_node(node).unwrap_or(case))
+    }
+}

@@ -1,0 +1,133 @@
+//! Shrinking with real processes, whose runs are slow and not deterministic.
+//!
+//! A real run takes its length plus ten seconds of recovery, but it mostly waits, so dozens fit on a machine at once.
+//! What counts is therefore the number of *rounds*. Each round runs many simplifications of the best case in parallel,
+//! and the simplest one that fails becomes the next best case:
+//!
+//! ```text
+//! round   best case                               runs
+//! 1       96 operations, 5 nodes, 3 partitions    guesses from the explanation, halves, quarters, …
+//! 2       1 operation, 2 nodes, 1 partition       1 node, no partition, tidier versions; 5 repeats
+//! 3       the same, with fewer settings           1 node, no partition; 5 repeats, which all fail: done
+//! ```
+//!
+//! The simplifications come from the passes of the sequential search: see `candidates`. `rank` compares cases.
+//!
+//! One failure may be luck, so the best case is repeated while the next round runs. If it rarely fails, `trials` falls
+//! back to a larger case. Candidates keep the full recovery time, so that a slow node is never blamed.
+
+mod candidates;
+mod evidence;
+mod executor;
+mod guesses;
+mod rank;
+mod rounds;
+#[cfg(test)]
+mod tests;
+mod trials;
+
+use world::error::Error;
+use world::text::counted;
+
+pub(crate) use self::executor::Run;
+use self::executor::{Executor, ProcessExecutor};
+pub(crate) use self::rounds::Progress;
+use self::rounds::Rounds;
+use self::trials::{REPEATS, Repeats, Trial};
+use super::case::Case;
+use super::failure::FailureKind;
+use super::{MISSED_TARGETS, Shrunk};
+use crate::options::Options;
+use crate::simulation::process_pool::{ProcessPool, ProcessRun};
+
+/// The smallest case that was found, and how reliably it fails.
+pub(crate) struct Confirmed<R> {
+    shrunk: Shrunk,
+    /// A run in which it failed.
+    pub run: R,
+    rounds: usize,
+    repeats: Repeats,
+}
+
+impl<R: Run> Confirmed<R> {
+    /// What `workbench shrink` prints after `seconds`.
+    pub fn describe(&self, seconds: f64) -> String {
+        let Repeats { runs, failed } = self.repeats;
+        let reliability = match runs {
+            0 => "It failed once, and was not repeated.".to_owned(),
+            _ if failed == runs => format!("It failed again in {failed} of {runs} repeats."),
+            _ => format!(
+                "It failed again in {failed} of {runs} repeats, so you may have to run it several times."
+            ),
+        };
+        let (runs, rounds) = (counted(self.shrunk.runs, "run"), counted(self.rounds, "round"));
+        let effort = format!("{runs} in {rounds}, {seconds:.1} s\n  {reliability}");
+        // A storm has far too many messages to list.
+        let run = (self.shrunk.failure != FailureKind::Storm).then(|| self.run.record());
+        self.shrunk.describe_with(&effort, run.as_ref())
+    }
+}
+
+/// Shrinks the run of `options` and `seed`, unless it only missed a target. `failing` is a run in which it failed, if
+/// there has been one. `go_on` is called regularly, and ends the search if it returns false.
+///
+/// Fails if the run doesn't fail in several attempts, or cannot be started.
+pub(crate) fn shrink_processes(
+    pool: &ProcessPool,
+    options: &Options,
+    seed: u64,
+    failing: Option<ProcessRun>,
+    go_on: &mut dyn FnMut(Progress) -> bool,
+) -> Result<Confirmed<ProcessRun>, Error> {
+    shrink(&mut ProcessExecutor::new(pool), &Case::of_seed(options, seed)?, failing, go_on)
+}
+
+fn shrink<E: Executor>(
+    executor: &mut E,
+    case: &Case,
+    failing: Option<E::Run>,
+    go_on: &mut dyn FnMut(Progress) -> bool,
+) -> Result<Confirmed<E::Run>, Error> {
+    let known = failing.and_then(with_failure);
+    let first_rounds = usize::from(known.is_none());
+    let (failure, run) = known.map_or_else(|| reproduce(executor, case, go_on), Ok)?;
+    let mut search = Rounds::new(case, failure, run);
+    search.rounds = first_rounds;
+    let is_cut_short = failure != MISSED_TARGETS && search.run(executor, go_on).is_err();
+    let Rounds { trials, rounds, runs, .. } = search;
+    let Trial { case: smallest, run, repeats, .. } = trials.into_best();
+    let shrunk = Shrunk { case: smallest, failure, from: case.size(), runs, is_cut_short };
+    Ok(Confirmed { shrunk, run, rounds, repeats })
+}
+
+/// Runs a case several times at once, and returns the first run that fails.
+fn reproduce<E: Executor>(
+    executor: &mut E,
+    case: &Case,
+    go_on: &mut dyn FnMut(Progress) -> bool,
+) -> Result<(FailureKind, E::Run), Error> {
+    executor.start(vec![case.clone(); REPEATS]);
+    let (mut ended, mut error) = (0, None);
+    while ended < REPEATS {
+        if !go_on(Progress { best: case, round: 1, ended, runs: REPEATS }) {
+            return Err(Error::Interrupted);
+        }
+        match executor.next().map(|(_, run)| run.map(with_failure)) {
+            None => continue,
+            Some(Ok(Some(failing))) => return Ok(failing),
+            Some(Ok(None)) => {}
+            Some(Err(why)) => error = Some(why),
+        }
+        ended += 1;
+    }
+    Err(error.unwrap_or_else(|| {
+        Error::Asked(format!(
+            "this run did not fail in {REPEATS} attempts, so there is nothing to shrink. Real processes are not \
+             deterministic: try again, or omit the seed and the scenario to search for a failing run"
+        ))
+    }))
+}
+
+fn with_failure<R: Run>(run: R) -> Option<(FailureKind, R)> {
+    Some((run.failure()?, run))
+}

@@ -1,0 +1,111 @@
+//! Which of two cases is simpler. A sequential search never asks, but a round may end with many failing cases.
+
+use std::time::Duration;
+
+use world::plan::scenario::{Action, DEFAULT_SEED, Step, render};
+use world::time::Time;
+
+use crate::options::Concurrency;
+use crate::simulation::shrink::case::Case;
+
+/// How long a real node may need to act on a request. A fault within this time may come before the node's messages
+/// in one run, and after them in the next.
+pub const MARGIN: Duration = Duration::from_millis(100);
+
+/// How much happens in a case. Earlier fields matter more.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Size {
+    has_liveness_check: bool,
+    operations: usize,
+    faults: usize,
+    nodes: usize,
+    /// How many of loss, duplication and latency are random.
+    random_conditions: usize,
+    message_faults: usize,
+}
+
+/// What makes a case of a given size harder to reproduce or to read. Earlier fields matter more.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Clutter {
+    has_tight_timing: bool,
+    /// How many operations belong to a worker instead of a node.
+    unpinned: usize,
+    settings: usize,
+    end: Time,
+    /// The scenario's length and text. Round times and small arguments come first in this order.
+    text: (usize, String),
+}
+
+/// Whether `case` is smaller than `other`, or has the same size and less clutter.
+pub fn is_simpler(case: &Case, other: &Case) -> bool {
+    let by_size = Size::of(case).cmp(&Size::of(other));
+    by_size.then_with(|| Clutter::of(case).cmp(&Clutter::of(other))).is_lt()
+}
+
+impl Size {
+    pub fn of(case: &Case) -> Size {
+        let Case { options, seed, scenario } = case;
+        let count = |is_counted: fn(&Action) -> bool| {
+            scenario.steps.iter().filter(|step| is_counted(&step.action)).count()
+        };
+        let faults = count(|action| matches!(action, Action::Partition(_) | Action::Nodes(_)));
+        let is_random =
+            [options.loss > 0.0, options.duplicate > 0.0, options.conditions().draws_latencies()];
+        Size {
+            has_liveness_check: options.liveness_check(*seed).is_some(),
+            operations: count(|action| matches!(action, Action::Operation { .. })),
+            faults: faults + scenario.clock_steps().len(),
+            nodes: options.nodes.count(),
+            random_conditions: count_true(is_random),
+            message_faults: scenario.faults.iter().count(),
+        }
+    }
+
+    pub fn operations(self) -> usize {
+        self.operations
+    }
+}
+
+impl Clutter {
+    pub fn of(case: &Case) -> Clutter {
+        let Case { options, seed, scenario } = case;
+        let pinned = case.with_operations_at_nodes().scenario.steps;
+        let settings = [
+            *seed != DEFAULT_SEED,
+            options.concurrency != Concurrency::PerNode(1),
+            options.topology.is_some(),
+            !options.latency.is_zero(),
+            options.latency_dist.is_some(),
+            options.latency_until.is_some(),
+            scenario.time_limit.is_some(),
+            scenario.final_time.is_some(),
+            scenario.final_order.is_some(),
+            *case != case.with_numbered_nodes(),
+        ];
+        let text = render(&[], scenario, &options.nodes);
+        Clutter {
+            has_tight_timing: has_tight_timing(&scenario.steps),
+            unpinned: scenario.steps.iter().zip(&pinned).filter(|(step, at)| step != at).count(),
+            settings: count_true(settings),
+            end: scenario.end(),
+            text: (text.len(), text),
+        }
+    }
+}
+
+fn count_true(flags: impl IntoIterator<Item = bool>) -> usize {
+    flags.into_iter().filter(|flag| *flag).count()
+}
+
+/// Whether two operations start within [`MARGIN`] of each other.
+pub fn has_concurrent_operations(case: &Case) -> bool {
+    case.operations().windows(2).any(|pair| pair[1].at.since(pair[0].at) < MARGIN)
+}
+
+/// Whether a fault starts or ends within [`MARGIN`] after an operation.
+fn has_tight_timing(steps: &[Step]) -> bool {
+    let is_operation = |step: &Step| matches!(step.action, Action::Operation { .. });
+    steps.windows(2).any(|pair| {
+        is_operation(&pair[0]) && !is_operation(&pair[1]) && pair[1].at.since(pair[0].at) < MARGIN
+    })
+}

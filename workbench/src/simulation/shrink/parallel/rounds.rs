@@ -1,0 +1,159 @@
+//! The rounds of a parallel search: which cases each one runs, and when it ends.
+
+use std::iter::repeat_n;
+use std::time::Duration;
+
+use super::candidates::{Candidate, Candidates, Edit};
+use super::executor::{Executor, Run};
+use super::rank::{Size, is_simpler};
+use super::trials::{Trial, Trials};
+use crate::simulation::shrink::case::Case;
+use crate::simulation::shrink::failure::FailureKind;
+use crate::simulation::shrink::search::Over;
+
+/// The most candidates in a round. Repeats come on top.
+const WIDTH: usize = 28;
+
+/// After this many rounds, the best case is only confirmed.
+const MAX_ROUNDS: usize = 30;
+
+/// The same after this many consecutive rounds that found no smaller case.
+const MAX_IDLE_ROUNDS: usize = 5;
+
+/// After this many such rounds, a candidate that is only tidier isn't worth the wait.
+const MAX_TIDYING_ROUNDS: usize = 2;
+
+/// If failures are flaky, a round confirms this many cases at once, and runs each candidate up to this often.
+const HEDGE: usize = 3;
+
+/// A case with more operations is likely to be replaced, so it is confirmed only when candidates run out.
+const FEW_OPERATIONS: usize = 12;
+
+/// How far a search is.
+pub struct Progress<'a> {
+    /// The best case so far.
+    pub best: &'a Case,
+    /// The number of the round, from 1.
+    pub round: usize,
+    /// How many of the round's runs have ended.
+    pub ended: usize,
+    /// How many runs the round has.
+    pub runs: usize,
+}
+
+/// A parallel search in progress.
+pub(super) struct Rounds<R> {
+    failure: FailureKind,
+    pub trials: Trials<R>,
+    /// The simplifications that worked in the last round, but are missing from the best case.
+    edits: Vec<Edit>,
+    /// How many rounds have started.
+    pub rounds: usize,
+    idle_rounds: usize,
+    /// How many runs have ended.
+    pub runs: usize,
+}
+
+impl<R: Run> Rounds<R> {
+    /// A search that starts with `case`, which failed like that in `run`.
+    pub fn new(case: &Case, failure: FailureKind, run: R) -> Rounds<R> {
+        let trials = Trials::new(case, run);
+        Rounds { failure, trials, edits: vec![], rounds: 0, idle_rounds: 0, runs: 1 }
+    }
+
+    /// Runs rounds until the best case is confirmed, and no candidate is left.
+    ///
+    /// Fails if the search reached a limit, or if `go_on` returned false.
+    pub fn run(
+        &mut self,
+        executor: &mut impl Executor<Run = R>,
+        go_on: &mut dyn FnMut(Progress) -> bool,
+    ) -> Result<(), Over> {
+        loop {
+            let mut round = self.candidates();
+            let is_over = self.rounds >= MAX_ROUNDS || self.idle_rounds >= MAX_IDLE_ROUNDS;
+            let is_cut_short = is_over && !std::mem::take(&mut round).is_empty();
+            if round.len() < WIDTH || self.trials.best().size.operations() <= FEW_OPERATIONS {
+                round.extend(self.repeats());
+            }
+            if round.is_empty() {
+                return if is_cut_short { Err(Over) } else { Ok(()) };
+            }
+            self.run_round(&round, executor, go_on)?;
+        }
+    }
+
+    /// The untried cases that could replace the best one.
+    fn candidates(&self) -> Vec<Candidate> {
+        let (best, flaky) = (self.trials.best(), self.trials.flaky());
+        let is_better = |new: &Candidate| match self.idle_rounds < MAX_TIDYING_ROUNDS {
+            true => is_simpler(&new.case, &best.case),
+            false => Size::of(&new.case) < best.size,
+        };
+        let steadier = flaky.map(|flaky| self.derive(flaky, |source| source.steadier()));
+        let simpler = self.derive(best, |source| source.all(&self.edits));
+        let mut round: Vec<Candidate> = vec![];
+        for new in steadier.into_iter().flatten().chain(simpler.into_iter().filter(is_better)) {
+            if !self.trials.has_tried(&new.case) && round.iter().all(|old| old.case != new.case) {
+                round.push(new);
+            }
+            if round.len() == WIDTH {
+                break;
+            }
+        }
+        let copies = if flaky.is_some() { HEDGE } else { 1 };
+        round.iter().cycle().take(WIDTH.min(copies * round.len())).cloned().collect()
+    }
+
+    fn derive(
+        &self,
+        trial: &Trial<R>,
+        list: impl FnOnce(&Candidates) -> Vec<Candidate>,
+    ) -> Vec<Candidate> {
+        list(&Candidates::new(&trial.case, self.failure, &trial.run.record()))
+    }
+
+    /// The runs that confirm the best case, and its successors if it may turn out to be flaky.
+    fn repeats(&self) -> impl Iterator<Item = Candidate> {
+        let contenders = if self.trials.flaky().is_some() { HEDGE } else { 1 };
+        self.trials.unconfirmed().take(contenders).flat_map(|trial| {
+            repeat_n(Candidate { case: trial.case.clone(), edit: None }, trial.missing_repeats())
+        })
+    }
+
+    /// Runs a round until all its runs have ended, or until shortly after one has replaced the best case.
+    fn run_round(
+        &mut self,
+        round: &[Candidate],
+        executor: &mut impl Executor<Run = R>,
+        go_on: &mut dyn FnMut(Progress) -> bool,
+    ) -> Result<(), Over> {
+        self.rounds += 1;
+        executor.start(round.iter().map(|candidate| candidate.case.clone()).collect());
+        let before = self.trials.best().size;
+        let (mut ended, mut failed, mut deadline) = (0, vec![], Duration::MAX);
+        while ended < round.len() && executor.elapsed() < deadline {
+            let best = &self.trials.best().case;
+            if !go_on(Progress { best, round: self.rounds, ended, runs: round.len() }) {
+                return Err(Over);
+            }
+            let Some((index, run)) = executor.next() else { continue };
+            (ended, self.runs) = (ended + 1, self.runs + 1);
+            let run = run.ok().filter(|run| run.failure() == Some(self.failure));
+            failed.extend(run.is_some().then_some(&round[index]));
+            self.trials.record(&round[index].case, run);
+            if self.trials.best().size < before {
+                // Runs of the same length end at about the same time, and one of them may be better.
+                deadline = deadline.min(executor.elapsed() * 5 / 4);
+            }
+        }
+        let best = self.trials.best();
+        self.idle_rounds = if best.size < before { 0 } else { self.idle_rounds + 1 };
+        // An edit that removes operations means something else once the best case has lost some.
+        failed.retain(|other| {
+            other.case != best.case && Size::of(&other.case).operations() == before.operations()
+        });
+        self.edits = failed.iter().filter_map(|candidate| candidate.edit).collect();
+        Ok(())
+    }
+}

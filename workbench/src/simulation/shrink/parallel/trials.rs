@@ -1,0 +1,110 @@
+//! What is known about the cases that have been run: which of them failed, and how reliably.
+
+use world::compact::SortCompact;
+
+use super::rank::{Clutter, Size};
+use crate::simulation::shrink::case::Case;
+
+/// How often a failing case is repeated to confirm it.
+pub const REPEATS: usize = 5;
+
+/// A case fails *rarely* if this many of its repeats pass.
+const RARE: usize = REPEATS - 1;
+
+/// The runs of a case after its first failure. That failure is why the case was chosen, so it would bias the count.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Repeats {
+    pub runs: usize,
+    pub failed: usize,
+}
+
+/// A case that has failed at least once.
+pub struct Trial<R> {
+    pub case: Case,
+    pub size: Size,
+    clutter: Clutter,
+    /// The first run in which it failed.
+    pub run: R,
+    pub repeats: Repeats,
+    /// Whether it has also passed.
+    pub is_flaky: bool,
+}
+
+impl<R> Trial<R> {
+    pub fn missing_repeats(&self) -> usize {
+        REPEATS.saturating_sub(self.repeats.runs)
+    }
+
+    pub fn fails_rarely(&self) -> bool {
+        self.repeats.runs - self.repeats.failed >= RARE
+    }
+
+    /// The lower, the better. Size matters more than reliability, unless the case fails rarely.
+    fn rank(&self) -> (bool, Size, bool, &Clutter) {
+        (self.fails_rarely(), self.size, self.is_flaky, &self.clutter)
+    }
+}
+
+/// All cases that have been run.
+pub struct Trials<R> {
+    /// Never empty, and the best comes first.
+    failing: Vec<Trial<R>>,
+    /// The cases that have never failed.
+    passing: Vec<Case>,
+}
+
+impl<R> Trials<R> {
+    /// Starts with a case, and a run in which it failed.
+    pub fn new(case: &Case, run: R) -> Trials<R> {
+        let mut trials = Trials { failing: vec![], passing: vec![] };
+        trials.record(case, Some(run));
+        trials
+    }
+
+    /// Records a run of `case`: the run itself if it failed, and otherwise `None`.
+    pub fn record(&mut self, case: &Case, failing_run: Option<R>) {
+        match (self.failing.iter_mut().find(|trial| trial.case == *case), failing_run) {
+            (Some(trial), run) => {
+                trial.repeats.runs += 1;
+                trial.repeats.failed += usize::from(run.is_some());
+                trial.is_flaky |= run.is_none();
+            }
+            (None, Some(run)) => self.failing.push(Trial {
+                case: case.clone(),
+                size: Size::of(case),
+                clutter: Clutter::of(case),
+                run,
+                repeats: Repeats::default(),
+                is_flaky: self.passing.contains(case),
+            }),
+            (None, None) => self.passing.push(case.clone()),
+        }
+        self.failing.sort_compact_by(|one, other| one.rank().cmp(&other.rank()));
+    }
+
+    pub fn has_tried(&self, case: &Case) -> bool {
+        self.passing.contains(case) || self.failing.iter().any(|trial| trial.case == *case)
+    }
+
+    pub fn best(&self) -> &Trial<R> {
+        &self.failing[0]
+    }
+
+    pub fn into_best(mut self) -> Trial<R> {
+        self.failing.swap_remove(0)
+    }
+
+    /// The cases that rank before every confirmed one, the best first.
+    pub fn unconfirmed(&self) -> impl Iterator<Item = &Trial<R>> {
+        self.failing.iter().take_while(|trial| trial.missing_repeats() > 0)
+    }
+
+    /// The simplest flaky case, unless a case that is no larger has been confirmed to fail every time.
+    pub fn flaky(&self) -> Option<&Trial<R>> {
+        let flaky = self.failing.iter().filter(|trial| trial.is_flaky);
+        let flaky = flaky.min_by_key(|trial| (trial.size, &trial.clutter))?;
+        let best = self.best();
+        let is_settled = !best.is_flaky && best.missing_repeats() == 0;
+        (flaky.size < best.size || flaky.size == best.size && !is_settled).then_some(flaky)
+    }
+}
