@@ -167,7 +167,8 @@ impl Watch {
     pub fn wait_for(&self, kind: &str) -> Json {
         wait_until(kind, || {
             let state = self.state();
-            (state["doing"].is_null() && state["kind"] == kind).then_some(state)
+            let is_over = state["doing"].is_null() && state["is_stale"] == false;
+(is_over && state["kind"] == kind).then_some(state)
         })
     }
 

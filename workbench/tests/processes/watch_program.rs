@@ -76,7 +76,7 @@ fn a_failing_program_is_shrunk_and_its_fix_is_noticed() {
     assert_contains(&state["headline"], " is invalid: ");
     assert_eq!(state["has_lab"], false);
     let smallest = state["smallest"].as_str().expect("a scenario");
-    assert_eq!(smallest.matches("echo =").count(), 1, "{smallest}");
+    assert_eq!(smallest.matches("op = ").count(), 1, "{smallest}");
     assert!(watch.get("/report").contains("wrong"));
 
     save(&watch.folder, GOOD);
