@@ -168,7 +168,7 @@ impl Watch {
         wait_until(kind, || {
             let state = self.state();
             let is_over = state["doing"].is_null() && state["is_stale"] == false;
-(is_over && state["kind"] == kind).then_some(state)
+            (is_over && state["kind"] == kind).then_some(state)
         })
     }
 

@@ -88,6 +88,11 @@ fn a_failing_program_is_shrunk_and_its_fix_is_noticed() {
     assert_contains(&state["headline"], "(--challenge unique-ids)");
     assert!(state["smallest"].is_null() && state["report_version"].is_number(), "{state}");
 
+    let kept =
+        watch.folder.join("tmp").join(&names_in(&watch.folder.join("tmp"))[0]).join("store/echo");
+    let runs = names_in(&kept).into_iter().filter(|name| name != "latest");
+    assert_eq!(runs.count(), 2, "the smallest run is kept while the watch runs");
+
     let finished = watch.end();
     assert!(finished.stdout.contains("./node has changed."), "{}", finished.stdout);
     assert_eq!(names_in(&finished.folder.path().join("project")), ["lib", "node"]);

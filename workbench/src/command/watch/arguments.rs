@@ -48,7 +48,8 @@ pub struct WatchArguments {
     #[arg(long, value_name = "NAME")]
     challenge: Option<String>,
 
-    /// The number of seeds, starting at --seed or at 1 [default: 100, or 1000 for a stage with --churn]
+    /// The number of seeds, starting at --seed or at 1 [default: 100; 1000 for a stage with --churn; 10 for a program
+    /// with a latency target]
     #[arg(long, value_name = "NUMBER", value_parser = whole(1..=u64::MAX))]
     seeds: Option<u64>,
 

@@ -98,8 +98,11 @@ impl WatchedProgram {
         self.folder.join("store")
     }
 
-    /// Removes the files of earlier rounds, whose commands may have been killed before they could.
+    /// Prepares a round: removes the temporary files of commands that were killed. Stored runs stay, so that a scenario
+    /// can be run against a fix, but none of them is the latest.
     pub fn clean(&self) -> Result<(), Error> {
+        // The first round has no such link.
+        let _ = fs::remove_file(self.store().join("latest"));
         let temporary = self.temporary();
         // A node that is being killed may still create a file. The next round removes that.
         let _ = fs::remove_dir_all(&temporary);

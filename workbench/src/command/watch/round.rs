@@ -112,7 +112,10 @@ impl Round<'_> {
             return Ok(RoundOutcome::broken("It does not compile.", warnings));
         }
         observer.built(&self.lesson.flags).await;
-        self.empty_store()?;
+        let store = self.subject.store();
+        if store.exists() {
+            fs::remove_dir_all(&store).map_err(Error::path("remove", &store))?;
+        }
 
         observer.doing(&format!("simulating seed {}", self.first));
         let mut swept = Swept::default();
@@ -165,7 +168,6 @@ impl Round<'_> {
             return Ok(RoundOutcome::broken("The program is missing.", why));
         }
         program.clean()?;
-        self.empty_store()?;
 
         let seeds = counted(self.seeds, "seed");
         observer.doing(&format!("sweeping {seeds}"));
@@ -192,8 +194,16 @@ impl Round<'_> {
             return Ok(RoundOutcome::broken(&headline, format!("{error}\n")));
         }
         observer.judged(RoundKind::Invalid, &headline);
+        let placeholder = "The run will appear here.".to_owned();
+        observer.found(&RoundOutcome::of(RoundKind::Invalid, &headline, placeholder));
         observer.doing(&format!("shrinking the run of seed {}", failing.seed));
-        Ok(RoundOutcome { headline, ..self.look_at(failing.seed, Some(failing), "").await? })
+        let start = Instant::now();
+        let outcome = self.look_at(failing.seed, Some(failing), "").await?;
+        let took = match outcome.smallest {
+            Some(_) => format!(" Shrunk in {:.0} s.", start.elapsed().as_secs_f64()),
+            None => String::new(),
+        };
+        Ok(RoundOutcome { headline: headline + &took, ..outcome })
     }
 
     /// Ends a program's round after a valid sweep, which has stored no run.
@@ -215,14 +225,6 @@ impl Round<'_> {
         }
         let headline = format!("Seed {seed} was valid in the sweep, but not when it ran again.");
         Ok(RoundOutcome { headline, ..outcome })
-    }
-
-    fn empty_store(&self) -> Result<(), Error> {
-        let store = self.subject.store();
-        if store.exists() {
-            fs::remove_dir_all(&store).map_err(Error::path("remove", &store))?;
-        }
-        Ok(())
     }
 
     /// Continues a sweep, up to as many seeds in all, and tells `progress` how many are valid. Gives what the sweep
@@ -279,9 +281,10 @@ impl Round<'_> {
         );
         let finished = child::run(&mut self.subject.command(command, &arguments)).await?;
         let run = Store::folder(&store.join("latest"));
-        // Real processes may behave differently each time.
-        let is_real = matches!(self.subject, Subject::Program(_));
-        let is_valid = failing.is_none() && (finished.status.success() || !is_real);
+        // Real processes may fail on a seed that was valid before. An unknown verdict is probably due to load.
+        let fails_now = matches!(self.subject, Subject::Program(_))
+            && !matches!(verdict(&finished), Some(Verdict::Valid | Verdict::Unknown));
+        let is_valid = failing.is_none() && !fails_now;
         let story = match is_valid {
             true => RunInfo::read(&run).map(|run| in_lines(&run.caveats)).unwrap_or_default(),
             false => story(&finished),
@@ -356,12 +359,16 @@ fn judged(seed: u64, failing: Option<&SeedOutcome>) -> String {
     format!("Seed {seed} {ended}.")
 }
 
+/// The verdict of a `test` or `shrink` command, from its exit status.
+fn verdict(command: &Finished) -> Option<Verdict> {
+    Verdict::of_exit_status(command.status.code()?.try_into().ok()?)
+}
+
 /// What the run that is shown says. One without a verdict has no summary: it says on stderr what went wrong.
 fn story(shown: &Finished) -> String {
-    let Finished { status, stdout, stderr } = shown;
+    let Finished { stdout, stderr, .. } = shown;
     let stdout = stdout.trim_start_matches('\n');
-    let status = status.code().and_then(|status| u8::try_from(status).ok());
-    if status.and_then(Verdict::of_exit_status).is_some() {
+    if verdict(shown).is_some() {
         return stdout.to_owned();
     }
     // Before the first empty line is what the run was.

@@ -18,8 +18,9 @@ use super::lab::Lab;
 use super::page::WatchPage;
 use super::round::{Observer, Round, RoundKind, RoundOutcome};
 use super::subject::Subject;
-use crate::challenge::{SEEDS, default_seeds};
+use crate::challenge::default_seeds;
 use crate::command::exit::print;
+use crate::command::process_sweep;
 use crate::http::LocalServer;
 use crate::options::Options;
 
@@ -39,7 +40,9 @@ impl Watch {
     fn seeds(&self, lesson: &Lesson) -> u64 {
         self.seeds.unwrap_or_else(|| match self.subject {
             Subject::Stage(_) => default_seeds(&lesson.flags),
-            Subject::Program(_) => SEEDS,
+            // The sweep says what is wrong with the flags.
+            Subject::Program(_) => Options::parse(lesson.flags.iter().map(String::as_str))
+                .map_or(1, |options| process_sweep::default_seeds(&options)),
         })
     }
 
