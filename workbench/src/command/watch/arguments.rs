@@ -14,7 +14,7 @@ use super::lab::Lab;
 use super::program::WatchedProgram;
 use super::rounds::Watch;
 use super::run_flags::RunFlags;
-use super::subject::Subject;
+use super::subject::WatchSubject;
 use crate::challenge::challenges_file;
 use crate::command::browser;
 use crate::command::exit::usage_status;
@@ -119,8 +119,8 @@ impl WatchArguments {
         let opened = opened.transpose()?;
         let server = LocalServer::listen(self.port)?.allow(self.allowed_host)?;
         let lab = match &subject {
-            Subject::Stage(program) => Some(Lab::new(program.clone(), opened)),
-            Subject::Program(_) => None,
+            WatchSubject::Stage(program) => Some(Lab::new(program.clone(), opened)),
+            WatchSubject::Program(_) => None,
         };
         if self.lab && io::stdin().is_terminal() && browser::has_display() {
             // Without a browser, the address is still printed.
@@ -131,7 +131,7 @@ impl WatchArguments {
         block_on(watch.run(&options, curriculum, server))
     }
 
-    fn of_stage(&self) -> Result<(Subject, Curriculum), Error> {
+    fn of_stage(&self) -> Result<(WatchSubject, Curriculum), Error> {
         let [stage] = &self.words[..] else {
             return Err(Error::Asked(
                 "name a program, as in `workbench watch --bin ./node --challenge echo`, or one Rust stage, as in \
@@ -166,10 +166,13 @@ impl WatchArguments {
         let challenge = self.challenge.clone().or_else(|| (!has_flags).then(|| stage.clone()));
         let curriculum =
             Curriculum { stage: Some(stage.clone()), challenge, flags, draws: self.draw };
-        Ok((Subject::Stage(StageProgram::of(stage.clone(), self.simulate.clone())), curriculum))
+        Ok((
+            WatchSubject::Stage(StageProgram::of(stage.clone(), self.simulate.clone())),
+            curriculum,
+        ))
     }
 
-    fn of_program(&self, program: &Path) -> Result<(Subject, Curriculum), Error> {
+    fn of_program(&self, program: &Path) -> Result<(WatchSubject, Curriculum), Error> {
         if self.lab {
             return Err(Error::Asked(
                 "the lab simulates a Rust stage, so it can't run the program of --bin: remove --lab".into(),
@@ -191,21 +194,21 @@ impl WatchArguments {
         let node = NodeCommand { file: program.to_owned(), arguments };
         let challenge = self.challenge.clone();
         let curriculum = Curriculum { stage: None, challenge, flags, draws };
-        Ok((Subject::Program(WatchedProgram::new(node, self.watch.clone())?), curriculum))
+        Ok((WatchSubject::Program(WatchedProgram::new(node, self.watch.clone())?), curriculum))
     }
 }
 
 /// Fails if a flag has no effect when that subject is watched.
-fn check(options: &Options, subject: &Subject) -> Result<(), Error> {
+fn check(options: &Options, subject: &WatchSubject) -> Result<(), Error> {
     match subject {
-        Subject::Stage(_) => options.check()?,
-        Subject::Program(_) => check_for_processes(options)?,
+        WatchSubject::Stage(_) => options.check()?,
+        WatchSubject::Program(_) => check_for_processes(options)?,
     }
     options.check_sweep()?;
     if options.store != Path::new("store") {
         let store = match subject {
-            Subject::Stage(_) => subject.store().display().to_string(),
-            Subject::Program(_) => "a temporary folder".into(),
+            WatchSubject::Stage(_) => subject.store().display().to_string(),
+            WatchSubject::Program(_) => "a temporary folder".into(),
         };
         return Err(Error::Asked(format!(
             "--store has no effect here: watch keeps the last run in {store}. Remove the flag"

@@ -15,7 +15,7 @@ use world::text::{counted, wrap};
 
 use super::curriculum::{Lesson, NextChallenge};
 use super::program::WatchedProgram;
-use super::subject::Subject;
+use super::subject::WatchSubject;
 use crate::command::child::{self, Finished};
 use crate::command::stage_program::{StageProgram, read_outcomes};
 use crate::output::run_info::RunInfo;
@@ -28,7 +28,7 @@ use crate::store::Store;
 #[derive(Debug, Clone, Copy)]
 pub struct Round<'a> {
     /// The stage or program.
-    pub subject: &'a Subject,
+    pub subject: &'a WatchSubject,
     /// The challenge that it faces.
     pub lesson: &'a Lesson,
     /// How many seeds are swept.
@@ -94,8 +94,8 @@ impl Round<'_> {
     /// Fails if a program cannot be started, or a file not be read or removed.
     pub async fn run(&self, observer: &impl Observer) -> Result<RoundOutcome, Error> {
         match self.subject {
-            Subject::Stage(stage) => self.run_stage(stage, observer).await,
-            Subject::Program(program) => self.run_program(program, observer).await,
+            WatchSubject::Stage(stage) => self.run_stage(stage, observer).await,
+            WatchSubject::Program(program) => self.run_program(program, observer).await,
         }
     }
 
@@ -282,7 +282,7 @@ impl Round<'_> {
         let finished = child::run(&mut self.subject.command(command, &arguments)).await?;
         let run = Store::folder(&store.join("latest"));
         // Real processes may fail on a seed that was valid before. An unknown verdict is probably due to load.
-        let fails_now = matches!(self.subject, Subject::Program(_))
+        let fails_now = matches!(self.subject, WatchSubject::Program(_))
             && !matches!(verdict(&finished), Some(Verdict::Valid | Verdict::Unknown));
         let is_valid = failing.is_none() && !fails_now;
         let story = match is_valid {
@@ -324,8 +324,11 @@ impl Round<'_> {
             None => String::new(),
             Some(NextChallenge { name, command: None }) => format!(" Next: {name}."),
             Some(NextChallenge { name, command: Some(command) }) => {
-                let other =
-                    if matches!(self.subject, Subject::Stage(_)) { "stage" } else { "workload" };
+                let other = if matches!(self.subject, WatchSubject::Stage(_)) {
+                    "stage"
+                } else {
+                    "workload"
+                };
                 format!(" Next: {name}, with another {other} ({command}).")
             }
         };

@@ -17,7 +17,7 @@ use super::enter::on_enter;
 use super::lab::Lab;
 use super::page::WatchPage;
 use super::round::{Observer, Round, RoundKind, RoundOutcome};
-use super::subject::Subject;
+use super::subject::WatchSubject;
 use crate::challenge::default_seeds;
 use crate::command::exit::print;
 use crate::command::process_sweep;
@@ -26,7 +26,7 @@ use crate::options::Options;
 
 /// What stays the same from round to round.
 pub struct Watch {
-    pub subject: Subject,
+    pub subject: WatchSubject,
     /// The number of seeds, unless it depends on the challenge.
     pub seeds: Option<u64>,
     /// The first seed.
@@ -39,9 +39,9 @@ pub struct Watch {
 impl Watch {
     fn seeds(&self, lesson: &Lesson) -> u64 {
         self.seeds.unwrap_or_else(|| match self.subject {
-            Subject::Stage(_) => default_seeds(&lesson.flags),
+            WatchSubject::Stage(_) => default_seeds(&lesson.flags),
             // The sweep says what is wrong with the flags.
-            Subject::Program(_) => Options::parse(lesson.flags.iter().map(String::as_str))
+            WatchSubject::Program(_) => Options::parse(lesson.flags.iter().map(String::as_str))
                 .map_or(1, |options| process_sweep::default_seeds(&options)),
         })
     }
@@ -79,7 +79,7 @@ impl Watch {
                 () = ctrl_c.pressed() => return Ok(0),
                 changed = changes.next() => {
                     // Nodes may write to a watched file themselves, and the user needs to know which.
-                    if matches!(self.subject, Subject::Program(_)) {
+                    if matches!(self.subject, WatchSubject::Program(_)) {
                         print_headline(&format!("{} has changed.", quoted(changed.display())))?;
                     }
                 }

@@ -18,47 +18,47 @@ const STORE: &str = "target/watch";
 
 /// The nodes that `watch` tests.
 #[derive(Debug)]
-pub enum Subject {
+pub enum WatchSubject {
     Stage(StageProgram),
     Program(WatchedProgram),
 }
 
-impl Subject {
+impl WatchSubject {
     /// What the page and the terminal call it.
     pub fn name(&self) -> String {
         match self {
-            Subject::Stage(program) => program.stage.clone(),
-            Subject::Program(program) => program.name(),
+            WatchSubject::Stage(program) => program.stage.clone(),
+            WatchSubject::Program(program) => program.name(),
         }
     }
 
     /// Where a round stores the run that it shows.
     pub fn store(&self) -> PathBuf {
         match self {
-            Subject::Stage(program) => Path::new(STORE).join(&program.stage),
-            Subject::Program(program) => program.store(),
+            WatchSubject::Stage(program) => Path::new(STORE).join(&program.stage),
+            WatchSubject::Program(program) => program.store(),
         }
     }
 
     /// The command `outcomes`, `shrink` or `test` with these flags.
     pub fn command(&self, name: &str, flags: &[String]) -> Command {
         match self {
-            Subject::Stage(program) => program.command(name, flags),
-            Subject::Program(program) => program.command(name, flags),
+            WatchSubject::Stage(program) => program.command(name, flags),
+            WatchSubject::Program(program) => program.command(name, flags),
         }
     }
 
     /// Starts to watch its files. Also says when a round starts: `after every save in echo/ and common/`.
     pub fn watch(&self) -> (FileChanges, String) {
         match self {
-            Subject::Stage(program) => {
+            WatchSubject::Stage(program) => {
                 let folder = stage_crate(&program.stage).folder.display().to_string();
                 let mut folders = vec![folder.as_str(), COMMON];
                 folders.retain(|folder| Path::new(folder).is_dir());
                 let when = format!("after every save in {}/", folders.join("/ and "));
                 (FileChanges::of_stage(&folders, &program.simulate), when)
             }
-            Subject::Program(program) => {
+            WatchSubject::Program(program) => {
                 let paths = program.paths();
                 let existing = paths.iter().filter(|path| path.exists());
                 let names = joined(existing.map(|path| quoted(path.display())), "or");
