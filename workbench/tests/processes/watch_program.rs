@@ -156,7 +156,8 @@ fn neither_a_change_nor_a_signal_leaves_a_process_behind() {
         let is_running = || watch.pids("pids").into_iter().find(|pid| !is_gone(*pid));
         wait_until("the next round", is_running);
         let pids = watch.pids("pids");
-        watch.end_with(signal);
+        // Without its folder, a sweep that was left behind would fail and exit.
+        let _kept = watch.end_with(signal);
         wait_for_end(pids);
     }
 }
