@@ -76,7 +76,7 @@ fn a_failing_program_is_shrunk_and_its_fix_is_noticed() {
     assert_contains(&state["headline"], " is invalid: ");
     assert_eq!(state["has_lab"], false);
     let smallest = state["smallest"].as_str().expect("a scenario");
-    assert_eq!(smallest.matches("echo =").count(), 1, "{smallest}");
+    assert_eq!(smallest.matches("op = ").count(), 1, "{smallest}");
     assert!(watch.get("/report").contains("wrong"));
 
     save(&watch.folder, GOOD);
@@ -87,6 +87,11 @@ fn a_failing_program_is_shrunk_and_its_fix_is_noticed() {
     );
     assert_contains(&state["headline"], "(--challenge unique-ids)");
     assert!(state["smallest"].is_null() && state["report_version"].is_number(), "{state}");
+
+    let kept =
+        watch.folder.join("tmp").join(&names_in(&watch.folder.join("tmp"))[0]).join("store/echo");
+    let runs = names_in(&kept).into_iter().filter(|name| name != "latest");
+    assert_eq!(runs.count(), 2, "the smallest run is kept while the watch runs");
 
     let finished = watch.end();
     assert!(finished.stdout.contains("./node has changed."), "{}", finished.stdout);
@@ -151,7 +156,8 @@ fn neither_a_change_nor_a_signal_leaves_a_process_behind() {
         let is_running = || watch.pids("pids").into_iter().find(|pid| !is_gone(*pid));
         wait_until("the next round", is_running);
         let pids = watch.pids("pids");
-        watch.end_with(signal);
+        // Without its folder, a sweep that was left behind would fail and exit.
+        let _kept = watch.end_with(signal);
         wait_for_end(pids);
     }
 }

@@ -15,11 +15,11 @@ use world::text::{counted, wrap};
 
 use super::curriculum::{Lesson, NextChallenge};
 use super::program::WatchedProgram;
-use super::subject::Subject;
+use super::subject::WatchSubject;
 use crate::command::child::{self, Finished};
 use crate::command::stage_program::{StageProgram, read_outcomes};
 use crate::output::run_info::RunInfo;
-use crate::output::seed_outcome::SeedOutcome;
+use crate::output::seed_outcome::{OVERLOAD, SeedOutcome};
 use crate::output::tally::Tally;
 use crate::report::REPORT;
 use crate::store::Store;
@@ -28,7 +28,7 @@ use crate::store::Store;
 #[derive(Debug, Clone, Copy)]
 pub struct Round<'a> {
     /// The stage or program.
-    pub subject: &'a Subject,
+    pub subject: &'a WatchSubject,
     /// The challenge that it faces.
     pub lesson: &'a Lesson,
     /// How many seeds are swept.
@@ -94,8 +94,8 @@ impl Round<'_> {
     /// Fails if a program cannot be started, or a file not be read or removed.
     pub async fn run(&self, observer: &impl Observer) -> Result<RoundOutcome, Error> {
         match self.subject {
-            Subject::Stage(stage) => self.run_stage(stage, observer).await,
-            Subject::Program(program) => self.run_program(program, observer).await,
+            WatchSubject::Stage(stage) => self.run_stage(stage, observer).await,
+            WatchSubject::Program(program) => self.run_program(program, observer).await,
         }
     }
 
@@ -112,7 +112,10 @@ impl Round<'_> {
             return Ok(RoundOutcome::broken("It does not compile.", warnings));
         }
         observer.built(&self.lesson.flags).await;
-        self.empty_store()?;
+        let store = self.subject.store();
+        if store.exists() {
+            fs::remove_dir_all(&store).map_err(Error::path("remove", &store))?;
+        }
 
         observer.doing(&format!("simulating seed {}", self.first));
         let mut swept = Swept::default();
@@ -165,7 +168,6 @@ impl Round<'_> {
             return Ok(RoundOutcome::broken("The program is missing.", why));
         }
         program.clean()?;
-        self.empty_store()?;
 
         let seeds = counted(self.seeds, "seed");
         observer.doing(&format!("sweeping {seeds}"));
@@ -176,7 +178,15 @@ impl Round<'_> {
             return Ok(RoundOutcome::broken("The program does not run.", why));
         }
         let Some(failing) = &swept.first_failing else {
-            return self.show_valid_run(&swept, observer).await;
+            return match swept.tally.counts() {
+                (_, 0) => self.show_valid_run(&swept, observer).await,
+                (_, spoiled) => Ok(RoundOutcome::broken(
+                    &format!(
+                        "No run failed, but the machine was too busy to judge {spoiled} of {seeds}."
+                    ),
+                    "Close other programs, then save or rebuild the node to sweep again.\n".into(),
+                )),
+            };
         };
         let headline = judged(failing.seed, Some(failing));
         if let Some(error) = &failing.error {
@@ -184,8 +194,16 @@ impl Round<'_> {
             return Ok(RoundOutcome::broken(&headline, format!("{error}\n")));
         }
         observer.judged(RoundKind::Invalid, &headline);
+        let placeholder = "The run will appear here.".to_owned();
+        observer.found(&RoundOutcome::of(RoundKind::Invalid, &headline, placeholder));
         observer.doing(&format!("shrinking the run of seed {}", failing.seed));
-        Ok(RoundOutcome { headline, ..self.look_at(failing.seed, Some(failing), "").await? })
+        let start = Instant::now();
+        let outcome = self.look_at(failing.seed, Some(failing), "").await?;
+        let took = match outcome.smallest {
+            Some(_) => format!(" Shrunk in {:.0} s.", start.elapsed().as_secs_f64()),
+            None => String::new(),
+        };
+        Ok(RoundOutcome { headline: headline + &took, ..outcome })
     }
 
     /// Ends a program's round after a valid sweep, which has stored no run.
@@ -209,14 +227,6 @@ impl Round<'_> {
         Ok(RoundOutcome { headline, ..outcome })
     }
 
-    fn empty_store(&self) -> Result<(), Error> {
-        let store = self.subject.store();
-        if store.exists() {
-            fs::remove_dir_all(&store).map_err(Error::path("remove", &store))?;
-        }
-        Ok(())
-    }
-
     /// Continues a sweep, up to as many seeds in all, and tells `progress` how many are valid. Gives what the sweep
     /// printed if it did not end well.
     async fn sweep(
@@ -238,7 +248,8 @@ impl Round<'_> {
         let flags = [&self.lesson.flags[..], &next].concat();
         let command = |flags: &[String]| self.subject.command("outcomes", flags);
         let ended = read_outcomes(command, &flags, seeds - done, |outcome| {
-            if !outcome.is_valid() && swept.first_failing.is_none() {
+            let is_spoiled = outcome.failure.as_deref() == Some(OVERLOAD);
+            if !outcome.is_valid() && !is_spoiled && swept.first_failing.is_none() {
                 swept.first_failing = Some(outcome.clone());
             }
             swept.tally.add(outcome);
@@ -270,9 +281,10 @@ impl Round<'_> {
         );
         let finished = child::run(&mut self.subject.command(command, &arguments)).await?;
         let run = Store::folder(&store.join("latest"));
-        // Real processes may behave differently each time.
-        let is_real = matches!(self.subject, Subject::Program(_));
-        let is_valid = failing.is_none() && (finished.status.success() || !is_real);
+        // Real processes may fail on a seed that was valid before. An unknown verdict is probably due to load.
+        let fails_now = matches!(self.subject, WatchSubject::Program(_))
+            && !matches!(verdict(&finished), Some(Verdict::Valid | Verdict::Unknown));
+        let is_valid = failing.is_none() && !fails_now;
         let story = match is_valid {
             true => RunInfo::read(&run).map(|run| in_lines(&run.caveats)).unwrap_or_default(),
             false => story(&finished),
@@ -312,8 +324,11 @@ impl Round<'_> {
             None => String::new(),
             Some(NextChallenge { name, command: None }) => format!(" Next: {name}."),
             Some(NextChallenge { name, command: Some(command) }) => {
-                let other =
-                    if matches!(self.subject, Subject::Stage(_)) { "stage" } else { "workload" };
+                let other = if matches!(self.subject, WatchSubject::Stage(_)) {
+                    "stage"
+                } else {
+                    "workload"
+                };
                 format!(" Next: {name}, with another {other} ({command}).")
             }
         };
@@ -347,12 +362,16 @@ fn judged(seed: u64, failing: Option<&SeedOutcome>) -> String {
     format!("Seed {seed} {ended}.")
 }
 
+/// The verdict of a `test` or `shrink` command, from its exit status.
+fn verdict(command: &Finished) -> Option<Verdict> {
+    Verdict::of_exit_status(command.status.code()?.try_into().ok()?)
+}
+
 /// What the run that is shown says. One without a verdict has no summary: it says on stderr what went wrong.
 fn story(shown: &Finished) -> String {
-    let Finished { status, stdout, stderr } = shown;
+    let Finished { stdout, stderr, .. } = shown;
     let stdout = stdout.trim_start_matches('\n');
-    let status = status.code().and_then(|status| u8::try_from(status).ok());
-    if status.and_then(Verdict::of_exit_status).is_some() {
+    if verdict(shown).is_some() {
         return stdout.to_owned();
     }
     // Before the first empty line is what the run was.
