@@ -141,6 +141,16 @@ fn a_program_that_meets_its_challenge_can_continue_to_the_next() {
     watch.end();
 }
 
+/// Waits until a running sweep has started several nodes. Returns all processes so far, the sweep included.
+fn wait_for_nodes(watch: &Watch) -> Vec<i32> {
+    wait_until("the nodes of a sweep", || {
+        let pids = watch.pids("pids");
+        let sweep = *pids.last()?;
+        let nodes = pids.iter().filter(|pid| **pid == sweep).count();
+        (nodes > 2 && !is_gone(sweep)).then_some(pids)
+    })
+}
+
 fn neither_a_change_nor_a_signal_leaves_a_process_behind() {
     let wait_for_end = |pids: Vec<i32>| {
         for pid in pids {
@@ -149,13 +159,10 @@ fn neither_a_change_nor_a_signal_leaves_a_process_behind() {
     };
     for signal in [Signal::INT, Signal::TERM, Signal::HUP, Signal::KILL] {
         let watch = start(GOOD, ENDLESS);
-        let started = || Some(watch.pids("pids")).filter(|pids| pids.len() >= 4);
-        let first_round = wait_until("the nodes", started);
+        let first_round = wait_for_nodes(&watch);
         save(&watch.folder, GOOD);
         wait_for_end(first_round);
-        let is_running = || watch.pids("pids").into_iter().find(|pid| !is_gone(*pid));
-        wait_until("the next round", is_running);
-        let pids = watch.pids("pids");
+        let pids = wait_for_nodes(&watch);
         // Without its folder, a sweep that was left behind would fail and exit.
         let _kept = watch.end_with(signal);
         wait_for_end(pids);
