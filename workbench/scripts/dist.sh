@@ -26,7 +26,8 @@ paths() {
 
 rm -rf "$folder"
 mkdir -p "$folder/licences"
-cp "$(paths executable)" LICENSE-* book/nodes/echo.py book/nodes/broadcast.py book/nodes/broadcast.go "$folder"
+cp "$(paths executable)" LICENSE-* workbench/challenges.mk book/nodes/echo.py book/nodes/broadcast.py \
+    book/nodes/broadcast.go "$folder"
 # The book's other pages are not in the archive, so links to them become plain text.
 sed 's/\[\([^]]*\)\]([a-z0-9-]*\.md[^)]*)/\1/g' book/src/any-language.md >"$folder/README.md"
 

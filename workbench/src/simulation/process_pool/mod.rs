@@ -146,23 +146,23 @@ impl ProcessPool {
 
     /// One attempt, which reserves at least that share of the machine.
     fn run_once(&self, options: &Options, seed: u64, share: f64) -> Result<ProcessRun, Error> {
-        let place = self.wait_for_room(options.nodes.count(), share)?;
+        let reservation = self.wait_for_room(options.nodes.count(), share)?;
         let run = attempt(&self.command, options, seed, |is_set_up, usage| {
-            self.admission.lock().report(place.ticket, is_set_up, usage);
+            self.admission.lock().report(reservation.ticket, is_set_up, usage);
             !self.is_cancelled()
         });
         if self.is_cancelled() { Err(Error::Interrupted) } else { run }
     }
 
-    fn wait_for_room(&self, nodes: usize, share: f64) -> Result<Place<'_>, Error> {
+    fn wait_for_room(&self, nodes: usize, share: f64) -> Result<Reservation<'_>, Error> {
         let ticket = self.admission.lock().enqueue(nodes, share);
-        let place = Place { admission: &self.admission, ticket };
+        let reservation = Reservation { admission: &self.admission, ticket };
         loop {
             if self.is_cancelled() {
                 return Err(Error::Interrupted);
             }
             let ahead = match self.admission.lock().admit(ticket) {
-                Ok(()) => return Ok(place),
+                Ok(()) => return Ok(reservation),
                 Err(ahead) => ahead,
             };
             // The end of a long queue need not look often.
@@ -171,13 +171,13 @@ impl ProcessPool {
     }
 }
 
-/// A run's place in the queue, and then on the machine. Dropping it makes room.
-struct Place<'a> {
+/// A run's position in the queue, and then on the machine. Dropping it makes room.
+struct Reservation<'a> {
     admission: &'a Mutex<Admission>,
     ticket: Ticket,
 }
 
-impl Drop for Place<'_> {
+impl Drop for Reservation<'_> {
     fn drop(&mut self) {
         self.admission.lock().remove(self.ticket);
     }
