@@ -21,6 +21,7 @@ class Cards {
       const name = trace.nameOf(end);
       return make("div", { class: "replay-card", role: "group", "aria-label": `State of ${name}`, "data-of": name });
     });
+    this.overwrites = this.cards.map((_, end) => (end < trace.nodes ? [] : findOverwrites(trace, end)));
     this.slots = this.cards.map((card) => make("div", { class: "replay-slot" }, card));
     const isListed = this.cards.length > MOST_CARDS;
     /** The heights of the slots in the picture. */
@@ -53,7 +54,8 @@ class Cards {
     const seen = tracks.dependsOnSeen(end) ? most("seen", dataRows) + 1 : 0;
     const data = Math.max(most("held", dataRows), most("service", dataRows), seen);
     const shown = most("shown", shownRowCount);
-    return Math.max(shown + data + most("disk", () => 1) + (tracks.exchanges[end]?.length ? 1 : 0), 1);
+    const overwrite = this.overwrites[end].length ? 2 : 0;
+    return Math.max(shown + data + overwrite + most("disk", () => 1) + (tracks.exchanges[end]?.length ? 1 : 0), 1);
   }
 
   /** @type {(corners: Corner[]) => void} */
@@ -87,9 +89,12 @@ class Cards {
     const peersChanged = held.map((reading) => reading?.since);
     this.cards.forEach((card, end) => {
       const exchange = this.tracks.lastExchange(end, state.ended);
+      const overwrite = this.overwrites[end].findLast(
+        ({ message, until }) => message < state.ended && state.ended <= until,
+      );
       const readings = [shown[end], held[end], seen[end], service[end], disk[end]];
       const versions = readings.map((reading) => [reading?.since, reading?.isRecent]);
-      const source = String([versions, peersChanged, exchange, last, this.cells]);
+      const source = String([versions, peersChanged, exchange, overwrite?.message, last, this.cells]);
       if (source === this.sources[end]) return;
       this.sources[end] = source;
       const rows = exchange === undefined ? [] : [clientRow(this.trace, exchange)];
@@ -99,6 +104,7 @@ class Cards {
         rows.push(...this.dataRows(seen[end], "sum", []), cardRow("note", `seen at ${seconds(seen[end].since)}`));
       }
       if (service[end]) rows.push(...this.dataRows(service[end], "timestamp", []));
+      if (overwrite) rows.push(...overwriteRows(this.trace, overwrite));
       if (disk[end]) rows.push(diskRow(disk[end]));
       card.replaceChildren(...rows);
     });

@@ -37,6 +37,9 @@ interface PlayerTrace {
   told: Set<number>[];
   learned: { message: number; node: number; place: number }[];
   handledAt(message: number): number;
+  sent: Float64Array;
+  ended: Float64Array;
+  arrives(message: number): boolean;
   nameOf(end: number): string;
   type(message: number): string;
   payload(message: number): { [name: string]: Json };

@@ -22,9 +22,6 @@ const rowPart = (name, text) => make("span", { class: `replay-${name}`, title: t
  */
 const spoken = (text) => make("span", { class: "replay-spoken" }, text);
 
-/** @type {(one: Json | undefined, other: Json | undefined) => boolean} */
-const isEqual = (one, other) => JSON.stringify(one) === JSON.stringify(other);
-
 /**
  * Keys with their values. A key of the last change shows the value that it replaced, and a key on which `peers`
  * disagree is marked. Those keys come first if there are too many. A value that has no key is called `name`.
@@ -162,6 +159,16 @@ const diskRow = ({ value, isRecent }) => {
   const row = cardRow("disk", rowPart("name", "disk"), ...flag, rowPart("text", valueText(text) || "empty"));
   row.classList.toggle("replay-changed", isRecent);
   return row;
+};
+
+/** @type {(trace: PlayerTrace, overwrite: Overwrite) => HTMLElement[]} */
+const overwriteRows = (trace, { message, victim, value, read }) => {
+  const writer = trace.src[message];
+  const whose = victim === writer ? "its own" : `${trace.nameOf(victim)}'s`;
+  return [
+    `${trace.nameOf(writer)} overwrote ${whose} ${valueText(value)}`,
+    read === undefined ? "it had read no value" : `it had read ${valueText(read)}`,
+  ].map((text) => cardRow("overwrite", rowPart("text", text)));
 };
 
 /**

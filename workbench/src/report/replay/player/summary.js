@@ -17,6 +17,9 @@ const LONGEST_LIST = 4;
  */
 const isObject = (value) => typeof value === "object" && value !== null && !Array.isArray(value);
 
+/** @type {(one: Json | undefined, other: Json | undefined) => boolean} */
+const isEqual = (one, other) => JSON.stringify(one) === JSON.stringify(other);
+
 /** @type {(text: string, length: number) => string} */
 const truncated = (text, length) => (text.length > length ? `${text.slice(0, length - 1)}…` : text);
 
