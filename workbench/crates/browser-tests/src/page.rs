@@ -248,7 +248,12 @@ impl Page {
     pub async fn screenshot_of_all(&self, name: &str) -> Result<()> {
         self.picture(name, true).await?;
         // The window has been as large as the page, and would now have a size of its own.
-        self.look(self.view.get()).await
+        self.look(self.view.get()).await?;
+        // A player notices the new size at the end of one frame, and moves its cards in the next.
+        for _ in 0..3 {
+            self.run("new Promise(requestAnimationFrame)").await?;
+        }
+        Ok(())
     }
 
     async fn picture(&self, name: &str, all: bool) -> Result<()> {
