@@ -39,31 +39,30 @@ impl ProcessRun {
 
     /// The run, with its journal in memory.
     pub fn finished(self) -> FinishedRun<'static> {
-        let ProcessRun { options, seed, recording, outcome, journal, .. } = self;
-        let ending = match &outcome {
-            Ok(results) => results.verdict.into(),
-            Err(error) => RunOutcome::NoVerdict(error.to_string()),
-        };
         FinishedRun {
-            info: RunInfo::new(&options, seed, &recording, ending),
-            history: Cow::Owned(recording.history),
-            results: outcome.ok(),
-            journal: KeptJournal::InMemory(journal.into()),
+            info: self.info(),
+            history: Cow::Owned(self.recording.history),
+            results: self.outcome.ok(),
+            journal: KeptJournal::InMemory(self.journal.into()),
         }
     }
 
-    /// The same as [`ProcessRun::finished`], without consuming the run.
+    /// The same without consuming the run.
     pub fn borrowed(&self) -> FinishedRun<'_> {
-        let ending = match &self.outcome {
-            Ok(results) => results.verdict.into(),
-            Err(error) => RunOutcome::NoVerdict(error.to_string()),
-        };
         FinishedRun {
-            info: RunInfo::new(&self.options, self.seed, &self.recording, ending),
+            info: self.info(),
             history: Cow::Borrowed(&self.recording.history),
             results: self.outcome.as_ref().ok().cloned(),
             journal: KeptJournal::InMemory(Cow::Borrowed(&self.journal)),
         }
+    }
+
+    fn info(&self) -> RunInfo {
+        let ending = match &self.outcome {
+            Ok(results) => results.verdict.into(),
+            Err(error) => RunOutcome::NoVerdict(error.to_string()),
+        };
+        RunInfo::new(&self.options, self.seed, &self.recording, ending)
     }
 
     /// Writes the journal and the logs into the folder of a run. Returns the run, from which the other files are written.

@@ -9,6 +9,7 @@ use world::time::Time;
 
 use crate::run::FinishedRun;
 use crate::simulation::shrink::failing_operations::is_in_focus;
+use crate::simulation::shrink::search::invocations;
 
 /// How many violations are used. The first one may have been a close call.
 const MAX_CLUES: usize = 3;
@@ -21,8 +22,14 @@ pub struct Clue {
     pub at: Time,
 }
 
-/// The clues of the run's first violations. There are none if the run has no explanation.
+/// The clues of the run's first violations. If it ended early, the clue is its last operation.
 pub fn clues(run: &FinishedRun) -> Vec<Clue> {
+    if run.results.is_none() {
+        let last = invocations(&run.history).into_iter().enumerate().next_back();
+        return Vec::from_iter(
+            last.map(|(position, (at, _))| Clue { operations: vec![position], at }),
+        );
+    }
     let explanation = run.explain().unwrap_or_default();
     let clues = explanation.reasons.iter().take(MAX_CLUES).map(|reason| {
         let focus = reason.focus().messages;

@@ -20,8 +20,8 @@ use crate::simulation::shrink::case::{Case, Span};
 /// A latency that is much longer than the scheduler's jitter, so that simultaneous operations always overlap.
 const RACE_LATENCY: Duration = Duration::from_millis(50);
 
-/// How many nearby operations are guessed to take part in a race.
-const RACERS: [usize; 2] = [2, 6];
+/// How many nearby operations are guessed to matter, besides those that a clue names.
+const NEIGHBOURS: [usize; 3] = [0, 2, 6];
 
 /// How many nearby operations are in an excerpt.
 const EXCERPT: usize = 16;
@@ -30,8 +30,7 @@ const EXCERPT: usize = 16;
 /// their invocation. `message_faults` are those of its run.
 pub fn from_clue(case: &Case, clue: &Clue, message_faults: &MessageFaults) -> Vec<Case> {
     let mut guesses = vec![];
-    let racers = if clue.operations.is_empty() { &RACERS[..] } else { &[0, RACERS[0]] };
-    for &count in racers {
+    for count in NEIGHBOURS {
         // A read rarely causes anything.
         let operations = suspects(case, clue, count, |f| f != "read");
         let Some(first) = operations.first().map(|step| step.at) else { continue };

@@ -15,13 +15,19 @@ use crate::simulation::shrink::search::Over;
 const WIDTH: usize = 28;
 
 /// After this many rounds, the best case is only confirmed.
-const MAX_ROUNDS: usize = 30;
+const MAX_ROUNDS: usize = 40;
 
-/// The same after this many consecutive rounds that found no smaller case.
-const MAX_IDLE_ROUNDS: usize = 5;
+/// The same after this much time without a smaller case.
+const MAX_IDLE: Duration = Duration::from_secs(50);
 
-/// After this many such rounds, a candidate that is only tidier isn't worth the wait.
-const MAX_TIDYING_ROUNDS: usize = 2;
+/// After this much time without a smaller case, a candidate that is only tidier isn't worth the wait.
+const MAX_TIDYING: Duration = Duration::from_secs(20);
+
+/// The most that one round counts towards these limits, so that long runs and busy machines get several rounds too.
+const FULL_ROUND: Duration = Duration::from_secs(10);
+
+/// How long a round continues after a good candidate has failed. The other runs of that length end meanwhile.
+const GRACE: Duration = Duration::from_secs(3);
 
 /// If failures are flaky, a round confirms this many cases at once, and runs each candidate up to this often.
 const HEDGE: usize = 3;
@@ -49,7 +55,8 @@ pub(super) struct Rounds<R> {
     edits: Vec<Edit>,
     /// How many rounds have started.
     pub rounds: usize,
-    idle_rounds: usize,
+    /// The time since a smaller case was last found.
+    idle: Duration,
     /// How many runs have ended.
     pub runs: usize,
 }
@@ -58,7 +65,7 @@ impl<R: Run> Rounds<R> {
     /// A search that starts with `case`, which failed like that in `run`.
     pub fn new(case: &Case, failure: FailureKind, run: R) -> Rounds<R> {
         let trials = Trials::new(case, run);
-        Rounds { failure, trials, edits: vec![], rounds: 0, idle_rounds: 0, runs: 1 }
+        Rounds { failure, trials, edits: vec![], rounds: 0, idle: Duration::ZERO, runs: 1 }
     }
 
     /// Runs rounds until the best case is confirmed, and no candidate is left.
@@ -71,7 +78,7 @@ impl<R: Run> Rounds<R> {
     ) -> Result<(), Over> {
         loop {
             let mut round = self.candidates();
-            let is_over = self.rounds >= MAX_ROUNDS || self.idle_rounds >= MAX_IDLE_ROUNDS;
+            let is_over = self.rounds >= MAX_ROUNDS || self.idle >= MAX_IDLE;
             let is_cut_short = is_over && !std::mem::take(&mut round).is_empty();
             if round.len() < WIDTH || self.trials.best().size.operations() <= FEW_OPERATIONS {
                 round.extend(self.repeats());
@@ -86,7 +93,7 @@ impl<R: Run> Rounds<R> {
     /// The untried cases that could replace the best one.
     fn candidates(&self) -> Vec<Candidate> {
         let (best, flaky) = (self.trials.best(), self.trials.flaky());
-        let is_better = |new: &Candidate| match self.idle_rounds < MAX_TIDYING_ROUNDS {
+        let is_better = |new: &Candidate| match self.idle < MAX_TIDYING {
             true => is_simpler(&new.case, &best.case),
             false => Size::of(&new.case) < best.size,
         };
@@ -121,7 +128,8 @@ impl<R: Run> Rounds<R> {
         })
     }
 
-    /// Runs a round until all its runs have ended, or until shortly after one has replaced the best case.
+    /// Runs a round until all its runs have ended, or until shortly after a good candidate has failed. That is a smaller
+    /// case, unless another one with at most half of its operations is still running.
     fn run_round(
         &mut self,
         round: &[Candidate],
@@ -131,6 +139,9 @@ impl<R: Run> Rounds<R> {
         self.rounds += 1;
         executor.start(round.iter().map(|candidate| candidate.case.clone()).collect());
         let before = self.trials.best().size;
+        // The number of operations of each case that is still running.
+        let mut running: Vec<_> =
+            round.iter().map(|new| Some(new.case.operations().len())).collect();
         let (mut ended, mut failed, mut deadline) = (0, vec![], Duration::MAX);
         while ended < round.len() && executor.elapsed() < deadline {
             let best = &self.trials.best().case;
@@ -138,17 +149,21 @@ impl<R: Run> Rounds<R> {
                 return Err(Over);
             }
             let Some((index, run)) = executor.next() else { continue };
-            (ended, self.runs) = (ended + 1, self.runs + 1);
+            (running[index], ended, self.runs) = (None, ended + 1, self.runs + 1);
             let run = run.ok().filter(|run| run.failure() == Some(self.failure));
             failed.extend(run.is_some().then_some(&round[index]));
             self.trials.record(&round[index].case, run);
-            if self.trials.best().size < before {
-                // Runs of the same length end at about the same time, and one of them may be better.
-                deadline = deadline.min(executor.elapsed() * 5 / 4);
+            let size = self.trials.best().size;
+            let is_much_smaller = |count: &usize| (1..=size.operations() / 2).contains(count);
+            if size < before && !running.iter().flatten().any(is_much_smaller) {
+                deadline = deadline.min(executor.elapsed() + GRACE);
             }
         }
         let best = self.trials.best();
-        self.idle_rounds = if best.size < before { 0 } else { self.idle_rounds + 1 };
+        self.idle = match best.size < before {
+            true => Duration::ZERO,
+            false => self.idle + executor.elapsed().min(FULL_ROUND),
+        };
         // An edit that removes operations means something else once the best case has lost some.
         failed.retain(|other| {
             other.case != best.case && Size::of(&other.case).operations() == before.operations()
