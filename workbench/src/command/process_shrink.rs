@@ -20,7 +20,7 @@ use super::scenario_file::write_scenario;
 use crate::options::Options;
 use crate::report::index::update_index;
 use crate::simulation::process_pool::ProcessRun;
-use crate::simulation::shrink::parallel::{Progress, Run, shrink_processes};
+use crate::simulation::shrink::parallel::{CaseRun, Progress, shrink_processes};
 use crate::simulation::sweep::{Next, Sweep};
 use crate::simulation::{Nodes, ProcessPool};
 use crate::store::Store;

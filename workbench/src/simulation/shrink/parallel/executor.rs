@@ -17,7 +17,7 @@ const POLL: Duration = Duration::from_millis(100);
 
 /// Runs many cases at once.
 pub(super) trait Executor {
-    type Run: Run;
+    type Run: CaseRun;
 
     /// Abandons the current round, and starts another. If there isn't room for all cases, the first ones go first.
     fn start(&mut self, cases: Vec<Case>);
@@ -30,14 +30,14 @@ pub(super) trait Executor {
 }
 
 /// A run that is over.
-pub trait Run {
+pub trait CaseRun {
     /// How it failed, if it did.
     fn failure(&self) -> Option<FailureKind>;
 
     fn record(&self) -> FinishedRun<'_>;
 }
 
-impl Run for ProcessRun {
+impl CaseRun for ProcessRun {
     fn failure(&self) -> Option<FailureKind> {
         self.outcome.as_ref().map_or_else(FailureKind::of_error, FailureKind::of)
     }

@@ -29,11 +29,11 @@ mod trials;
 use world::error::Error;
 use world::text::counted;
 
-pub(crate) use self::executor::Run;
+pub(crate) use self::executor::CaseRun;
 use self::executor::{Executor, ProcessExecutor};
 pub(crate) use self::rounds::Progress;
 use self::rounds::Rounds;
-use self::trials::{REPEATS, Repeats, Trial};
+use self::trials::{REPEATS, Reliability, Trial};
 use super::case::Case;
 use super::failure::FailureKind;
 use super::{MISSED_TARGETS, Shrunk};
@@ -46,13 +46,13 @@ pub(crate) struct Confirmed<R> {
     /// A run in which it failed.
     pub run: R,
     rounds: usize,
-    repeats: Repeats,
+    repeats: Reliability,
 }
 
-impl<R: Run> Confirmed<R> {
+impl<R: CaseRun> Confirmed<R> {
     /// What `workbench shrink` prints after `seconds`.
     pub fn describe(&self, seconds: f64) -> String {
-        let Repeats { runs, failed } = self.repeats;
+        let Reliability { runs, failed } = self.repeats;
         let reliability = match runs {
             0 => "It failed once, and was not repeated.".to_owned(),
             _ if failed == runs => format!("It failed again in {failed} of {runs} repeats."),
@@ -128,6 +128,6 @@ fn reproduce<E: Executor>(
     }))
 }
 
-fn with_failure<R: Run>(run: R) -> Option<(FailureKind, R)> {
+fn with_failure<R: CaseRun>(run: R) -> Option<(FailureKind, R)> {
     Some((run.failure()?, run))
 }

@@ -4,7 +4,7 @@ use std::iter::repeat_n;
 use std::time::Duration;
 
 use super::candidates::{Candidate, Candidates, Edit};
-use super::executor::{Executor, Run};
+use super::executor::{CaseRun, Executor};
 use super::rank::{Size, is_simpler};
 use super::trials::{Trial, Trials};
 use crate::simulation::shrink::case::Case;
@@ -61,7 +61,7 @@ pub(super) struct Rounds<R> {
     pub runs: usize,
 }
 
-impl<R: Run> Rounds<R> {
+impl<R: CaseRun> Rounds<R> {
     /// A search that starts with `case`, which failed like that in `run`.
     pub fn new(case: &Case, failure: FailureKind, run: R) -> Rounds<R> {
         let trials = Trials::new(case, run);

@@ -22,7 +22,7 @@ struct FakeRun {
     is_lucky: bool,
 }
 
-impl Run for FakeRun {
+impl CaseRun for FakeRun {
     fn failure(&self) -> Option<FailureKind> {
         FailureKind::of(&self.run.results).filter(|_| !self.is_lucky)
     }
@@ -130,7 +130,7 @@ fn partitioned() -> String {
     format!("{BROADCAST} --nemesis partition")
 }
 
-const ALWAYS: Repeats = Repeats { runs: REPEATS, failed: REPEATS };
+const ALWAYS: Reliability = Reliability { runs: REPEATS, failed: REPEATS };
 
 #[test]
 fn a_lost_value_shrinks_in_three_rounds_without_waiting_for_long_runs() {

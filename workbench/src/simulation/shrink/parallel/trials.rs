@@ -13,7 +13,7 @@ const RARE: usize = REPEATS - 1;
 
 /// The runs of a case after its first failure. That failure is why the case was chosen, so it would bias the count.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Repeats {
+pub struct Reliability {
     pub runs: usize,
     pub failed: usize,
 }
@@ -25,7 +25,7 @@ pub struct Trial<R> {
     clutter: Clutter,
     /// The first run in which it failed.
     pub run: R,
-    pub repeats: Repeats,
+    pub repeats: Reliability,
     /// Whether it has also passed.
     pub is_flaky: bool,
 }
@@ -74,7 +74,7 @@ impl<R> Trials<R> {
                 size: Size::of(case),
                 clutter: Clutter::of(case),
                 run,
-                repeats: Repeats::default(),
+                repeats: Reliability::default(),
                 is_flaky: self.passing.contains(case),
             }),
             (None, None) => self.passing.push(case.clone()),
