@@ -14,7 +14,7 @@ const COMMON: &str = "common";
 
 /// Where the runs of a stage's last round are. Every round empties its stage's folder there. (In `store/`, Maelstrom's
 /// start page would read the stage's name as a time, and fail.)
-const STORE: &str = "target/watch";
+pub(super) const STORE: &str = "target/watch";
 
 /// The nodes that `watch` tests.
 #[derive(Debug)]

@@ -9,8 +9,8 @@ use serde::Serialize;
 use tokio::sync::mpsc;
 use world::error::Error;
 
-use super::STORE;
 use super::round::{RoundKind, RoundOutcome};
+use super::subject::STORE;
 use crate::http::{HttpResponse, LocalServer};
 use crate::lab;
 use crate::report::page::THEME;
