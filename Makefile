@@ -37,8 +37,7 @@ make simulate MODULE=broadcast-3c     simulate the same run in virtual time
 make sweep MODULE=broadcast-3c        simulate many seeds (SEEDS=1000)
 make shrink MODULE=mine               find the smallest failing run
 make watch MODULE=broadcast-3c        sweep and show a run after every save
-make lab                              solve puzzles: break a server by hand
-make lab MODULE=broadcast-3b          inject faults into a stage, in a browser
+make lab MODULE=broadcast-3b          inject faults by hand (no MODULE: puzzles)
 make report                           open the report of the latest run
 make diff MODULE=broadcast-3c         show what a stage adds to the previous one
 make compare MODULE=broadcast-3c      compare those two stages over 200 runs
@@ -86,7 +85,7 @@ For watch, lab and book-serve:
                                       as behind a reverse proxy
 
 More commands:
-make lab PUZZLE=figure-8              open one puzzle
+make lab PUZZLE=figure-8              open one of the puzzles
 make progress                         list the challenges that your own stages
                                       meet (SEEDS=100; 1000 with churn)
 make new MODULE=mine FROM=batches     start from the solution to an exercise

@@ -74,7 +74,11 @@ fn a_saved_experiment_gives_the_same_run_in_simulate_and_shrink() {
         command.args([name, "--scenario", "my-stage/experiments/one.toml", "--store", name]);
         command.current_dir(&watch.folder).output().expect("a simulation");
         let trace = fs::read(watch.folder.join(name).join("latest/trace.json")).expect("a trace");
-        assert_eq!(serde_json::from_slice::<Json>(&trace).expect("JSON"), run(&watch)["trace"]);
+        let mut traces =
+            [serde_json::from_slice(&trace).expect("JSON"), run(&watch)["trace"].take()];
+        // Only the lab finds out what nodes hold.
+        traces.iter_mut().for_each(|trace| trace["states"] = Json::Null);
+        assert_eq!(traces[0], traces[1]);
     }
     watch.end();
 }

@@ -48,7 +48,7 @@ class Shelf {
     const link = new URL(await packLink(this.lab.experiment), location).href;
     try {
       await navigator.clipboard.writeText(link);
-      return "Copied. The link contains the steps, not your code: whoever opens it needs make lab running.";
+      return "Copied. The link contains the steps, not your code: whoever opens it needs make lab running with a stage.";
     } catch {
       return `Copy this: ${link}`;
     }
