@@ -3,7 +3,7 @@
 // It holds a script of JSON with `steps` and their `run`; `faults`, the steps that can be added; and `answers`: for each
 // choice the indexes of its faults, and the fields in which its run differs.
 
-const PACKED_WELCOME = "Keep the number from a server: click a message, a link or a node.";
+const PACKED_WELCOME = "Make a node miss the value forever. Click a message, a link or a node.";
 
 /** Equal for two steps that do the same to the same message or links. */
 const faultKey = ({ from, to, lost, links }) => (links ? links.map(String).sort().join(" ") : `${from} ${to} ${lost}`);
@@ -59,7 +59,7 @@ class PackedLab extends HTMLElement {
 
   /** What to say about an answer, and what to try next. */
   reactTo({ chosen, run }) {
-    if (!isBroken(run.verdict)) return "The number still reaches every server. Press Next to see how.";
+    if (!isBroken(run.verdict)) return "The value still reaches every node. Press Next to see how.";
     if (!chosen.every(isDrop)) return "You broke it! Now start over, and do it by only dropping messages.";
     const broke = `You broke it with ${chosen.length} dropped messages`;
     return chosen.length > this.par ? `${broke}. Par is ${this.par}: start over?` : `${broke}, which is par!`;

@@ -31,7 +31,7 @@ async fn two_clicked_drops_break_the_first_picture_at_par(browser: &Browser) -> 
     let mut page = open(browser, View::DESK).await?;
     page.click("[data-key='n0 n2 1']").await?;
     page.click("[data-offer='Drop']").await?;
-    says(&page, "still reaches every server").await?;
+    says(&page, "still reaches every node").await?;
     page.click("[title='Right arrow']").await?;
     page.wait_for("document.querySelector(`[data-key='n1 n2 1']`)").await?;
     page.click("[data-key='n1 n2 1']").await?;
@@ -58,7 +58,7 @@ async fn keys_play_the_first_picture_without_turning_the_page(browser: &Browser)
     for key in ["ArrowRight", "x"] {
         page.press(key).await?;
     }
-    says(&page, "still reaches every server").await?;
+    says(&page, "still reaches every node").await?;
     page.close().await
 }
 

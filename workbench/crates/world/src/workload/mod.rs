@@ -79,7 +79,7 @@ workloads! {
     Echo => echo::Echo,
     /// No two generated ids are equal.
     UniqueIds => unique_ids::UniqueIds,
-    /// Every broadcast value reaches every node, in the end.
+    /// Every broadcast value eventually reaches every node.
     Broadcast => broadcast::BROADCAST,
     /// Every final read of a counter that only grows returns the sum.
     GCounter => counter::Counter::GROW_ONLY,
