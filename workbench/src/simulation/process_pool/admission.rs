@@ -37,6 +37,10 @@ const STARTING_PER_PROCESSOR: usize = 5;
 /// The processors that a run is assumed to use before any run has been measured.
 const FIRST_ESTIMATE: f64 = 0.3;
 
+/// The share of the budget that an estimate can take. A JVM keeps every processor busy at first, and then hardly any.
+/// Without this limit, its runs could only start one after the other.
+const MAX_ESTIMATED_SHARE: f64 = 0.6;
+
 /// A run is starved if one of its threads waits for this fraction of the time. Its clock then slows down.
 const STARVED: f64 = 0.5;
 
@@ -138,7 +142,8 @@ impl Admission {
         const FIRST_MEMORY: f64 = 50e6;
         const FIRST_THREADS: f64 = 20.0;
         let nodes = run.nodes as f64;
-        let processors = run.usage.map_or(self.estimate.processors, processors_wanted);
+        let estimate = self.estimate.processors.min(MAX_ESTIMATED_SHARE * self.budget[0]);
+        let processors = run.usage.map_or(estimate, processors_wanted);
         [
             processors.max(run.reserved * self.budget[0]),
             nodes * self.estimate.memory_per_node.unwrap_or(FIRST_MEMORY),
@@ -228,6 +233,17 @@ mod tests {
         assert_eq!(fill(&mut machine(), Some(usage(0.5))), 2);
         assert_eq!(fill(&mut machine(), Some(usage(2.0))), 1, "one run is always admitted");
         assert_eq!(fill(&mut machine(), Some(usage(0.0))), 2 * RUNS_PER_PROCESSOR);
+    }
+
+    #[test]
+    fn runs_that_are_expensive_only_at_first_overlap() {
+        let mut admission = machine();
+        while let Some(ticket) = try_start(&mut admission, 5, 0.0) {
+            admission.report(ticket, true, Some(usage(2.0)));
+            assert_eq!(try_start(&mut admission, 5, 0.0), None);
+            admission.report(ticket, true, Some(usage(0.06)));
+        }
+        assert_eq!(admission.running(), 9);
     }
 
     #[test]
