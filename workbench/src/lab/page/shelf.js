@@ -22,6 +22,9 @@ class Shelf {
   /** Shows the saved experiments. */
   show({ saved = [], news }, isNewBuild) {
     if (isNewBuild) this.say(news ?? "");
+    // This is called at every step of a sweep. Replacing a button while it is pressed would lose the click.
+    if (JSON.stringify(saved) === this.listed) return;
+    this.listed = JSON.stringify(saved);
     refill(this.saved, saved.map(({ name, experiment, verdict }) => {
       const open = () => (experiment ? this.lab.open(experiment, `Opened ${name}`) : this.say(verdict.points[0], true));
       return labButton([name, verdictBadge(verdict)], open, { "data-key": name, title: verdict.points[0] });

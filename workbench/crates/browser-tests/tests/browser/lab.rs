@@ -401,6 +401,11 @@ async fn a_released_link_and_a_released_experiment_open(browser: &Browser) -> Re
     fs::write(experiments.join("outages.toml"), &saved)?;
     watch.save("unique-ids\n")?;
     shows(&page, ".lab-status", "with your new code").await?;
+    // A refresh between pressing and releasing the button must not replace it.
+    const SURVIVES_REFRESH: &str = "(async (button) => { \
+        await document.querySelector('cluster-lab').refresh(); return button.isConnected; \
+        })(document.querySelector('[data-key=outages]'))";
+    assert!(page.evaluate::<bool>(SURVIVES_REFRESH).await?);
     page.click("[data-key=outages]").await?;
     shows(&page, ".lab-status", "Opened outages").await?;
     assert_eq!(page.evaluate::<String>(SCENARIO).await?, saved);

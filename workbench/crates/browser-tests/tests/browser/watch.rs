@@ -92,7 +92,10 @@ impl Watch {
     }
 
     pub fn save(&self, source: &str) -> Result<()> {
-        Ok(fs::write(self.folder.path().join("my-stage/src/lib.rs"), source)?)
+        // Truncating and writing could be seen as two saves.
+        let draft = self.folder.path().join("draft");
+        fs::write(&draft, source)?;
+        Ok(fs::rename(draft, self.folder.path().join("my-stage/src/lib.rs"))?)
     }
 
     fn end(&mut self) -> Result<()> {
