@@ -177,12 +177,12 @@ class Board {
     const { verdict, picture, before, timeline } = this;
     const box = (element) => element.getBoundingClientRect();
     const above = box(picture.stage).top - box(verdict.banner).top;
-    const roomWith = (control) => document.documentElement.clientHeight - above - 4
+    const spaceWith = (control) => document.documentElement.clientHeight - above - 4
       - (box(control).bottom - box((this.earlier ? before : picture).stage).bottom);
     const offset = box(verdict.banner).top + scrollY;
     // Best is that everything fits without scrolling, then that Play does. A lab far down its page has to be scrolled to.
-    const heights = [roomWith(timeline.scrubber) - offset, roomWith(timeline.play) - offset, roomWith(timeline.scrubber) - MENU_BAR_HEIGHT];
-    const height = heights.find((room) => room >= MIN_PICTURE_HEIGHT) ?? MIN_PICTURE_HEIGHT;
+    const heights = [spaceWith(timeline.scrubber) - offset, spaceWith(timeline.play) - offset, spaceWith(timeline.scrubber) - MENU_BAR_HEIGHT];
+    const height = heights.find((space) => space >= MIN_PICTURE_HEIGHT) ?? MIN_PICTURE_HEIGHT;
     this.root.style.setProperty("--replay-height", `${Math.floor(Math.min(height, MAX_PICTURE_HEIGHT))}px`);
   }
 

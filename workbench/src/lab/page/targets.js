@@ -9,8 +9,8 @@ const MOST_TARGETS = 120;
 /** How far from a target a click or a tap may be, and how far from the line of a link. */
 const REACH = 30, LINE_REACH = 10;
 
-/** Where on its link a handle may be: it takes the first place that is off labels and has so much room. */
-const HANDLE_SHARES = [0.5, 0.42, 0.58, 0.34, 0.66, 0.26, 0.74, 0.16, 0.84], HANDLE_ROOM = 21;
+/** Where on its link a handle may be: it takes the first place that is off labels and has this much clearance. */
+const HANDLE_SHARES = [0.5, 0.42, 0.58, 0.34, 0.66, 0.26, 0.74, 0.16, 0.84], HANDLE_CLEARANCE = 21;
 
 const distanceBetween = (one, other) => Math.hypot(one.x - other.x, one.y - other.y);
 
@@ -66,12 +66,12 @@ class Targets {
     return pairs.filter((pair) => names.length <= ALL_HANDLES || pair.includes(this.lastNode)).map(([one, other]) => {
       const links = [[names[one], names[other]], [names[other], names[one]]];
       const line = [ring.nodes[one], ring.nodes[other]];
-      const isOffNodes = (place) => line.every((node) => distanceBetween(place, node) > ring.radius + HANDLE_ROOM);
+      const isOffNodes = (place) => line.every((node) => distanceBetween(place, node) > ring.radius + HANDLE_CLEARANCE);
       const places = HANDLE_SHARES.map((share) => between(...line, share))
         .filter((place, rank) => rank === 0 || isOffNodes(place));
-      const roomAt = (place) => Math.min(HANDLE_ROOM, ...taken.map((dot) => distanceBetween(place, dot)));
+      const clearanceAt = (place) => Math.min(HANDLE_CLEARANCE, ...taken.map((dot) => distanceBetween(place, dot)));
       const isOnLabel = (place) => ring.labels.some(({ box }) => overlaps(box, boxAround(place, 14)));
-      const [at] = places.sort((first, second) => isOnLabel(first) - isOnLabel(second) || roomAt(second) - roomAt(first));
+      const [at] = places.sort((first, second) => isOnLabel(first) - isOnLabel(second) || clearanceAt(second) - clearanceAt(first));
       taken.push(at);
       const mark = cutAmong(links, run, state.time).length ? "cut" : undefined;
       const label = `Link ${links[0].join(" – ")}`;

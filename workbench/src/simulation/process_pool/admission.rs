@@ -1,4 +1,4 @@
-//! Admission control: whether the machine has room for one more run.
+//! Admission control: whether the machine has capacity for one more run.
 //!
 //! Runs start in the order in which they asked. The next one starts if nothing is running, or if all of these hold:
 //!
@@ -111,17 +111,17 @@ impl Admission {
         self.next_ticket
     }
 
-    /// Admits a waiting run if it is next and there is room. Otherwise, fails with the number of runs ahead of it.
+    /// Admits a waiting run if it is next and there is capacity. Otherwise, fails with the number of runs ahead of it.
     pub fn admit(&mut self, ticket: Ticket) -> Result<(), usize> {
         let ahead = self.waiting.range(..ticket).count();
-        if ahead > 0 || !self.has_room_for(&self.waiting[&ticket]) {
+        if ahead > 0 || !self.has_capacity_for(&self.waiting[&ticket]) {
             return Err(ahead);
         }
         self.running.extend(self.waiting.remove_entry(&ticket));
         Ok(())
     }
 
-    fn has_room_for(&self, next: &Run) -> bool {
+    fn has_capacity_for(&self, next: &Run) -> bool {
         let running = || self.running.values();
         let fits = (0..self.budget.len()).all(|resource| {
             let demands = running().chain([next]).map(|run| self.demand(run)[resource]);
@@ -218,7 +218,7 @@ mod tests {
         admitted
     }
 
-    /// Starts runs of five nodes until there is no more room. Returns how many are running.
+    /// Starts runs of five nodes until no more fit. Returns how many are running.
     fn fill(admission: &mut Admission, usage: Option<Usage>) -> usize {
         while let Some(ticket) = try_start(admission, 5, 0.0) {
             admission.report(ticket, true, usage);

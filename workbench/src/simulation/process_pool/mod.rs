@@ -4,12 +4,12 @@
 //! decides when it may start:
 //!
 //! ```text
-//! wait for room ──> run ──> could load explain a failure? ── no ──> the verdict
-//!       ^                          │ yes
-//!       └── reserving more room ───┴── after the last attempt ──> unknown
+//! wait for capacity ──> run ──> could load explain a failure? ── no ──> the verdict
+//!       ^                              │ yes
+//!       └── reserving more capacity ───┴── after the last attempt ──> unknown
 //! ```
 //!
-//! `admission` decides whether there is room, `attempt` performs one run, and `spoiled` decides whether it counts.
+//! `admission` decides whether there is capacity, `attempt` performs one run, and `spoiled` decides whether it counts.
 
 mod admission;
 mod attempt;
@@ -32,7 +32,7 @@ pub(crate) use self::process_run::ProcessRun;
 use self::spoiled::is_shortage;
 use crate::options::Options;
 
-/// How often a run looks for room, reports its usage, and checks whether it has been cancelled.
+/// How often a run checks for capacity, reports its usage, and checks whether it has been cancelled.
 const POLL: Duration = Duration::from_millis(20);
 
 /// The share of the machine that each repetition of a spoiled run reserves. The last one runs alone.
@@ -122,7 +122,7 @@ impl ProcessPool {
         }
     }
 
-    /// Waits for room, runs the operations and faults of a seed, and judges the run. Repeats a run that load may have
+    /// Waits for capacity, runs the operations and faults of a seed, and judges the run. Repeats a run that load may have
     /// spoiled.
     ///
     /// Fails if the program can't be started, or if the run is cancelled.
@@ -146,7 +146,7 @@ impl ProcessPool {
 
     /// One attempt, which reserves at least that share of the machine.
     fn run_once(&self, options: &Options, seed: u64, share: f64) -> Result<ProcessRun, Error> {
-        let reservation = self.wait_for_room(options.nodes.count(), share)?;
+        let reservation = self.wait_for_capacity(options.nodes.count(), share)?;
         let run = attempt(&self.command, options, seed, |is_set_up, usage| {
             self.admission.lock().report(reservation.ticket, is_set_up, usage);
             !self.is_cancelled()
@@ -154,7 +154,7 @@ impl ProcessPool {
         if self.is_cancelled() { Err(Error::Interrupted) } else { run }
     }
 
-    fn wait_for_room(&self, nodes: usize, share: f64) -> Result<Reservation<'_>, Error> {
+    fn wait_for_capacity(&self, nodes: usize, share: f64) -> Result<Reservation<'_>, Error> {
         let ticket = self.admission.lock().enqueue(nodes, share);
         let reservation = Reservation { admission: &self.admission, ticket };
         loop {
@@ -171,7 +171,7 @@ impl ProcessPool {
     }
 }
 
-/// A run's position in the queue, and then on the machine. Dropping it makes room.
+/// A run's position in the queue, and then on the machine. Dropping it frees its capacity.
 struct Reservation<'a> {
     admission: &'a Mutex<Admission>,
     ticket: Ticket,

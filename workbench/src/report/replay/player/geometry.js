@@ -111,7 +111,7 @@ const cardsInRows = (polygon, { width: all, radius, reach, cards }, height) => {
  * @type {(corners: Corner[], space: Space) => Arrangement}
  */
 const framed = (corners, { width, radius, reach, cards }) => {
-  // The margin around a node has room for a message's label, or for its clients if they aren't next to a card.
+  // The margin around a node has space for a message's label, or for its clients if they aren't next to a card.
   const margin = cards.length ? radius + (corners.length === 2 ? 36 : 14) : reach + 10;
   const boxes = corners.flatMap((corner) => [boxAround(corner, 2 * margin), corner.card ?? []].flat());
   const top = Math.min(...boxes.map(({ y }) => y)) - 1;
@@ -127,7 +127,7 @@ const framed = (corners, { width, radius, reach, cards }) => {
 };
 
 /**
- * The arrangement with the roomiest polygon that fits. If none fits, the lowest one.
+ * The arrangement with the largest polygon that fits. If none fits, the lowest one.
  * @type {(nodes: number, services: number, space: Space) => Arrangement}
  */
 const arrange = (nodes, services, space) => {

@@ -59,8 +59,8 @@ class Ring {
       this.space = { width, height, radius, reach: this.client, cards: this.cards.heights };
       this.arrangement = arrange(nodes, services.length, this.space);
       const { corners, ring } = this.arrangement;
-      const room = corners.length < 3 ? Infinity : (Math.PI * ring.height) / 2 / corners.length;
-      this.radius = clamp(room, 3, radius);
+      const largest = corners.length < 3 ? Infinity : (Math.PI * ring.height) / 2 / corners.length;
+      this.radius = clamp(largest, 3, radius);
       [this.nodes, this.services] = [corners.slice(0, nodes), corners.slice(nodes)];
       this.cards.place(corners);
     }

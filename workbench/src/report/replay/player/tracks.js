@@ -11,7 +11,7 @@
 /** For how many seconds of the run a change is highlighted, at most. */
 const RECENT = 0.3;
 
-/** How many received values are listed; a card has no room for more. */
+/** How many received values are listed; a card has no space for more. */
 const MOST_RECEIVED = 8;
 
 /** The element that ends an abridged list or object. */

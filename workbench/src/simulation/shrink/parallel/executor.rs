@@ -19,7 +19,7 @@ const POLL: Duration = Duration::from_millis(100);
 pub(super) trait Executor {
     type Run: CaseRun;
 
-    /// Abandons the current round, and starts another. If there isn't room for all cases, the first ones go first.
+    /// Abandons the current round, and starts another. If not all cases fit at once, the first ones go first.
     fn start(&mut self, cases: Vec<Case>);
 
     /// Waits briefly for a run to end. Returns the index of its case, and the run or why it says nothing about the nodes.
