@@ -11,6 +11,7 @@ crate::tests![
     cards_mark_where_nodes_disagree,
     without_recorded_state_a_broadcast_node_has_what_it_received,
     raft_cards_show_role_term_and_committed_entries,
+    a_killed_raft_node_shows_its_last_log_until_it_restarts,
     cards_show_disks_and_what_a_client_last_saw,
     state_is_never_read_as_html,
     cards_cover_neither_the_cluster_nor_each_other,
@@ -128,7 +129,6 @@ async fn raft_cards_show_role_term_and_committed_entries(browser: &Browser) -> R
     let changes = json!([
         [0, {"role": "candidate", "term": 2, "votes": 1}],
         [1000, {"role": "leader", "term": 2, "log": log, "log_start": 3, "committed": 4}],
-        [2000, null],
     ]);
     let page = open_trace(browser, LAPTOP, &trace_with(1, [(0, "shown", changes)])).await?;
     seek(&page, 0.0).await?;
@@ -136,8 +136,29 @@ async fn raft_cards_show_role_term_and_committed_entries(browser: &Browser) -> R
     seek(&page, 0.1).await?;
     let entries = "log … … … entry 4, term 1, committed: a entry 5, term 2, uncommitted: b";
     assert_eq!(card(&page, "n0").await?, ["leader term 2", entries]);
+    page.close().await
+}
+
+async fn a_killed_raft_node_shows_its_last_log_until_it_restarts(browser: &Browser) -> Result<()> {
+    let leader = json!([[0, {"role": "leader", "term": 2, "log": [[2, "a"]]}], [2000, null]]);
+    let other = json!([[0, {"sum": 1}], [2000, null]]);
+    let mut trace = trace_with(2, [(0, "shown", leader), (1, "shown", other)]);
+    let kill = |node| json!({"node": node, "kind": "killed", "from": 2000, "until": 3000});
+    trace["outages"] = json!([kill(0), kill(1)]);
+    let page = open_trace(browser, LAPTOP, &trace).await?;
     seek(&page, 0.2).await?;
-    assert_eq!(card(&page, "n0").await?, [""; 0], "a killed node has no state");
+    assert_eq!(
+        card(&page, "n0").await?,
+        ["was leader term 2", "log entry 1, term 2, uncommitted: a"]
+    );
+    assert!(page.evaluate::<bool>("!document.querySelector('[data-role=leader]')").await?);
+    assert_eq!(
+        card(&page, "n1").await?,
+        [""; 0],
+        "without a role, it would look like a running node"
+    );
+    seek(&page, 0.3).await?;
+    assert_eq!(card(&page, "n0").await?, [""; 0]);
     page.close().await
 }
 

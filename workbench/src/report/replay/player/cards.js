@@ -81,7 +81,8 @@ class Cards {
   draw(state) {
     this.state = state;
     if (!this.heights.length && !this.list?.hasAttribute("open")) return;
-    const [shown, held, seen, service, disk] = ["shown", "held", "seen", "service", "disk"].map((kind) =>
+    const shown = this.cards.map((_, end) => this.tracks.shown(end, state.time));
+    const [held, seen, service, disk] = ["held", "seen", "service", "disk"].map((kind) =>
       this.cards.map((_, end) => this.tracks.read(end, kind, state.time)),
     );
     const last = Math.max(...shown.map((reading) => logOf(reading?.value)?.end ?? 0));

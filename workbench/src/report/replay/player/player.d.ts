@@ -32,7 +32,7 @@ interface PlayerTrace {
   /** By message: the request that it replies to, or -1. */
   request: Int32Array;
   states: Track[];
-  kills: { node: number; from: number }[];
+  kills: { node: number; from: number; until: number }[];
   values: number[];
   told: Set<number>[];
   learned: { message: number; node: number; place: number }[];

@@ -25,7 +25,7 @@ class RaftPanel {
   draw({ time, outages }) {
     const { trace, tracks } = this;
     const cells = clamp(Math.floor((this.element.clientWidth - RAFT_NAME) / CELL), 1, MOST_ENTRIES);
-    const readings = Array.from({ length: trace.nodes }, (_, node) => tracks.read(node, "shown", time));
+    const readings = Array.from({ length: trace.nodes }, (_, node) => tracks.shown(node, time));
     const source = String([cells, readings.map((reading) => reading?.since), outages.map(Boolean)]);
     if (source === this.source) return;
     this.source = source;
@@ -36,7 +36,10 @@ class RaftPanel {
       const log = reading
         ? logCells(reading.value, last, cells)
         : [rowPart("name", outages[node] ? "down" : "unknown")];
-      const row = cardRow("cells", rowPart("role", trace.nameOf(node)), ...log);
+      const name = trace.nameOf(node);
+      const isLastLog = reading && outages[node]?.kind === "killed";
+      const head = isLastLog ? make("s", {}, name, spoken(" when it was killed")) : rowPart("role", name);
+      const row = cardRow("cells", head, ...log);
       row.dataset.role = String(tracks.role(node, time) ?? "");
       return row;
     });

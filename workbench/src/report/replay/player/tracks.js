@@ -109,6 +109,20 @@ class Tracks {
   }
 
   /**
+   * What a server shows. While it is down, that is what it showed when it was killed, with its role in the past tense:
+   * whether a Raft cluster is safe depends on the logs of its crashed nodes too.
+   * @type {(node: number, time: number) => Reading | undefined}
+   */
+  shown(node, time) {
+    const kill = this.trace.kills.find((kill) => kill.node === node && kill.from <= time && time < kill.until);
+    if (!kill) return this.read(node, "shown", time);
+    const last = this.byName.get(`${node} shown`)?.changes.findLast(([since]) => since < kill.from)?.[1];
+    if (!isObject(last) || typeof last.role !== "string") return undefined;
+    const value = { ...last, role: `was ${last.role}` };
+    return { value, previous: value, since: kill.from, isRecent: false };
+  }
+
+  /**
    * Every value that a track ever has.
    * @type {(end: number, kind: string) => Json[]}
    */
