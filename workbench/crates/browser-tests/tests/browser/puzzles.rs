@@ -6,12 +6,16 @@ use std::process::{Child, Command, Stdio};
 use browser_tests::{Browser, Page, Result, View, built};
 
 use crate::looks::Looks;
+use crate::replay::{LAPTOP, PHONE};
 
 crate::tests![
     clicks_solve_a_puzzle_and_its_tick_survives_a_reload,
     keys_solve_a_puzzle_above_par_and_then_at_par,
+    a_solution_under_par_is_recognised,
     taps_solve_a_puzzle_and_the_correct_stage_survives,
     steps_that_also_break_the_correct_stage_do_not_count,
+    every_puzzle_opens_with_play_on_the_screen,
+    figure_8_opens_with_the_logs_of_the_crashed_leaders,
     the_puzzles_look_right_in_every_view,
 ];
 
@@ -113,6 +117,17 @@ async fn keys_solve_a_puzzle_above_par_and_then_at_par(browser: &Browser) -> Res
     page.close().await
 }
 
+async fn a_solution_under_par_is_recognised(browser: &Browser) -> Result<()> {
+    /// No such solution is known, so every run is reported as invalid.
+    const PRETEND: &str = "document.addEventListener('labrun',
+        ({ detail }) => { detail.run.verdict.kind = 'invalid' }, { capture: true })";
+    let (_puzzles, page) = open(browser, View::DESK, "message-loss").await?;
+    page.run(PRETEND).await?;
+    press_on(&page, "n0 n1 1", "d").await?;
+    shows(&page, "#reaction", "Solved in 1 step. That's under par").await?;
+    page.close().await
+}
+
 async fn taps_solve_a_puzzle_and_the_correct_stage_survives(browser: &Browser) -> Result<()> {
     let (_puzzles, page) = open(browser, View::PHONE, "lost-update").await?;
     page.tap("[data-key='n1']").await?;
@@ -130,6 +145,42 @@ async fn steps_that_also_break_the_correct_stage_do_not_count(browser: &Browser)
     page.press("Home").await?;
     press_on(&page, "n0", "k").await?;
     shows(&page, "#reaction", "That doesn't count").await?;
+    page.close().await
+}
+
+async fn every_puzzle_opens_with_play_on_the_screen(browser: &Browser) -> Result<()> {
+    const LINKS: &str = "[...document.querySelectorAll('[data-par]')].map((link) => link.href)";
+    const PLAY: &str =
+        "document.querySelector('.lab-play').getBoundingClientRect().bottom + scrollY";
+    let puzzles = Puzzles::start(&[])?;
+    for view in [LAPTOP, PHONE] {
+        let page = browser.page(view).await?;
+        page.open(&puzzles.address).await?;
+        if view == PHONE {
+            // Buttons are taller on a touch screen.
+            page.tap("h1").await?;
+        }
+        let addresses: Vec<String> = page.evaluate(LINKS).await?;
+        assert!(!addresses.is_empty());
+        for address in addresses {
+            page.open(&address).await?;
+            shows(&page, "#lab-par", "You: 0 steps").await?;
+            let bottom: f64 = page.evaluate(PLAY).await?;
+            assert!(
+                bottom <= view.height.into(),
+                "{address}: Play ends at {bottom} px in {view:?}"
+            );
+        }
+        page.close().await?;
+    }
+    Ok(())
+}
+
+async fn figure_8_opens_with_the_logs_of_the_crashed_leaders(browser: &Browser) -> Result<()> {
+    const TERMS: &str = "[...document.querySelectorAll('.replay-raft [data-role]')].map((row) =>
+        [...row.querySelectorAll('.replay-entry')].map((entry) => entry.textContent).join(' '))";
+    let (_puzzles, page) = open(browser, View::DESK, "figure-8").await?;
+    assert_eq!(page.evaluate::<Vec<String>>(TERMS).await?, ["1 2", "1", "1 1"]);
     page.close().await
 }
 
