@@ -14,6 +14,7 @@ use crate::watch::Watch;
 
 crate::tests![
     a_failing_program_is_shrunk_and_its_fix_is_noticed,
+    a_crash_is_shown_at_once_and_then_shrunk,
     a_program_that_is_missing_or_exits_is_awaited,
     files_among_the_arguments_and_watched_folders_start_a_round,
     a_program_that_meets_its_challenge_can_continue_to_the_next,
@@ -97,6 +98,19 @@ fn a_failing_program_is_shrunk_and_its_fix_is_noticed() {
     assert!(finished.stdout.contains("./node has changed."), "{}", finished.stdout);
     assert_eq!(names_in(&finished.folder.path().join("project")), ["lib", "node"]);
     assert_eq!(names_in(&finished.folder.path().join("tmp")), [""; 0]);
+}
+
+fn a_crash_is_shown_at_once_and_then_shrunk() {
+    // The node exits at its third request.
+    let watch =
+        start("exits echo", "--challenge echo --time-limit 1 --rate 50 --concurrency 10 --seeds 1");
+    let state = watch.wait_for("invalid");
+    let smallest = state["smallest"].as_str().expect("a scenario");
+    assert_eq!(smallest.matches("op = ").count(), 3, "{smallest}");
+    assert!(watch.get("/report").contains("err 40"));
+    let stdout = watch.end().stdout;
+    let (before_shrinking, _) = stdout.split_once("Shrunk in").expect("a shrunk run");
+    assert!(before_shrinking.contains("err 40"), "{stdout}");
 }
 
 fn a_program_that_is_missing_or_exits_is_awaited() {

@@ -77,6 +77,9 @@ pub trait Observer {
     /// A seed is judged, in a line: the first one, and the first that fails. Its report follows.
     fn judged(&self, kind: RoundKind, headline: &str);
 
+    /// A real node has crashed. The error has the end of its log, which must not wait for the smallest run.
+    fn crashed(&self, headline: &str, error: &str);
+
     /// There is a run to look at, while the round goes on.
     fn found(&self, outcome: &RoundOutcome);
 }
@@ -189,16 +192,23 @@ impl Round<'_> {
             };
         };
         let headline = judged(failing.seed, Some(failing));
-        if let Some(error) = &failing.error {
-            // The error includes the end of the node's log, and a real run may not fail in the same way again.
-            return Ok(RoundOutcome::broken(&headline, format!("{error}\n")));
+        let crash = |error| RoundOutcome::broken(&headline, format!("{error}\n"));
+        match &failing.error {
+            Some(error) if failing.is_endless => return Ok(crash(error)),
+            Some(error) => observer.crashed(&headline, error),
+            None => {
+                observer.judged(RoundKind::Invalid, &headline);
+                let placeholder = "The run will appear here.".to_owned();
+                observer.found(&RoundOutcome::of(RoundKind::Invalid, &headline, placeholder));
+            }
         }
-        observer.judged(RoundKind::Invalid, &headline);
-        let placeholder = "The run will appear here.".to_owned();
-        observer.found(&RoundOutcome::of(RoundKind::Invalid, &headline, placeholder));
         observer.doing(&format!("shrinking the run of seed {}", failing.seed));
         let start = Instant::now();
         let outcome = self.look_at(failing.seed, Some(failing), "").await?;
+        if let Some(error) = failing.error.as_ref().filter(|_| outcome.smallest.is_none()) {
+            // A real run may not crash again.
+            return Ok(crash(error));
+        }
         let took = match outcome.smallest {
             Some(_) => format!(" Shrunk in {:.0} s.", start.elapsed().as_secs_f64()),
             None => String::new(),

@@ -146,6 +146,12 @@ impl Observer for Observers<'_> {
         let _ = self.progress.suspend(|| print_headline(headline));
     }
 
+    fn crashed(&self, headline: &str, error: &str) {
+        self.judged(RoundKind::Broken, headline);
+        self.found(&RoundOutcome::broken(headline, format!("{error}\n")));
+        let _ = self.progress.suspend(|| print(&format!("\n{error}\n\n")));
+    }
+
     fn found(&self, outcome: &RoundOutcome) {
         self.page.found(outcome);
     }
