@@ -14,6 +14,9 @@ use world::workload::WorkloadKind;
 
 use super::{CHECKS, FAULTS, KEYS, Options, settings};
 
+/// The workloads that have probes for `--liveness`, for error messages.
+pub(super) const LIVENESS_WORKLOADS: &str = "lin-kv, txn-list-append and unique-ids";
+
 /// The range of `--liveness`, in seconds. A shorter check could not try every kind of operation.
 const LIVENESS_SECONDS: std::ops::RangeInclusive<f64> = 1.0..=600.0;
 
@@ -90,13 +93,16 @@ impl Options {
             && steps.any(|step| matches!(step.action, Action::Operation { f: "cas", .. }))
         {
             "the scenario has a cas, which no-cas excludes: remove one of them".to_owned()
-        } else if liveness.is_some() && self.session().probe(&History::new(), 0, 0).is_none() {
-            format!(
-                "--liveness is for lin-kv, txn-list-append and unique-ids, not for {workload}: remove the flag"
-            )
+        } else if liveness.is_some() && !self.supports_liveness() {
+            format!("--liveness is for {LIVENESS_WORKLOADS}, not for {workload}: remove the flag")
         } else {
             return Ok(());
         };
         Err(Error::Asked(why))
+    }
+
+    /// Whether the workload is one of [`LIVENESS_WORKLOADS`].
+    pub(super) fn supports_liveness(&self) -> bool {
+        self.session().probe(&History::new(), 0, 0).is_some()
     }
 }

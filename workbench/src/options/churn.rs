@@ -15,6 +15,7 @@ use world::plan::{Draw, Plan};
 use world::random;
 
 use super::Options;
+use super::added_flags::LIVENESS_WORKLOADS;
 use super::sample::pick;
 
 /// The most operations and faults of a run. They are planned before it starts.
@@ -95,6 +96,9 @@ impl Options {
     pub(super) fn check_churn(&self) -> Result<(), Error> {
         let why = if !self.draws_churn() {
             return Ok(());
+        } else if !self.supports_liveness() {
+            let workload = self.workload.name();
+            &format!("--churn is for {LIVENESS_WORKLOADS}, not for {workload}: remove the flag")
         } else if self.nemesis.is_empty() {
             "--churn has no effect without faults: add --nemesis partition,kill"
         } else if self.added().liveness.is_none() {

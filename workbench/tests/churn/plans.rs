@@ -136,6 +136,12 @@ fn a_limit_on_bytes_applies_to_the_one_seed_that_is_the_whole_challenge() {
 }
 
 #[test]
+fn churn_does_not_ask_for_liveness_in_a_workload_that_rejects_it() {
+    let why = rejection("-w broadcast --nemesis partition --churn --draw");
+    assert!(why.starts_with("--churn is for lin-kv") && !why.contains("--liveness"), "{why}");
+}
+
+#[test]
 fn churn_is_rejected_without_faults_without_liveness_and_for_long_runs() {
     assert!(rejection(&format!("{CHURN} --draw")).contains("add --nemesis partition,kill"));
     assert!(rejection("-w lin-kv --nemesis kill --churn --draw").contains("add --liveness 5"));
