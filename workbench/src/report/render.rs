@@ -10,13 +10,14 @@ use super::REPORT;
 use super::diagram::{busiest_window, diagram};
 use super::message_window::{MessageWindow, Window};
 use super::operations::operations;
-use super::page::{Content, Diagram, page};
+use super::page::{Content, Diagram, page_with};
 use super::plots::plots;
 use super::replay::trace;
 use super::traffic::Traffic;
 #[doc(hidden)]
 pub use crate::compat::render::{StoredRun, draw_report};
 use crate::run::FinishedRun;
+use crate::run::rejections::Rejections;
 use crate::store::Store;
 
 /// More messages than this are more than a page can replay, and than anybody looks at.
@@ -61,7 +62,7 @@ pub fn render(run: &FinishedRun, explanation: &Explanation, store: &Store) -> Re
     store.write("messages.svg", |file| file.write_all(diagram.as_bytes()))?;
     let trace = trace(&message_window);
     store.write("trace.json", |file| writeln!(file, "{trace}"))?;
-    let page = page(&Content {
+    let content = Content {
         store,
         info,
         results: results.as_ref(),
@@ -72,7 +73,7 @@ pub fn render(run: &FinishedRun, explanation: &Explanation, store: &Store) -> Re
         message_window: &message_window,
         trace: &trace,
         diagram: Diagram { window, subject: subject.map(|subject| subject.words), svg: &diagram },
-    });
-    let page = page.map_err(system)?;
+    };
+    let page = page_with(&content, &Rejections::of(run)).map_err(system)?;
     store.write(REPORT, |file| file.write_all(page.as_bytes()))
 }

@@ -186,15 +186,19 @@ impl Rejections {
         for (index, sentence) in self.sentences().enumerate() {
             rows.add(if index == 0 { "Rejected" } else { "" }, sentence);
         }
+        if let Some(sentence) = self.torn_writes() {
+            rows.add("Torn writes", sentence);
+        }
+        rows.to_string()
+    }
+
+    /// A sentence about the nodes that loaded a torn write, if any did.
+    pub(crate) fn torn_writes(&self) -> Option<String> {
         let nodes = match self.torn.len() {
-            0 => return rows.to_string(),
+            0 => return None,
             1..=MAX_SHOWN => joined(self.torn.iter(), "and"),
             many => counted(many, "node"),
         };
-        rows.add(
-            "Torn writes",
-            format!("{nodes} loaded a write that a kill tore before it was synced"),
-        );
-        rows.to_string()
+        Some(format!("{nodes} loaded a write that a kill tore before it was synced"))
     }
 }

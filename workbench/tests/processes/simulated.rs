@@ -22,7 +22,7 @@ crate::tests![
     flags_without_effect_on_a_simulation_are_refused,
     a_scenario_happens_in_real_and_in_virtual_time,
     a_panic_in_the_background_is_told,
-    a_rejection_that_is_only_logged_reaches_the_summary,
+    a_rejection_that_is_only_logged_reaches_the_summary_and_the_report,
     what_servers_print_is_shown_for_single_runs_alone,
     a_simulation_has_the_command_prune,
     a_busy_run_is_the_same_whether_or_not_it_listens_for_ctrl_c,
@@ -208,13 +208,15 @@ fn a_panic_in_the_background_is_told() {
     }
 }
 
-fn a_rejection_that_is_only_logged_reaches_the_summary() {
+fn a_rejection_that_is_only_logged_reaches_the_summary_and_the_report() {
     let scenario =
         "workload = 'broadcast'\nnode-count = 2\nstrict = true\ntime-limit = 0.2\nfinal-read = 0.4
         steps = [{ at = 0, node = 'n0', op = 'broadcast' }]";
     for virtual_time in [false, true] {
         let row = "\nRejected        n1 rejected a message from n0: `broadcast`: missing field\n";
-        scenario_of("garbles", scenario, virtual_time).run().ends(1, &[row]);
+        let finished = scenario_of("garbles", scenario, virtual_time).run().ends(1, &[row]);
+        let page = fs::read_to_string(finished.store.join("latest/report.html")).expect("a page");
+        assert!(page.contains("<li>n1 rejected a message from n0: `broadcast`: missing field"));
     }
 }
 

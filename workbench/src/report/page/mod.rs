@@ -30,6 +30,7 @@ use super::policy::policy;
 use super::replay::{self, Caption, Replay};
 use super::traffic::Traffic;
 use crate::output::run_info::RunInfo;
+use crate::run::rejections::Rejections;
 use crate::store::Store;
 
 /// How many explanations the page has in full, and how many of them can be seen at once.
@@ -122,6 +123,11 @@ struct Page<'a> {
 ///
 /// Fails if a log cannot be read.
 pub fn page(content: &Content) -> io::Result<String> {
+    page_with(content, &Rejections::default())
+}
+
+/// Makes the page, and lists these rejections below its verdict.
+pub(super) fn page_with(content: &Content, rejections: &Rejections) -> io::Result<String> {
     let Content { info, results, explanation, operations, traffic, .. } = content;
     let scripts = vec![replay::SCRIPT, COPY, ALL_RUNS, SCRIPT];
     let paragraphs = explanation.paragraphs(&info.partitions).take(EXPLAINED);
@@ -131,6 +137,9 @@ pub fn page(content: &Content) -> io::Result<String> {
         boxes: paragraph.boxes.iter().map(truncated_box).collect(),
         ..paragraph
     });
+    let mut verdict = VerdictWords::new(info, *results);
+    let clues = rejections.sentences().chain(rejections.torn_writes());
+    verdict.points.extend(clues.map(|sentence| truncate(&sentence, SENTENCE)));
     let page = Page {
         policy: policy(&scripts),
         styles: vec![replay::STYLE, STYLE],
@@ -138,7 +147,7 @@ pub fn page(content: &Content) -> io::Result<String> {
         info,
         title: info.title().map(|title| truncate(&title, SENTENCE)),
         reproduce: escape_control(&info.reproduce),
-        verdict: VerdictWords::new(info, *results),
+        verdict,
         paragraphs: paragraphs.by_ref().take(UNFOLDED).collect(),
         folded: paragraphs.collect(),
         folded_counts: explanation.counts(UNFOLDED..EXPLAINED),
