@@ -9,7 +9,7 @@ use runner::console::{self, Console, print};
 use runner::run::ctrl_c::CtrlC;
 use runner::run::{RunInputs, run};
 use tokio::task::spawn_blocking;
-use world::checker::Verdict;
+use world::checker::{Finding, Verdict};
 use world::error::Error;
 use world::plan::Plan;
 use world::record::journal::Journal;
@@ -23,6 +23,7 @@ use crate::output::panics::panics;
 use crate::output::print::render_no_verdict;
 use crate::report::index::update_index;
 use crate::run::{FinishedRun, KeptJournal, untried_restarts};
+use crate::simulation::shrink::FailureKind;
 use crate::store::Store;
 
 /// Finds out, given the store of a run and its seed, why the run may say little about its nodes.
@@ -40,7 +41,32 @@ pub async fn run_and_judge(
     start: impl FnOnce(u64, &Store) -> Result<Cluster, Error>,
     caveats: FindCaveats,
 ) -> u8 {
-    PreparedRun::new(options, console).run(ctrl_c, watchdog, start, caveats).await
+    PreparedRun::new(options, console).run(ctrl_c, watchdog, start, caveats).await.status
+}
+
+/// What a command needs to know of a run in order to exit.
+pub(super) struct RunExit {
+    /// The exit status.
+    pub status: u8,
+    /// Whether it is invalid for another reason than its targets, which apply only to a whole run.
+    pub is_shrinkable: bool,
+}
+
+impl RunExit {
+    /// Prints why there is no verdict.
+    pub fn without_verdict(error: &Error, seed: u64) -> RunExit {
+        RunExit { status: no_verdict(error, seed), is_shrinkable: false }
+    }
+
+    fn of(run: &FinishedRun) -> RunExit {
+        let verdict = run.results.as_ref().map_or(Verdict::Unknown, |results| results.verdict);
+        let failure = run.results.as_ref().and_then(FailureKind::of);
+        let misses_targets = failure == Some(FailureKind::Found(Finding::MISSED_TARGETS));
+        RunExit {
+            status: verdict.exit_status(),
+            is_shrinkable: verdict == Verdict::Invalid && !misses_targets,
+        }
+    }
 }
 
 /// The two halves of [`run_and_judge`]. A simulation prepares its run on another thread than the one it runs on.
@@ -65,21 +91,19 @@ impl PreparedRun {
         PreparedRun { options, seed, console, prepared }
     }
 
-    /// Starts the cluster, runs it and judges it. Returns the exit status.
+    /// Starts the cluster, runs it and judges it.
     pub async fn run(
         self,
         ctrl_c: &mut CtrlC,
         watchdog: Watchdog,
         start: impl FnOnce(u64, &Store) -> Result<Cluster, Error>,
         caveats: FindCaveats,
-    ) -> u8 {
+    ) -> RunExit {
         let (seed, root) = (self.seed, self.options.store.clone());
-        let status = match execute(self, ctrl_c, watchdog, start, caveats).await {
-            Ok(verdict) => verdict.exit_status(),
-            Err(error) => no_verdict(&error, seed),
-        };
+        let ended = execute(self, ctrl_c, watchdog, start, caveats).await;
+        let ended = ended.unwrap_or_else(|error| RunExit::without_verdict(&error, seed));
         update_index(&root);
-        status
+        ended
     }
 }
 
@@ -95,7 +119,7 @@ async fn execute(
     watchdog: Watchdog,
     start: impl FnOnce(u64, &Store) -> Result<Cluster, Error>,
     caveats: FindCaveats,
-) -> Result<Verdict, Error> {
+) -> Result<RunExit, Error> {
     let (plan, store) = prepared?;
     let store = Arc::new(store);
     // A program that cannot start must not leave a journal.
@@ -146,7 +170,7 @@ fn write_and_judge(
     store: &Store,
     console: &Console,
     caveats: FindCaveats,
-) -> Result<Verdict, Error> {
+) -> Result<RunExit, Error> {
     // After a failed write, the journal is incomplete.
     if !matches!(outcome, Err(Error::System { .. })) {
         store.complete("journal.jsonl")?;
@@ -168,5 +192,5 @@ fn write_and_judge(
     }
     run.info.panics = panics(store, &options.nodes);
     print(&conclude(&run, store, console)?)?;
-    Ok(run.results.map_or(Verdict::Unknown, |results| results.verdict))
+    Ok(RunExit::of(&run))
 }

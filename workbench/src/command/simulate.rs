@@ -21,7 +21,7 @@ use super::lab;
 use super::outcomes::OutcomesArguments;
 use super::own_stdout::OwnStdout;
 use super::prune::{PruneArguments, print_hint};
-use super::run_and_judge::{PreparedRun, no_verdict};
+use super::run_and_judge::{PreparedRun, RunExit};
 use super::series::NoTestCount;
 use super::shrink::ShrinkArguments;
 use super::sweep::SweepArguments;
@@ -109,7 +109,7 @@ fn test(program: Program, mut options: Options) -> Result<u8, Error> {
     let console = Arc::new(Console::brief());
     let logs = options.log_stderr.then(|| console.clone());
     let (prepared, own_options) = (PreparedRun::new(&options, console), options.clone());
-    let status = in_virtual_time_with_seed(&nodes, seed, move |watchdog| async move {
+    let ended = in_virtual_time_with_seed(&nodes, seed, move |watchdog| async move {
         let options = own_options;
         let shared = watchdog.clone();
         let start = |seed, store: &Store| {
@@ -117,19 +117,20 @@ fn test(program: Program, mut options: Options) -> Result<u8, Error> {
             let tasks = Tasks::start(program, &options.nodes, seed, &shared, Some(&folder), logs);
             tasks.map(Cluster::Tasks)
         };
-        let status = prepared.run(&mut ctrl_c, watchdog, start, caveats).await;
+        let ended = prepared.run(&mut ctrl_c, watchdog, start, caveats).await;
         print_hint(&options);
-        if status == Error::Interrupted.exit_status() {
+        if ended.status == Error::Interrupted.exit_status() {
             // Do not wait until a large cluster is taken apart.
             remove_created_files();
-            std::process::exit(status.into());
+            std::process::exit(ended.status.into());
         }
-        Ok(status)
+        Ok(ended)
     });
-    let status = status.unwrap_or_else(|error| no_verdict(&error, seed));
+    let RunExit { status, is_shrinkable } =
+        ended.unwrap_or_else(|error| RunExit::without_verdict(&error, seed));
     let advice = match Verdict::of_exit_status(status) {
         Some(Verdict::Valid) => clock_hint(&program, &options).into_iter().collect(),
-        Some(Verdict::Invalid) if options.scenario.is_none() => {
+        Some(_) if is_shrinkable && options.scenario.is_none() => {
             vec![format!("The smallest run that fails like this: {}", options.shrink_command(seed))]
         }
         Some(_) => vec![],

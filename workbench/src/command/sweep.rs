@@ -110,7 +110,7 @@ pub(super) fn sweep(nodes: &Nodes, options: &Options, count: u64) -> Result<u8, 
     stdout.print(&format!("\n{summary}{places}"))?;
     update_index(&options.store);
     advice.iter().for_each(|advice| print_stderr(advice.trim_end()));
-    if let Some(seed) = tally.first_invalid().filter(|_| !is_interrupted) {
+    if let Some(seed) = tally.first_shrinkable().filter(|_| !is_interrupted) {
         let shrink = options.shrink_command(seed);
         print_stderr(&format!("The smallest run that fails like seed {seed}: {shrink}"));
     }

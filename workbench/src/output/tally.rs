@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use world::checker::Verdict;
+use world::checker::{Finding, Verdict};
 use world::error::NO_VERDICT;
 use world::text::counted;
 use world::workload::Paragraph;
@@ -33,6 +33,7 @@ pub struct Tally {
     never_converged: u64,
     first_failing: Option<u64>,
     first_invalid: Option<u64>,
+    first_shrinkable: Option<u64>,
     groups: RunGroups,
     smallest: Option<SmallestRun>,
     slept: Vec<Duration>,
@@ -75,6 +76,9 @@ impl Tally {
         }
         if outcome.verdict == Some(Verdict::Invalid) {
             self.first_invalid.get_or_insert(outcome.seed);
+            if outcome.failure.as_deref() != Some(Finding::MISSED_TARGETS.name()) {
+                self.first_shrinkable.get_or_insert(outcome.seed);
+            }
         }
         self.groups.add(&outcome);
     }
@@ -107,9 +111,14 @@ impl Tally {
         self.first_failing
     }
 
-    /// The first seed whose run is invalid. Only such a run can be shrunk.
+    /// The first seed whose run is invalid.
     pub fn first_invalid(&self) -> Option<u64> {
         self.first_invalid
+    }
+
+    /// The first seed whose run is invalid for another reason than its targets, which apply only to a whole run.
+    pub(crate) fn first_shrinkable(&self) -> Option<u64> {
+        self.first_shrinkable
     }
 
     /// The exit status of the worst run. No verdict is worse than any verdict.

@@ -17,6 +17,7 @@ crate::tests![
     ctrl_c_ends_a_sweep,
     ctrl_c_ends_the_first_run_of_a_sweep,
     a_sweep_leaves_a_page_and_is_in_the_index,
+    shrinking_is_suggested_unless_only_a_target_is_missed,
     a_node_that_sleeps_in_real_time_is_told_from_one_that_waits,
     a_short_sleep_in_real_time_is_told_as_well,
     flags_without_effect_on_a_simulation_are_refused,
@@ -97,6 +98,21 @@ fn ctrl_c_ends_the_first_run_of_a_sweep() {
     leaves_nothing_half_written(&finished);
     assert_eq!(finished.stdout, "");
     assert_eq!(fs::read_dir(folder).expect("a folder").count(), 0, "nothing is left");
+}
+
+fn shrinking_is_suggested_unless_only_a_target_is_missed() {
+    const FLAGS: &str =
+        "-w broadcast --node-count 3 --time-limit 2 --strict --max-msgs-per-op 0.1 --seed 1";
+    // One server loses values. The other only sends too many messages.
+    for (server, is_suggested) in [("silent", true), ("forwards", false)] {
+        for command in ["test", "sweep --seeds 2"] {
+            let bench = simulation(&format!("{command} {FLAGS}"));
+            let finished = bench.with(|command, _| command.env(RUN_AS_SIMULATION, server)).run();
+            let text = format!("{}{}", finished.stdout, finished.stderr);
+            assert_eq!(finished.code, Some(1), "{text}");
+            assert_eq!(text.contains("The smallest run that fails like"), is_suggested, "{text}");
+        }
+    }
 }
 
 /// The server forwards nothing, so that its values are lost.
