@@ -145,8 +145,8 @@ fn each_path_has_its_methods() {
 #[test]
 fn a_body_has_a_length_and_a_limit() {
     let server = server();
-    let own = format!("Host: a\r\nOrigin: http://a\r\nX-Token: {}\r\n", server.token());
-    let own = own.replace("a\r\n", "127.0.0.1\r\n");
+    let token = server.token();
+    let own = format!("Host: 127.0.0.1\r\nOrigin: http://127.0.0.1\r\nX-Token: {token}\r\n");
     let largest = "x".repeat(256 << 10);
     assert_eq!(post(&server, "/echo", &own, &largest), (200, largest.clone()));
     // All of it is sent, and still the answer arrives.
