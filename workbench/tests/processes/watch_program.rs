@@ -155,13 +155,23 @@ fn a_program_that_meets_its_challenge_can_continue_to_the_next() {
     watch.end();
 }
 
-/// Waits until a running sweep has started several nodes. Returns all processes so far, the sweep included.
+/// Whether a node's parent is a sweep. If the sweep was killed before the node's script started, the parent is init or
+/// a subreaper, which never exits.
+fn is_sweep(parent: i32) -> bool {
+    let name = fs::read_to_string(format!("/proc/{parent}/comm"));
+    parent != 1 && !name.is_ok_and(|name| name != "workbench\n")
+}
+
+/// Waits until a running sweep has started several nodes. Returns all nodes and sweeps so far.
 fn wait_for_nodes(watch: &Watch) -> Vec<i32> {
     wait_until("the nodes of a sweep", || {
         let pids = watch.pids("pids");
-        let sweep = *pids.last()?;
-        let nodes = pids.iter().filter(|pid| **pid == sweep).count();
-        (nodes > 2 && !is_gone(sweep)).then_some(pids)
+        let (nodes, mut sweeps): (Vec<_>, Vec<_>) =
+            pids.chunks_exact(2).map(|pair| (pair[0], pair[1])).unzip();
+        sweeps.retain(|parent| is_sweep(*parent));
+        let last = *sweeps.last()?;
+        let started = sweeps.iter().filter(|sweep| **sweep == last).count();
+        (started > 2 && !is_gone(last)).then(|| [nodes, sweeps].concat())
     })
 }
 
