@@ -237,7 +237,7 @@ fn a_rejection_that_is_only_logged_reaches_the_summary_and_the_report() {
 }
 
 fn what_servers_print_is_shown_for_single_runs_alone() {
-    const FLAGS: &str = "-w broadcast --node-count 2 --time-limit 1 --rate 10";
+    const FLAGS: &str = "-w broadcast --node-count 2 --time-limit 1 --rate 10 --seed 1";
     let run = |command: &str| {
         let bench = simulation(&format!("{command} {FLAGS}"));
         let finished = bench.with(|command, _| command.env(RUN_AS_SIMULATION, "prints")).run();

@@ -146,8 +146,9 @@ fn a_node_in_its_own_process_shows_its_state_in_the_report() {
 }
 
 fn nodes_do_not_share_a_static() {
-    let run = |way| counting(way, "test -w unique-ids --node-count 2 --time-limit 2").run();
-    assert!(has_processes(&run("bare").ends(1, &["duplicate"])));
+    let run =
+        |way| counting(way, "test -w unique-ids --node-count 2 --time-limit 2 --seed 1").run();
+    assert!(has_processes(&run("bare").ends(1, &["returned more than once"])));
     assert!(!has_processes(&run("hashed").ends(0, &[])), "without kills, it has to show");
 }
 
