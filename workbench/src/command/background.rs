@@ -15,30 +15,30 @@ use world::error::Error;
 pub(super) const POLL: Duration = Duration::from_millis(50);
 
 pub(super) struct Background<T> {
-    result: Receiver<Result<T, Error>>,
-    thread: Option<JoinHandle<()>>,
+    /// Is disconnected when the work ends. Unlike the thread, it can be waited for with a timeout.
+    running: Receiver<()>,
+    thread: Option<JoinHandle<Result<T, Error>>>,
 }
 
 impl<T: Send + 'static> Background<T> {
     pub fn start(work: impl FnOnce() -> Result<T, Error> + Send + 'static) -> Result<Self, Error> {
-        let (sender, result) = channel();
-        // Sending fails only if the work has been abandoned.
-        let thread = thread::Builder::new().spawn(move || drop(sender.send(work())));
+        let (sender, running) = channel();
+        let thread = thread::Builder::new().spawn(move || {
+            let _sender = sender;
+            work()
+        });
         let thread =
             thread.map_err(|source| Error::System { doing: "start a thread".into(), source })?;
-        Ok(Background { result, thread: Some(thread) })
+        Ok(Background { running, thread: Some(thread) })
     }
 
     /// Waits for the result for at most `timeout`. Panics if the work did, or if the result has been taken.
     pub fn poll(&mut self, timeout: Duration) -> Option<Result<T, Error>> {
-        match self.result.recv_timeout(timeout) {
-            Ok(result) => Some(result),
-            Err(RecvTimeoutError::Timeout) => None,
-            Err(RecvTimeoutError::Disconnected) => match self.thread.take().map(JoinHandle::join) {
-                Some(Err(panic)) => resume_unwind(panic),
-                _ => panic!("the result has been taken"),
-            },
+        if self.running.recv_timeout(timeout) == Err(RecvTimeoutError::Timeout) {
+            return None;
         }
+        let thread = self.thread.take().expect("a result that has not been taken");
+        Some(thread.join().unwrap_or_else(|panic| resume_unwind(panic)))
     }
 }
 

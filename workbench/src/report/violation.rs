@@ -219,7 +219,8 @@ pub(crate) fn leading_messages(
         let limit = before + (max - before) / remaining;
         // The cause of the last symptom may be older than its operation.
         let since = symptom.invoked.filter(|_| remaining > 1);
-        let mut involved = BTreeSet::from([Endpoint::Node(symptom.node)]);
+        let mut involved = BTreeSet::new();
+        involved.insert(Endpoint::Node(symptom.node));
         let earlier = &messages[..messages.partition_point(|message| message.sent <= symptom.at)];
         let instants = earlier.chunk_by(|one, next| one.sent == next.sent).rev();
         for instant in

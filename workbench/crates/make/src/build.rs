@@ -8,6 +8,9 @@ use crate::error::{MakeError, reject};
 /// The crates in which a simulation spends its time.
 const SIMULATOR: [&str; 3] = ["workbench-world", "workbench-runner", "common"];
 
+/// Large crates that readers don't edit. Their first build is faster without an incremental cache.
+const RARELY_REBUILT: [&str; 2] = ["workbench", "workbench-runner"];
+
 /// The prefix of the name of a stage's simulation.
 pub const SIMULATION_PREFIX: &str = "simulate-";
 
@@ -64,6 +67,9 @@ impl Build {
                 command.arg("build").args(packages.iter().flat_map(|name| ["--package", name]));
                 command.arg("--bins");
                 command.args(SIMULATOR.iter().flat_map(|name| setting(*name, "opt-level=0")));
+                command.args(
+                    RARELY_REBUILT.iter().flat_map(|name| setting(*name, "incremental=false")),
+                );
                 command.args(flags);
             }
             Build::Simulation(stage, profile) => {

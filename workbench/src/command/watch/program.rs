@@ -10,6 +10,7 @@ use std::{env, process};
 use chrono::Local;
 use runner::cluster::program::NodeCommand;
 use tokio::process::Command;
+use world::compact::CollectCompact;
 use world::error::Error;
 use world::text::quoted;
 
@@ -155,7 +156,7 @@ impl Drop for WatchedProgram {
 /// The files that an argument may name, as in `node.py`, `--config=node.toml` or the class path `node.jar:json.jar`.
 /// Folders and logs don't count, because the nodes probably write to them.
 fn files_in(argument: &str) -> impl Iterator<Item = PathBuf> {
-    let parts: BTreeSet<&str> = argument.split(['=', ':']).chain([argument]).collect();
+    let parts: BTreeSet<&str> = argument.split(['=', ':']).chain([argument]).collect_compact();
     parts
         .into_iter()
         .map(PathBuf::from)

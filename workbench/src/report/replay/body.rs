@@ -1,9 +1,9 @@
 //! Message bodies in a trace, split into a shared shape and the values that fill it.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 
 use serde::ser::{Serialize, Serializer};
+use serde_json::json;
 use serde_json::value::{RawValue, to_raw_value};
 use world::json::fields::Fields;
 
@@ -62,7 +62,7 @@ fn exact(value: &RawValue) -> Cow<'_, RawValue> {
     if has_plain_numbers(text) && !looks_like_text {
         return Cow::Borrowed(value);
     }
-    let exact = to_raw_value(&BTreeMap::from([("", text)]));
+    let exact = to_raw_value(&json!({"": text}));
     exact.map_or(Cow::Borrowed(value), Cow::Owned)
 }
 
