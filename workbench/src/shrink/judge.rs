@@ -11,7 +11,7 @@ use super::failure::FailureKind;
 /// Decides whether a candidate fails.
 pub trait Judge {
     /// Whether the search may try another candidate, now that it has reached `best` in that many runs.
-    fn may_continue(&mut self, best: &Case, runs: usize) -> bool;
+    fn may_continue(&mut self, best: &Case, failure: FailureKind, runs: usize) -> bool;
 
     /// Judges a candidate, and delays the messages that have the departures in `delays`.
     fn attempt(&mut self, case: &Case, delays: &[Delay]) -> Attempt;

@@ -2,7 +2,8 @@
 //!
 //! The run's plan is first written out as a scenario, which can be edited. Each attempt removes or
 //! simplifies something, and simulates the result in virtual time. The change is kept only if the
-//! run still has the same [`FailureKind`], so the result is always a run that was seen to fail.
+//! run still has the same [`FailureKind`], so the result is always a run that was seen to fail. Only
+//! `passes::interruptions` may settle for a related failure.
 //!
 //! The first attempts are the coarsest: they remove a whole kind of fault, or a node with all of its
 //! operations. Then single operations, faults and slow messages are removed by delta debugging: try a part of the list,
@@ -90,7 +91,7 @@ const MAX_SCENARIO_LINES: usize = 40;
 pub struct Shrunk {
     /// The run.
     pub case: Case,
-    /// How it fails, which is also how the original run failed.
+    /// How it fails. The original run failed in the same way or, in `txn-list-append`, perhaps with another anomaly.
     pub failure: FailureKind,
     /// A description of the original run's size.
     pub from: String,
@@ -302,18 +303,17 @@ pub(crate) fn shrink_with(
         return Ok(Shrunk { case, failure, from, runs: 1, is_cut_short: false });
     }
     let case = case.demanding_only(failure);
-    let mut operations = 0;
-    let mut should_continue = |best: &Case, runs| {
-        operations += best.operations().len();
-        let (case, from) = (best.clone(), from.clone());
-        operations < max_operations
-            && should_continue(&Shrunk { case, failure, from, runs, is_cut_short: true })
+    let origin =
+        |now| if now == failure { from.clone() } else { format!("{from} (originally {failure})") };
+    let mut should_continue = |best: &Case, failure, runs| {
+        let (case, from) = (best.clone(), origin(failure));
+        should_continue(&Shrunk { case, failure, from, runs, is_cut_short: true })
     };
-    let mut search =
-        Search::new(Simulator::new(program, max_work, &mut should_continue), case, failure);
+    let judge = Simulator::new(program, max_work, max_operations, &mut should_continue);
+    let mut search = Search::new(judge, case, failure);
     let is_cut_short = search.run(*first).is_err();
-    let Search { best: case, runs, .. } = search;
-    Ok(Shrunk { case, failure, from, runs, is_cut_short })
+    let Search { best: case, failure, runs, .. } = search;
+    Ok(Shrunk { case, failure, from: origin(failure), runs, is_cut_short })
 }
 
 /// Like [`shrink`], with a smaller budget, for the summary of a sweep.

@@ -84,10 +84,19 @@ impl<J: Judge> Search<J> {
 
     /// Like `keep_if_fails`, but delays the messages that have the departures in `planned`.
     pub(super) fn try_run(&mut self, case: Case, planned: &[Delay]) -> Result<bool, Over> {
+        Ok(self.attempt(case, planned)? == Some(self.failure))
+    }
+
+    /// Like `try_run`, but returns how the run failed, even if it wasn't kept.
+    pub(super) fn attempt(
+        &mut self,
+        case: Case,
+        planned: &[Delay],
+    ) -> Result<Option<FailureKind>, Over> {
         if case == self.best || self.is_pointless(&case) {
-            return Ok(false);
+            return Ok(None);
         }
-        if !self.judge.may_continue(&self.best, self.runs) {
+        if !self.judge.may_continue(&self.best, self.failure, self.runs) {
             return Err(Over);
         }
         self.runs += 1;
@@ -95,11 +104,12 @@ impl<J: Judge> Search<J> {
             Attempt::Failed(failure, recording) if failure == self.failure => {
                 self.remember(&recording);
                 self.best = if planned.is_empty() { case } else { case.with_delays(&self.delays) };
-                Ok(true)
+                Ok(Some(failure))
             }
+            Attempt::Failed(other, _) => Ok(Some(other)),
             // A stalled attempt takes seconds and leaks a thread, so stop searching.
             Attempt::NoVerdict(Error::Stalled { .. }) => Err(Over),
-            _ => Ok(false),
+            _ => Ok(None),
         }
     }
 

@@ -19,32 +19,47 @@ use runner::virtual_time::SimulatedRun;
 /// The work of one turn of a node that has its own process, in messages.
 const MESSAGES_PER_TURN: u64 = 30;
 
+/// Even a tiny candidate is derived from a copy of the best run. This many of its steps count as one operation.
+const STEPS_PER_OPERATION: usize = 10;
+
 /// Simulates candidates, one at a time.
 pub struct Simulator<'a> {
     program: &'a Program,
     /// What the runs have cost so far, in messages.
     work: u64,
     max_work: u64,
-    should_continue: &'a mut dyn FnMut(&Case, usize) -> bool,
+    /// How many more operations the runs may have.
+    operations_left: usize,
+    should_continue: &'a mut dyn FnMut(&Case, FailureKind, usize) -> bool,
 }
 
 impl<'a> Simulator<'a> {
-    /// A judge that ends the search after `max_work`, or when `should_continue` returns false.
+    /// A judge that ends the search after `max_work` or `max_operations`, or when `should_continue` returns false.
     pub fn new(
         program: &'a Program,
         max_work: u64,
-        should_continue: &'a mut dyn FnMut(&Case, usize) -> bool,
+        max_operations: usize,
+        should_continue: &'a mut dyn FnMut(&Case, FailureKind, usize) -> bool,
     ) -> Simulator<'a> {
-        Simulator { program, work: 0, max_work, should_continue }
+        Simulator { program, work: 0, max_work, operations_left: max_operations, should_continue }
+    }
+
+    fn spend(&mut self, operations: usize) {
+        self.operations_left = self.operations_left.saturating_sub(operations);
     }
 }
 
 impl Judge for Simulator<'_> {
-    fn may_continue(&mut self, best: &Case, runs: usize) -> bool {
-        runs < MAX_RUNS && self.work < self.max_work && (self.should_continue)(best, runs)
+    fn may_continue(&mut self, best: &Case, failure: FailureKind, runs: usize) -> bool {
+        self.spend(best.scenario.steps.len() / STEPS_PER_OPERATION);
+        runs < MAX_RUNS
+            && self.work < self.max_work
+            && self.operations_left > 0
+            && (self.should_continue)(best, failure, runs)
     }
 
     fn attempt(&mut self, case: &Case, delays: &[Delay]) -> Attempt {
+        self.spend(case.operations().len());
         attempt(self.program, case, delays, &mut self.work)
     }
 }

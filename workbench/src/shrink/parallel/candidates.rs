@@ -53,7 +53,7 @@ struct DryRun {
 }
 
 impl Judge for DryRun {
-    fn may_continue(&mut self, _best: &Case, _runs: usize) -> bool {
+    fn may_continue(&mut self, _best: &Case, _failure: FailureKind, _runs: usize) -> bool {
         self.steps < MAX_STEPS
     }
 

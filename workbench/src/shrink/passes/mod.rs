@@ -3,6 +3,7 @@
 mod clocks;
 mod faults;
 mod holds;
+mod interruptions;
 mod latencies;
 mod nodes;
 mod operations;
@@ -70,11 +71,18 @@ impl<J: Judge> Search<J> {
     fn try_all(&mut self, faults: MessageFaults, cycles: usize) -> Result<(), Over> {
         const PATIENCE: usize = 200;
         self.keep_if_fails(self.best.with_faults_by_name(faults))?;
+        let is_chaotic = self.best.is_chaotic();
+        if is_chaotic {
+            self.isolate_interruptions()?;
+        }
         self.drop_kinds_of_faults()?;
         self.cut_the_end()?;
         let drawn = self.best.clone();
         self.name_latencies()?;
         self.pin_operations()?;
+        if is_chaotic && self.is_long() {
+            self.narrow_to_failure()?;
+        }
         self.start_with_few()?;
         self.try_single_nodes()?;
         if !self.drop_operations_within(PATIENCE)? && !self.is_small() {
@@ -113,8 +121,8 @@ mod tests {
         let options: Options = "-w echo --node-count 3 --time-limit 5".parse().unwrap();
         let case = Case { scenario: options.whole_plan(1).unwrap(), options, seed: 1 };
         let is_complete = |cycles, max_work| {
-            let mut should_continue = |_: &Case, _| true;
-            let judge = Simulator::new(&silent, max_work, &mut should_continue);
+            let mut should_continue = |_: &Case, _, _| true;
+            let judge = Simulator::new(&silent, max_work, usize::MAX, &mut should_continue);
             let mut search = Search::new(judge, case.clone(), FailureKind::NodeFailed);
             search.try_all(MessageFaults::default(), cycles).is_ok()
         };

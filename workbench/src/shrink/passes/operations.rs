@@ -1,5 +1,7 @@
 //! The passes that remove and simplify operations.
 
+use world::plan::scenario::Step;
+
 use crate::shrink::case::Case;
 use crate::shrink::judge::Judge;
 use crate::shrink::minimize::{minimize, thin_out};
@@ -27,6 +29,26 @@ impl<J: Judge> Search<J> {
             }
         }
         Ok(())
+    }
+
+    /// Finds the last operation that the failure needs, by binary search: later ones can't affect earlier ones. Then
+    /// removes as many of the others as it quickly can, while each remaining message keeps its latency.
+    pub fn narrow_to_failure(&mut self) -> Result<(), Over> {
+        let (operations, spans) = (self.best.operations(), self.best.spans());
+        let mut fails = |part: &[Step]| self.keep_if_fails_as_slow(self.best.with(part, &spans));
+        let (mut too_few, mut enough) = (0, operations.len());
+        while enough - too_few > 1 {
+            let count = too_few.midpoint(enough);
+            match fails(&operations[..count])? {
+                true => enough = count,
+                false => too_few = count,
+            }
+        }
+        let mut size = 4;
+        while size < enough && !fails(&operations[enough - size..enough])? {
+            size += size / 4;
+        }
+        thin_out(operations[enough.saturating_sub(size)..enough].to_vec(), fails).map(drop)
     }
 
     /// In a long run, tries only the first few operations, a second apart and without partitions.
