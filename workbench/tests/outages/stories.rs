@@ -207,3 +207,14 @@ fn a_bug_that_needs_many_operations_shrinks_to_one_node_and_one_kill_and_is_abri
         assert!(printed.contains(needed), "{printed}");
     }
 }
+
+#[test]
+fn the_story_lists_the_links_of_a_partition_without_sides() {
+    let run = run(Program::of::<echo::Server>(),
+        "workload = 'echo'\nnode-count = 3\nsteps = [{ at = 0, partition = ['n2 -> n0', 'n1 <-> n2'] },
+        { at = 1, partition = 'n0 | n1 n2' }, { at = 2, node = 'n0', op = 'echo', value = 'hello' }]",
+    );
+    let story = story_of(&run);
+    assert!(story.contains("a partition starts: it cuts n2 -> n0, n1 <-> n2\n"), "{story}");
+    assert!(story.contains("a partition starts: n0 | n1 n2\n"), "{story}");
+}

@@ -274,6 +274,22 @@ fn end_of_failure(info: &RunInfo, history: &History) -> Time {
     }
 }
 
+/// The partition's sides or, if it has none, the links that it cuts, in the notation of scenarios.
+fn sides_or_links(PartitionRecord { sides, blocked, .. }: &PartitionRecord) -> String {
+    const MAX_LINKS: usize = 8;
+    let is_cut = |from, to: &str| blocked.get(to).is_some_and(|senders| senders.contains(from));
+    let pairs = blocked.iter().flat_map(|(to, senders)| senders.iter().map(move |from| (from, to)));
+    let links = pairs.filter_map(|(from, to)| match is_cut(to, from) {
+        true => (to < from).then(|| format!("{to} <-> {from}")),
+        false => Some(format!("{from} -> {to}")),
+    });
+    let links: Vec<String> = links.take(MAX_LINKS + 1).collect();
+    match sides.contains('|') || links.len() > MAX_LINKS {
+        true => sides.clone(),
+        false => format!("it cuts {}", links.join(", ")),
+    }
+}
+
 /// Partitions, holds, outages, what kills did to disks, and wrong clocks.
 fn faults(
     RunInfo { partitions, outages, .. }: &RunInfo,
@@ -283,10 +299,10 @@ fn faults(
     let mut faults = vec![];
     // A random partition of few nodes may have an empty side, and then cuts no link.
     let partitions = partitions.iter().filter(|partition| !partition.blocked.is_empty());
-    for PartitionRecord { sides, from, until, .. } in partitions.clone() {
+    for partition @ PartitionRecord { from, until, .. } in partitions.clone() {
         let is_replaced = |until: &Time| partitions.clone().any(|next| next.from == *until);
         let until = until.filter(|until| style == Style::Plain || !is_replaced(until));
-        faults.push((*from, format!("a partition starts: {sides}")));
+        faults.push((*from, format!("a partition starts: {}", sides_or_links(partition))));
         faults.extend(until.map(|until| (until, "the network heals".to_owned())));
     }
     faults.extend(holds::changes(history));
