@@ -59,25 +59,26 @@ raft-log     = -w txn-list-append --node-count 5 --concurrency 40n --time-limit 
 raft-log_targets = --liveness 5 --churn --consensus --max-bytes-per-op 2200
 raft-dedup   = -w txn-list-append --node-count 5 --concurrency 10n --time-limit 20 --rate 10 --latency 10 --key-count 4 --max-writes-per-key 256 --nemesis partition,kill --nemesis-interval 3
 raft-dedup_targets = --duplicate 0.2 --liveness 5 --churn --consensus
-# Electives. Each Raft challenge is raft-dedup's, with one more check.
+# Electives. Each Raft challenge is raft-dedup's, with one more check, which a service would bypass.
 raft-leadership = -w txn-list-append --node-count 5 --concurrency 10n --time-limit 20 --rate 10 --latency 10 --key-count 4 --max-writes-per-key 256 --nemesis partition,kill --nemesis-interval 3
-raft-leadership_targets = --duplicate 0.2 --liveness 5 --churn --consensus --max-downtime 400
+raft-leadership_targets = --duplicate 0.2 --liveness 5 --churn --consensus --no-services --max-downtime 400
 # With pauses, because a leader that was paused doesn't know how long it has been away.
 raft-reads   = -w txn-list-append --node-count 5 --concurrency 10n --time-limit 20 --rate 10 --latency 10 --key-count 4 --max-writes-per-key 256 --nemesis partition,kill,pause --nemesis-interval 3
-raft-reads_targets = --duplicate 0.2 --liveness 5 --churn --consensus --read-fraction 0.3 --write-free-reads
+raft-reads_targets = --duplicate 0.2 --liveness 5 --churn --consensus --no-services --read-fraction 0.3 --write-free-reads
 # Short lists, because the deduplication table holds the lists that transactions have read.
 raft-snapshots = -w txn-list-append --node-count 5 --concurrency 10n --time-limit 20 --rate 10 --latency 10 --key-count 4 --max-writes-per-key 16 --nemesis partition,kill --nemesis-interval 3
-raft-snapshots_targets = --duplicate 0.2 --liveness 5 --churn --consensus --max-disk-overhead 3000
-# Outages last at most a second, because two-phase commit blocks. Keys are replaced after two appends, so that
-# transactions on different keys can overlap, and the database outgrows a single value. Latency is constant, because
-# otherwise removing an operation changes every later latency on its link, and failures barely shrink.
-two-phase-commit = -w txn-list-append --node-count 5 --concurrency 60n --time-limit 6 --rate 100 --latency 5 --key-count 4 --max-writes-per-key 2 --nemesis partition,kill --nemesis-interval 0.5
-two-phase-commit_targets = --availability total --excuse-outages --liveness 5 --max-bytes-per-op 4000
+raft-snapshots_targets = --duplicate 0.2 --liveness 5 --churn --consensus --no-services --max-disk-overhead 3000
+# Atomic commit. Keys are replaced after two appends, so that transactions on different keys can overlap, and the
+# database outgrows a single value. Latency is spiky, or requests that are sent together would be atomic. A client of a
+# dead node waits for 5 s, so it takes many to keep up the rate.
+# Two-phase commit blocks, so its outages are short, and all of them end before the first client can time out.
+two-phase-commit = -w txn-list-append --node-count 5 --concurrency 140n --time-limit 4 --rate 170 --latency 5 --key-count 2 --max-writes-per-key 2 --nemesis partition,kill --nemesis-interval 0.3
+two-phase-commit_targets = --latency-dist spiky --availability total --excuse-outages --liveness 5 --max-bytes-per-op 3200
 # With pauses as well, and without a liveness check: a node that is down at the end stays down.
-commit-record = -w txn-list-append --node-count 5 --concurrency 60n --time-limit 10 --rate 60 --latency 5 --key-count 4 --max-writes-per-key 2 --nemesis partition,kill,pause --nemesis-interval 0.5
-commit-record_targets = --availability total --excuse-outages --max-bytes-per-op 4000
-percolator   = -w txn-list-append --node-count 5 --concurrency 60n --time-limit 10 --rate 100 --latency 10 --key-count 4 --max-writes-per-key 2 --nemesis partition,kill,pause --nemesis-interval 0.5 --consistency-models strong-snapshot-isolation
-percolator_targets = --availability total --excuse-outages --read-fraction 0.5 --max-msgs-per-op 26 --max-bytes-per-op 2400
+commit-record = -w txn-list-append --node-count 5 --concurrency 120n --time-limit 10 --rate 60 --latency 5 --key-count 4 --max-writes-per-key 2 --nemesis partition,kill,pause --nemesis-interval 0.5
+commit-record_targets = --latency-dist spiky --availability total --excuse-outages --max-bytes-per-op 3200
+percolator   = -w txn-list-append --node-count 5 --concurrency 120n --time-limit 10 --rate 100 --latency 10 --key-count 4 --max-writes-per-key 2 --nemesis partition,kill,pause --nemesis-interval 0.5 --consistency-models strong-snapshot-isolation
+percolator_targets = --latency-dist spiky --availability total --excuse-outages --read-fraction 0.5 --max-msgs-per-op 26 --max-bytes-per-op 2000
 # A key-value store, as in Maelstrom's Raft guide. Maelstrom needs a number of clients that it can divide among keys.
 lin-kv       = -w lin-kv --node-count 3 --concurrency 2n --time-limit 20 --rate 50 --nemesis partition
 # The same store, tested like the consensus stages. The guide's elections take 2 to 4 s, so a majority gets 15 s to answer.

@@ -73,6 +73,11 @@ pub(crate) struct AddedFlags {
     #[arg(long, value_name = "KIND", help_heading = CHECKS)]
     pub minority_links: Option<MinorityLinks>,
 
+    /// Fail if a node calls a service, such as lin-kv. --no-services=false overrides a challenge (not in Maelstrom)
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
+        default_missing_value = "true", help_heading = CHECKS)]
+    pub no_services: bool,
+
     /// The maximum number of bytes delivered between servers per operation (not in Maelstrom)
     #[arg(long, value_name = "N", value_parser = whole(0..=u64::MAX), help_heading = CHECKS)]
     pub max_bytes_per_op: Option<u64>,
@@ -159,6 +164,7 @@ impl Options {
         plan.max_disk_overhead = self.added().max_disk_overhead;
         plan.requires_write_free_reads = self.added().write_free_reads;
         plan.downtime = self.downtime_check(seed);
+        plan.forbids_services = self.added().no_services;
         plan.read_fraction = self.added().read_fraction;
         plan.max_bytes_per_op = self.added().max_bytes_per_op;
         plan.is_without_cas = self.is_without_cas();

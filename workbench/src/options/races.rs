@@ -14,8 +14,11 @@ use super::Options;
 use super::churn::MAX_STEPS;
 use super::sample::pick;
 
-/// One seed in this many is a race. The other seeds have the same runs as without the flag.
+/// One seed in this many is a race from [`TURNS`].
 const SEEDS_PER_RACE: u64 = 4;
+
+/// One more seed in this many is a race against fast reads or snapshots, if a flag requires the server to have them.
+const SEEDS_PER_FEATURE_RACE: u64 = 8;
 
 /// Races take turns, so that even a short sweep has each of them. A race that must guess the leader and its timeouts
 /// succeeds less often, so it gets more turns.
@@ -50,8 +53,15 @@ impl Options {
     }
 
     pub(super) fn race_of(&self, seed: u64) -> Option<Race> {
-        if !self.draws_races() || !seed.is_multiple_of(SEEDS_PER_RACE) {
+        if !self.draws_races() {
             return None;
+        }
+        if !seed.is_multiple_of(SEEDS_PER_RACE) {
+            return match seed % SEEDS_PER_FEATURE_RACE {
+                2 => self.added().write_free_reads.then_some(StaleLeader),
+                6 => self.added().max_disk_overhead.map(|_| NeedlessSnapshot),
+                _ => None,
+            };
         }
         let may_kill = self.outage_kinds().contains(&OutageKind::Killed);
         let races: Vec<Race> =
@@ -73,7 +83,8 @@ impl Options {
             SlowLink => (2, guess, (60 * guess).clamp(30_000, 60_000)),
             _ => (2, guess, (16 * guess).max(8_000)),
         };
-        self.limit_nodes(MIN_NODES);
+        // Among five nodes, a stale leader can keep a follower.
+        self.limit_nodes(if race == StaleLeader { 5 } else { MIN_NODES });
         if self.may_draw("time_limit") {
             self.time_limit = Duration::from_millis(length);
         }

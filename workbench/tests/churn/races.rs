@@ -45,6 +45,18 @@ fn races_use_only_the_faults_of_the_nemesis() {
 }
 
 #[test]
+fn requiring_fast_reads_or_snapshots_adds_a_race_against_them() {
+    let flags = "-w txn-list-append --nemesis partition";
+    let usual = races(&format!("{flags} --draw"));
+    for (flag, race) in
+        [("--write-free-reads", "stale leader"), ("--max-disk-overhead 9", "needless snapshot")]
+    {
+        let all = races(&format!("{flags} {flag} --draw"));
+        assert_eq!(all.difference(&usual).collect::<Vec<_>>(), [race]);
+    }
+}
+
+#[test]
 fn there_are_no_races_with_a_fixed_rate_or_two_nodes() {
     for fixed in ["--rate 5", "--node-count 2", "--consensus=false"] {
         assert_eq!(

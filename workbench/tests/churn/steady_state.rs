@@ -8,7 +8,7 @@ use serde_json::{Value as Json, json};
 use workbench::options::Options;
 use workbench::report::message_window::{MessageWindow, Window};
 use workbench::shrink::{shrink, story};
-use workbench::simulation::JudgedRun;
+use workbench::simulation::{JudgedRun, judge_run};
 use world::checker::Verdict;
 use world::record::steady_state::{DiskSizes, DowntimeWindow, Measurement};
 use world::time::Time;
@@ -97,6 +97,18 @@ fn empty_disks_are_reported_as_not_checked() {
 }
 
 #[test]
+fn no_services_stops_a_server_that_keeps_its_data_in_lin_kv() {
+    let judge = |more: &str| {
+        let options =
+            format!("-w txn-list-append --time-limit 1 --no-services {more}").parse().unwrap();
+        judge_run(Program::of::<InLinKv<true>>(), &options, 1).map(|run| run.results.verdict)
+    };
+    let error = judge("").unwrap_err().to_string();
+    assert!(error.contains("called lin-kv 0.000 s into the run, which --no-services"), "{error}");
+    assert_eq!(judge("--no-services=false").unwrap(), Verdict::Valid);
+}
+
+#[test]
 fn batching_does_not_hide_the_writes_of_reads() {
     let flag = "write-free-reads = true";
     assert_eq!(
@@ -177,8 +189,8 @@ fn one_churn_seed_in_three_checks_downtime_unless_the_flag_is_fixed() {
         let plan = |seed| options.for_seed(seed).plan(seed).unwrap();
         (1..=60).filter_map(|seed| Some(plan(seed).downtime?.links())).collect::<Vec<_>>()
     };
-    // A quarter of these twenty seeds are races.
-    assert_eq!(checks("").len(), 15);
+    // Half of these twenty seeds are races.
+    assert_eq!(checks("").len(), 10);
     assert_eq!(
         checks("").iter().map(|links| format!("{links:?}")).collect::<BTreeSet<_>>().len(),
         3

@@ -214,7 +214,7 @@ fn all() -> Vec<Requirement> {
     let unreplicated = Program::of::<OneNode<Serial>>;
     let one_key = Program::of::<InLinKv<true>>;
     let challenge = "two-phase-commit";
-    let anomalies = "incompatible-order, lost-update, G0, G0-realtime, G1c, G-single-item, G-single-item-realtime, G2-item";
+    let anomalies = "incompatible-order, lost-update, G0, G0-realtime, G1c, G-single-item, G-single-item-realtime, G-nonadjacent-item, G2-item";
     let nothing_commits = "no-progress, empty-transaction-graph, availability";
     add(challenge, "Transactions are", unreplicated(), anomalies);
     add(challenge, "Every request succeeds", rejects(), nothing_commits);
@@ -222,12 +222,12 @@ fn all() -> Vec<Requirement> {
     add(challenge, "Messages stay within", one_key(), "server-bytes-per-op");
 
     let challenge = "commit-record";
-    let anomalies = "incompatible-order, lost-update, G0, G0-realtime, G-single-item, G-single-item-realtime, G2-item";
+    let anomalies = "incompatible-order, lost-update, G0-realtime, G-single-item, G-single-item-realtime, G-nonadjacent-item, G2-item";
     add(challenge, "Transactions are", unreplicated(), anomalies);
     add(challenge, "Every request succeeds", rejects(), "never-ok, availability");
 
     let challenge = "percolator";
-    let anomalies = "incompatible-order, lost-update, G0-realtime, G-single-item, G-single-item-realtime, G-nonadjacent-item";
+    let anomalies = "incompatible-order, lost-update, G0, G0-realtime, G-single-item, G-single-item-realtime, G-nonadjacent-item";
     add(challenge, "Transactions have", unreplicated(), anomalies);
     add(challenge, "Every request succeeds", rejects(), "never-ok, availability");
     add(challenge, "Messages stay within", one_key(), "server-bytes-per-op");
@@ -238,8 +238,9 @@ impl Requirement {
     /// The first seed with an invalid run, and its findings. The request rate is capped at `max_rate`.
     fn found(&self, challenges: &[Challenge], max_rate: f64) -> Option<(u64, String)> {
         let challenge = challenges.iter().find(|challenge| challenge.name == self.challenge);
-        let mut options: Options =
-            challenge.expect("a line of challenges.mk").flags.parse().unwrap();
+        let flags = &challenge.expect("a line of challenges.mk").flags;
+        // The known-bad nodes use `lin-kv` instead of implementing Raft.
+        let mut options: Options = format!("{flags} --no-services=false").parse().unwrap();
         options.rate = options.rate.min(max_rate);
         (1..=SEEDS).find_map(|seed| {
             let results = results(&self.node, &options, seed).unwrap();

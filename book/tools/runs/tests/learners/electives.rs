@@ -3,10 +3,11 @@
 use book_runs::servers::named;
 use runner::cluster::tasks::Program;
 
+use super::consensus::WATCHED;
 use super::design::twisted;
 use super::raft::Twist::{self, *};
 use super::{
-    Is, Solution, Table, WATCHED, assert_only_unseen_pass, assert_valid_with_a_thousand_seeds, raft,
+    Is, Solution, Table, assert_only_unseen_pass, assert_valid_with_a_thousand_seeds, raft,
 };
 
 const FAST: Twist = Timers(50, 150);
@@ -24,12 +25,13 @@ fn add_leadership(table: &mut Table) {
     table.right("short timeouts, batches", with(&[FAST, Batches, Claims]));
     table.right("long timeouts, sticky votes", with(&[SLOW, StickyVotes, Claims]));
     table.wrong("the previous stage", named("raft-dedup"));
+    table.wrong("keeps the lists in lin-kv", named("commit-record"));
     table.wrong("only pre-vote", raft(&[PreVote], &[]));
     table.wrong("only CheckQuorum", raft(&[CheckQuorum], &[]));
     table.wrong("only CheckQuorum, short timeouts", raft(&[CheckQuorum], &[FAST]));
     table.wrong("sticky votes instead of pre-vote", raft(&[CheckQuorum, StickyVotes], &[]));
     table.wrong("a pre-vote raises the term", with(&[PollRaisesTerm]));
-    table.unseen("a pre-vote resets the voter's timer", with(&[PollResetsTimer]));
+    table.wrong("a pre-vote resets the voter's timer", with(&[PollResetsTimer]));
     table.unseen("grants pre-votes despite a leader", with(&[PollIgnoresLeader]));
     table.wrong("learns no term from a pre-vote", with(&[PollIgnoresTerms]));
     table.wrong("a pre-vote elects", with(&[PollElects, Claims]));
@@ -45,6 +47,7 @@ fn add_reads(table: &mut Table) {
     table.right("ReadIndex alone, short timeouts", raft(&[ReadIndex], &[FAST, Claims]));
     table.right("a lease", with(&[Lease, ReadIndex, Claims]));
     table.wrong("the previous stage", named("raft-leadership"));
+    table.wrong("keeps the lists in lin-kv", named("commit-record"));
     table.wrong("batches reads in the log", with(&[Batches]));
     table.wrong("any node reads locally", with(&[ReadsFromAnyCopy]));
     table.wrong("the leader reads locally", with(&[LeaderReadsLocally]));
@@ -53,7 +56,7 @@ fn add_reads(table: &mut Table) {
         raft(&[PreVote, CheckQuorum], &[ReadIndex, ReadsBeforeOwnEntry]),
     );
     table.wrong("an old reply confirms a read", with(&[ReadIndex, AnyAckConfirmsReads]));
-    table.unseen("one reply confirms a read", with(&[ReadIndex, OneAckConfirmsReads]));
+    table.wrong("one reply confirms a read", with(&[ReadIndex, OneAckConfirmsReads]));
     table.wrong("a transaction with a read skips the log", with(&[ReadIndex, AnyReadSkipsLog]));
     table.wrong("a lease outlasts the timeout", with(&[Lease, LeaseOutlastsTimeout]));
 }
@@ -65,6 +68,7 @@ fn add_snapshots(table: &mut Table) {
     table.right("a snapshot per entry", raft(&[Snapshots(1), Sessions], &[FAST, Claims]));
     table.right("a snapshot per 6 entries", raft(&[Snapshots(6), Sessions], &[Claims]));
     table.large("the previous stage", named("raft-reads"));
+    table.wrong("keeps the lists in lin-kv", named("commit-record"));
     table.large("a snapshot per 100 entries", raft(&[Snapshots(100), Sessions], &[]));
     table.large("keeps every result", raft(&[Snapshots(4)], &[]));
     table.large("compacts only what all nodes have", with(&[CompactionWaitsForAll]));
@@ -72,8 +76,8 @@ fn add_snapshots(table: &mut Table) {
     table.wrong("votes omit the snapshot's term", with(&[SnapshotOmitsTerm]));
     table.wrong("compaction clears the log", with(&[CompactionClearsLog]));
     table.wrong("never sends a snapshot", with(&[SnapshotNeverSent]));
-    table.unseen("installs an old snapshot", with(&[InstallsOldSnapshot]));
-    table.unseen("installing clears the log", with(&[InstallClearsLog]));
+    table.wrong("installs an old snapshot", with(&[InstallsOldSnapshot]));
+    table.wrong("installing clears the log", with(&[InstallClearsLog]));
     table.unseen("installing keeps conflicting entries", with(&[InstallKeepsConflicts]));
     table.wrong("installing keeps the old lists", with(&[InstallKeepsLists]));
     table.unseen("doesn't save an installed snapshot", with(&[InstallNotSaved]));
@@ -94,8 +98,15 @@ fn servers(kinds: &[Is]) -> Vec<Solution> {
 fn each_stage_fails_the_next_challenge() {
     let servers = servers(&[Is::Wrong, Is::Large]);
     for stage in servers.iter().filter(|server| server.does == "the previous stage") {
-        assert!(stage.first_failing(WATCHED).is_some(), "{}", stage.name());
+        assert!(stage.first_failing(1..=100).is_some(), "{}", stage.name());
     }
+}
+
+#[test]
+fn bugs_and_shortcuts_are_found() {
+    let mut missed = servers(&[Is::Wrong, Is::Large]);
+    missed.retain(|wrong| wrong.first_failing(WATCHED).is_none());
+    assert_eq!(missed.iter().map(Solution::name).collect::<Vec<_>>(), [""; 0]);
 }
 
 #[test]
@@ -114,5 +125,5 @@ fn correct_designs_are_valid_with_a_thousand_seeds() {
 #[ignore = "measures: prints the first failing seed of each bug, and the size of its smallest run"]
 fn only_the_bugs_that_pages_name_pass() {
     // A snapshot needs several entries, so the smallest runs are larger than in other challenges.
-    assert_only_unseen_pass(servers(&[Is::Wrong, Is::Large, Is::Unseen]), 25);
+    assert_only_unseen_pass(servers(&[Is::Wrong, Is::Large, Is::Unseen]), WATCHED, 25);
 }

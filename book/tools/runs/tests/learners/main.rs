@@ -203,15 +203,19 @@ fn assert_valid_with_a_thousand_seeds(solutions: Vec<Solution>) {
 #[test]
 #[ignore = "measures: prints book/performance/solutions.txt"]
 fn only_the_wrong_solutions_that_pages_name_pass() {
-    assert_only_unseen_pass(solutions(&[Is::Wrong, Is::Large, Is::Unseen]), SMALL);
+    assert_only_unseen_pass(solutions(&[Is::Wrong, Is::Large, Is::Unseen]), WATCHED, SMALL);
 }
 
 /// Prints how each of these wrong solutions is found, and how small its smallest run is.
-fn assert_only_unseen_pass(solutions: Vec<Solution>, max_operations: usize) {
+fn assert_only_unseen_pass(
+    solutions: Vec<Solution>,
+    seeds: RangeInclusive<u64>,
+    max_operations: usize,
+) {
     eprintln!("seeds  found, s  shrunk, s  operations  solution");
     let surprises = solutions.into_iter().filter(|wrong| {
         let (start, name) = (Instant::now(), wrong.name());
-        let Some(SeedOutcome { seed, .. }) = wrong.first_failing(WATCHED) else {
+        let Some(SeedOutcome { seed, .. }) = wrong.first_failing(seeds.clone()) else {
             eprintln!("{:38}  {name}", "not found");
             return wrong.is != Is::Unseen;
         };

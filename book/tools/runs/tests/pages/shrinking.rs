@@ -8,9 +8,8 @@ use world::checker::Verdict;
 use crate::make;
 
 /// Mutations that fail only in large runs. Random IDs need hundreds of operations to collide, and which messages
-/// are lost depends on how many were sent before. In `commit-unfenced`, other transactions delay the coordinator until
-/// it is paused, and the shrinker stops at eight.
-const NEED_MANY: [&str; 3] = ["ids-random-32-bits", "log-retries-all", "commit-unfenced"];
+/// are lost depends on how many were sent before.
+const NEED_MANY: [&str; 2] = ["ids-random-32-bits", "log-retries-all"];
 
 /// How many seeds are tried until one fails.
 const SEEDS: u64 = 10;

@@ -66,6 +66,8 @@ pub struct Plan {
     pub requires_write_free_reads: bool,
     /// The downtime check that comes last (`--max-downtime`).
     pub downtime: Option<DowntimeCheck>,
+    /// Whether a node fails if it calls a service (`--no-services`).
+    pub forbids_services: bool,
     /// The share of operations that is made read-only (`--read-fraction`).
     pub read_fraction: Option<f64>,
     /// How many bytes servers may receive from each other per operation (`--max-bytes-per-op`).
@@ -127,6 +129,7 @@ impl Plan {
             max_disk_overhead: None,
             requires_write_free_reads: false,
             downtime: None,
+            forbids_services: false,
             read_fraction: None,
             max_bytes_per_op: None,
             is_without_cas: false,

@@ -7,6 +7,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use stage_two_phase_commit::Operation;
+use tokio::sync::mpsc;
 
 use crate::design::{RPC_TIMEOUT, Store};
 
@@ -37,6 +38,7 @@ pub fn appends_by_key(txn: &Txn) -> Lists {
     appends
 }
 
+#[derive(Clone)]
 pub struct Services(pub Store);
 
 impl Services {
@@ -60,6 +62,24 @@ impl Services {
                 return value.unwrap_or_default();
             }
         }
+    }
+
+    /// Reads the keys concurrently.
+    pub async fn read_all<T>(&self, keys: impl Iterator<Item = u64>) -> Vec<(u64, T)>
+    where
+        T: DeserializeOwned + Default + Send + 'static,
+    {
+        let (sender, mut replies) = mpsc::unbounded_channel();
+        for key in keys {
+            let (services, sender) = (self.clone(), sender.clone());
+            self.0.0.spawn(async move { _ = sender.send((key, services.read(key).await)) });
+        }
+        drop(sender);
+        let mut values = vec![];
+        while let Some(value) = replies.recv().await {
+            values.push(value);
+        }
+        values
     }
 
     pub async fn write(&self, key: impl ToString, value: impl Serialize) {

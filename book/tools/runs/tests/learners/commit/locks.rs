@@ -33,6 +33,8 @@ pub enum Twist {
     // Mistakes in locking.
     CommitsKeyByKey,
     ReadsWithoutLocks,
+    /// A read-only transaction sends all its reads at once, and trusts them if no key is locked.
+    TrustsConcurrentReads,
     LocksInRequestOrder,
     LocksWithoutCas,
     FailsOnConflict,
@@ -45,6 +47,7 @@ pub enum Twist {
     RecoveryAlwaysCommits,
     LogsAfterLocking,
     LogNotSynced,
+    RecoveryDoesNotFence,
 
     // Mistakes with the commit record.
     CommitsWithoutCas,
@@ -73,6 +76,9 @@ struct Row {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     timestamps: Vec<u64>,
     lock: Option<Lock>,
+    /// The transactions that recovery found without their lock. Adding one makes its delayed request for the lock fail.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    fenced: Vec<u64>,
 }
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
@@ -133,6 +139,10 @@ impl Handler for Server {
         let is_read_only = appends.values().all(Vec::is_empty);
         if is_read_only && self.twists.has(ReadsTwice) {
             let mut lists = self.read_twice(&appends).await;
+            return Ok(Response::TxnOk { txn: execute(txn, &mut lists) });
+        }
+        if is_read_only && self.twists.has(TrustsConcurrentReads) {
+            let mut lists = self.read_concurrently(&appends).await;
             return Ok(Response::TxnOk { txn: execute(txn, &mut lists) });
         }
         let mut id = self.start_timestamp(is_read_only).await;
@@ -254,6 +264,16 @@ impl Server {
         }
     }
 
+    async fn read_concurrently(&self, keys: &Lists) -> Lists {
+        loop {
+            let rows: Vec<(u64, Row)> = self.services.read_all(keys.keys().copied()).await;
+            match rows.iter().find_map(|(key, row)| Some((*key, row.lock.as_ref()?.txn))) {
+                Some((key, holder)) => self.wait(key, holder).await,
+                None => return rows.into_iter().map(|(key, row)| (key, row.list)).collect(),
+            }
+        }
+    }
+
     async fn read_twice(&self, keys: &Lists) -> Lists {
         let mut previous = Lists::new();
         loop {
@@ -317,16 +337,21 @@ impl Server {
     }
 
     async fn release(&self, key: u64, id: u64, outcome: Outcome) {
+        let fences = self.twists.has(DecisionLog) && !self.twists.has(RecoveryDoesNotFence);
         loop {
             let from: Row = self.services.read(key).await;
             let mut to = from.clone();
             let is_mine = |lock: &mut Lock| lock.txn == id || self.twists.has(ReleasesAnyLock);
-            let Some(lock) = to.lock.take_if(is_mine) else { return };
-            if let Outcome::Committed(commit_ts) = outcome {
-                to.list.extend(lock.appends);
-                if self.twists.has(Snapshots) {
-                    to.timestamps.resize(to.list.len(), commit_ts);
+            match (to.lock.take_if(is_mine), outcome) {
+                (Some(lock), Outcome::Committed(commit_ts)) => {
+                    to.list.extend(lock.appends);
+                    if self.twists.has(Snapshots) {
+                        to.timestamps.resize(to.list.len(), commit_ts);
+                    }
                 }
+                (Some(_), Outcome::Aborted) => {}
+                (None, _) if fences => to.fenced.push(id),
+                (None, _) => return,
             }
             if self.services.cas(key, from, to).await {
                 return;

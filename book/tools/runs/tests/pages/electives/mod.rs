@@ -34,11 +34,11 @@ pub const RUNS: &[(&str, &str, Verdict, &str)] = &[
     ("commit-record.txt", "make simulate MODULE=commit-record SEED=1", Valid, "Messages"),
     (
         "turn-percolator.txt",
-        "make simulate MODULE=commit-record CHALLENGE=percolator SEED=1",
+        "make simulate MODULE=commit-record CHALLENGE=percolator SEED=10",
         Invalid,
         "Targets",
     ),
-    ("percolator.txt", "make simulate MODULE=percolator SEED=1", Valid, "Targets"),
+    ("percolator.txt", "make simulate MODULE=percolator SEED=10", Valid, "Targets"),
     (
         "percolator-write-skew.txt",
         "make simulate MODULE=percolator FLAGS=\"--consistency-models strict-serializable\" SEED=1",

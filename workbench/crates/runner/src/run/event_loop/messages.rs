@@ -92,6 +92,17 @@ impl EventLoop<'_> {
     /// A service receives a request from a node or a client. It replies at once, or not at all if it does
     /// not know the request.
     fn serve(&mut self, service: Service, envelope: &Envelope) {
+        if let Endpoint::Node(node) = envelope.src
+            && self.plan.forbids_services
+        {
+            let service = self.settings.nodes.of_endpoint(envelope.dest);
+            let (when, request) = (failure::into_the_run(self.now()), excerpt(envelope.body.get()));
+            let what = format!(
+                "called {service} {when}, which --no-services forbids: keep the data on the nodes\n\n\
+                 Its request:\n  {request}"
+            );
+            return self.fail(node, what);
+        }
         if !envelope.src.is_client() && !self.watchdog.has_called_service() {
             self.watchdog.note_service_call();
             system::with(|system| system.uses.borrow().add(Use::Service));

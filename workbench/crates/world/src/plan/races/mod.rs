@@ -45,6 +45,10 @@ pub enum Race {
     SlowLink,
     /// Two nodes start an election at about the same time, and their voter keeps restarting. Finds votes that are not saved.
     RestartedVoter,
+    /// A minority is cut off, and keeps getting reads while the majority writes. Finds reads that no majority confirms.
+    StaleLeader,
+    /// A node's acknowledgements are so late that it seems to need a snapshot. Finds snapshots that discard later entries.
+    NeedlessSnapshot,
 }
 
 /// What a race is planned for, besides the [`Draw`].
@@ -76,6 +80,8 @@ impl Race {
             Race::LateReplies => "late replies",
             Race::SlowLink => "slow link",
             Race::RestartedVoter => "restarted voter",
+            Race::StaleLeader => "stale leader",
+            Race::NeedlessSnapshot => "needless snapshot",
         }
     }
 
@@ -105,6 +111,8 @@ impl Race {
                 Race::LateReplies => late_replies(&mut plan),
                 Race::SlowLink => slow_link(&mut plan),
                 Race::RestartedVoter => restarted_voter(&mut plan),
+                Race::StaleLeader => stale_leader(&mut plan),
+                Race::NeedlessSnapshot => needless_snapshot(&mut plan),
             }
         }
         plan.finish()
@@ -264,6 +272,54 @@ fn restarted_voter(plan: &mut Planner) {
     read_in_turn(plan, [Left, Right]);
     plan.heal();
     plan.wait(plan.timeout * 2);
+}
+
+/// The last replies to Left are late, so a leader there notices its isolation later than its followers do.
+fn stale_leader(plan: &mut Planner) {
+    plan.start_round_with(plan.node(Right));
+    let start = plan.now();
+    plan.wait(plan.timeout / 4);
+    plan.cut(&[(Left, Middle), (Left, Right)]);
+    plan.wait(plan.timeout / 2);
+    plan.hold_since(start, Middle, Left);
+    plan.hold_since(start, Right, Left);
+    plan.wait(plan.latency);
+    plan.isolate(Left);
+    for _ in 0..10 {
+        plan.wait(plan.timeout / 8);
+        plan.write(Right);
+        plan.settle();
+        plan.read(Left);
+    }
+    plan.heal();
+    plan.wait(plan.timeout);
+}
+
+/// If Left leads, it commits the first writes with Right and the last write with Middle. In between, it compacts its
+/// log, and sends Middle a snapshot without the last write. Middle and Right must then remember that write without Left.
+fn needless_snapshot(plan: &mut Planner) {
+    plan.start_round_with(plan.node(Right));
+    let start = plan.now();
+    for _ in 0..plan.rng.random_range(4..=12) {
+        plan.write(Left);
+    }
+    plan.settle();
+    plan.cut(&[(Left, Right)]);
+    plan.write(Left);
+    plan.settle();
+    plan.hold_since(start, Right, Left);
+    // Until the next heartbeat.
+    plan.wait(plan.timeout / 3);
+    plan.cut(&[(Left, Middle), (Left, Right)]);
+    plan.hold_since(start, Middle, Left);
+    plan.settle();
+    plan.isolate(Left);
+    plan.wait(plan.timeout * 3);
+    plan.write(Right);
+    plan.settle();
+    plan.read(Right);
+    plan.heal();
+    plan.wait(plan.timeout);
 }
 
 /// Reads at each of the groups, in random order.

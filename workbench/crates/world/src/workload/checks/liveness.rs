@@ -24,6 +24,7 @@ use super::one_node::OneNode;
 use super::{Check, Priority};
 use crate::checker::Finding;
 use crate::edn::Edn;
+use crate::endpoint::Endpoint;
 use crate::json::value::JsonValue;
 use crate::names::NodeNames;
 use crate::record::history::{Failure, History, Kind};
@@ -130,11 +131,13 @@ impl Liveness {
         }
         read_messages(nodes, journal, &mut |message| {
             let is_during_check = message.sent >= from && message.sent.since(from) <= *limit;
+            let is_call = matches!(message.dest, Endpoint::Service(_));
             if is_during_check
-                && majority.contains_key(&*nodes.of_endpoint(message.dest))
+                && (is_call || majority.contains_key(&*nodes.of_endpoint(message.dest)))
                 && let Some(sender) = majority.get_mut(&*nodes.of_endpoint(message.src))
             {
-                *sender.sent.entry(message.type_name()).or_default() += 1;
+                let counts = if is_call { &mut sender.calls } else { &mut sender.sent };
+                *counts.entry(message.type_name()).or_default() += 1;
             }
         })?;
         let isolated = nodes.iter().filter(|name| !majority.contains_key(*name));
@@ -205,6 +208,9 @@ struct NodeActivity {
     outcomes: BTreeMap<String, u64>,
     /// How many messages of each type it sent within the majority.
     sent: BTreeMap<String, u64>,
+    /// How many it sent to services.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    calls: BTreeMap<String, u64>,
     #[serde(skip)]
     first_probe: Option<Time>,
 }
@@ -234,13 +240,15 @@ impl Reason for NoProgress {
         paragraph.line(format!(
             "a majority must be able to make progress, but no {missing} succeeded in the next {limit_seconds} s"
         ));
-        for (name, NodeActivity { outcomes, sent, .. }) in majority.iter().take(MAX_SHOWN) {
+        for (name, NodeActivity { outcomes, sent, calls, .. }) in majority.iter().take(MAX_SHOWN) {
             if !outcomes.is_empty() {
                 let probes = counted(outcomes.values().sum::<u64>(), "request");
                 let outcomes = most_frequent(outcomes, MAX_OUTCOME_CHARS);
                 paragraph.line(format!("{probes} to {name}: {outcomes}"));
             }
-            if majority.len() > 1 {
+            if sent.is_empty() && !calls.is_empty() {
+                paragraph.line(format!("to services, {name} sent {}", most_frequent(calls, ID)));
+            } else if majority.len() > 1 {
                 let sent = if sent.is_empty() { "nothing".into() } else { most_frequent(sent, ID) };
                 paragraph.line(format!("within the majority, {name} sent {sent}"));
             }
