@@ -138,7 +138,12 @@ impl RunInfo {
         let is_scenario = crate::options::introduces_scenario(&self.introduction);
         let is_small = is_scenario && is_too_small_for_statistics(history);
         let check = if is_small { workload::check_scenario } else { workload::check };
-        check(&Input {
+        check(&self.input(history))
+    }
+
+    /// What the checkers see of the run.
+    pub(crate) fn input<'a>(&'a self, history: &'a History) -> Input<'a> {
+        Input {
             workload: self.workload,
             nodes: &self.nodes,
             history,
@@ -149,7 +154,7 @@ impl RunInfo {
             strict: self.strict,
             targets: self.targets,
             options: &self.workload_options,
-        })
+        }
     }
 }
 

@@ -80,7 +80,7 @@ fn is_shrinkable(session: &Session) -> bool {
     let subject = session.case.subject;
     let is_warning = matches!(subject.symptom, Symptom::Warning(_));
     !is_warning
-        && subject.bug != Bug::SendsTooMuch
+        && !subject.misses_targets()
         && !aborts_simulator(session)
         && !has_only_excused_failures(session)
 }
@@ -170,6 +170,8 @@ fn shrink(session: &mut Session, seed: u64) -> Attempt {
         let output = session.sandbox.start(&line).finish();
         let says_why = output.status == Some(254) && output.says("too few operations succeeded");
         session.check(NoPanicNoSilence, says_why, &output, "it doesn't say why it can't shrink");
+        let run = simulate(session, "wrong", seed)?.output;
+        session.check(PrintedCommandsWork, !run.says("make shrink"), &run, "it suggests shrinking");
         return Ok(());
     }
     let ran = session.run(&line)?;

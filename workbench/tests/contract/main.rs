@@ -21,6 +21,7 @@ mod machine;
 mod matrix;
 mod page;
 mod printed;
+mod programs;
 mod rules;
 mod sandbox;
 mod server;
@@ -34,7 +35,7 @@ use std::process::ExitCode;
 use libtest_mimic::{Arguments, Failed, Trial};
 
 use crate::matrix::{Case, Host};
-use crate::server::Server;
+use crate::programs::Programs;
 use crate::session::Session;
 
 /// How many cases run at once on each processor. Real processes mostly wait.
@@ -46,10 +47,10 @@ const ATTEMPTS: usize = 5;
 fn main() -> ExitCode {
     match program_name().as_str() {
         "cargo" => sandbox::cargo(),
-        "wrong" => common::run::<Server<true>>(),
-        "right" => common::run::<Server<false>>(),
-        "simulate-wrong" => workbench::simulate::<Server<true>>(),
-        "simulate-right" => workbench::simulate::<Server<false>>(),
+        "wrong" => (Programs::wrong().node)(),
+        "right" => (Programs::right().node)(),
+        "simulate-wrong" => (Programs::wrong().simulation)(),
+        "simulate-right" => (Programs::right().simulation)(),
         _ => run_tests(),
     }
 }

@@ -102,6 +102,8 @@ impl Case {
         let variation_fits = match variation {
             Variation::Fixed | Variation::Draw => true,
             Variation::Scenario => !matches!(command, Command::Watch | Command::Compare),
+            // A stage is correct only under the faults of its challenge, which may include churn.
+            _ if subject.stage.is_some() => false,
             // `--faults clock` would replace churn, and during churn any operation may fail.
             Variation::Churn => {
                 let has_liveness =
@@ -114,7 +116,7 @@ impl Case {
             }
             // `any` is not combined with other faults, and targets don't apply with `--faults`.
             Variation::Faults(faults) => {
-                subject.bug != Bug::SendsTooMuch && !(faults == "any" && has_clock_faults)
+                !(subject.misses_targets() || faults == "any" && has_clock_faults)
             }
         };
         // Real processes storm only as fast as the machine allows, so the outcome depends on it.
@@ -125,6 +127,12 @@ impl Case {
 
     /// The pairs of values that it covers, each with the numbers of its two dimensions.
     fn pairs(&self) -> Vec<(usize, usize, String)> {
+        // A stage's runs are long, so the sample has just one. It also types the `make shrink` that this run prints.
+        let is_plain_run = (self.command, self.host, self.variation)
+            == (Command::Run, Host::Simulated, Variation::Fixed);
+        if self.subject.stage.is_some() && !is_plain_run {
+            return vec![];
+        }
         let values = self.values();
         let dimensions = (0..4).flat_map(|second| (0..second).map(move |first| (first, second)));
         dimensions.map(|(i, j)| (i, j, format!("{} {}", values[i], values[j]))).collect()

@@ -136,7 +136,7 @@ pub fn check_story(session: &mut Session, output: &Output) {
     if matches!(subject.bug, Bug::Storms | Bug::PanicsInInit) {
         return;
     }
-    let has_log = story.contains(BUG_LOG);
+    let has_log = story.contains(BUG_LOG) || matches!(subject.bug, Bug::EarlierStage(_));
     session.check(EvidenceContainsTheViolation, has_log, output, "the story omits the node's log");
     let account = [story.clone(), explanation(&output.text).concat()];
     for words in subject.evidence {

@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use workbench::Stage;
+
 use crate::matrix::{Case, Host, Variation};
 use crate::rules::{self, Rule};
 use crate::sandbox::{Job, Output, Sandbox};
@@ -47,19 +49,7 @@ pub struct Session {
 
 impl Session {
     pub fn new(case: Case, make_program: &Path) -> Session {
-        let subject = case.subject;
-        let mut flags = format!("-w {} --node-count 3 --time-limit 2 --rate 20", subject.workload);
-        flags += &match (case.variation, subject.fault) {
-            // Most of its seeds use fewer nodes than the challenge has.
-            (Variation::Churn, _) => {
-                " --node-count 5 --nemesis partition,kill --liveness 5 --churn --consensus"
-                    .to_owned()
-            }
-            (Variation::Faults(_), _) | (_, None) => String::new(),
-            (_, Some("clock")) => " --faults clock".to_owned(),
-            (_, Some(fault)) => format!(" --nemesis {fault} --nemesis-interval 0.3"),
-        };
-        let sandbox = Sandbox::new(subject, &format!("{flags} {}", subject.flags), make_program);
+        let sandbox = Sandbox::new(case.subject, &challenge(case), make_program);
         Session { case, sandbox, violations: vec![] }
     }
 
@@ -118,6 +108,25 @@ impl Session {
     pub fn scenario_line(&self, stage: &str, scenario: &str) -> String {
         start_of_line(self.case.host, "run", stage) + &setting(self.case.host, "scenario", scenario)
     }
+}
+
+/// The flags of the case's challenge.
+fn challenge(case: Case) -> String {
+    let subject = case.subject;
+    if let Some(stage) = subject.stage {
+        return Stage::named(stage).flags;
+    }
+    let mut flags = format!("-w {} --node-count 3 --time-limit 2 --rate 20", subject.workload);
+    flags += &match (case.variation, subject.fault) {
+        // Most of its seeds use fewer nodes than the challenge has.
+        (Variation::Churn, _) => {
+            " --node-count 5 --nemesis partition,kill --liveness 5 --churn --consensus".to_owned()
+        }
+        (Variation::Faults(_), _) | (_, None) => String::new(),
+        (_, Some("clock")) => " --faults clock".to_owned(),
+        (_, Some(fault)) => format!(" --nemesis {fault} --nemesis-interval 0.3"),
+    };
+    format!("{flags} {}", subject.flags)
 }
 
 /// Like [`Session::line`], for any case.

@@ -12,6 +12,8 @@ pub struct Subject {
     pub name: &'static str,
     pub workload: &'static str,
     pub bug: Bug,
+    /// The stage of the book that supplies the challenge and the correct server, instead of the suite.
+    pub stage: Option<&'static str>,
     /// Flags of its challenge, besides the workload and the fault.
     pub flags: &'static str,
     /// The fault without which the bug stays hidden.
@@ -41,6 +43,11 @@ impl Subject {
         SUBJECTS.iter().find(|subject| subject.name == name).expect("the name of a subject")
     }
 
+    /// Whether it only misses a target. That applies to a whole run, and not with `--faults`.
+    pub fn misses_targets(&self) -> bool {
+        self.symptom == Invalid(&["missed-targets"])
+    }
+
     const fn flags(self, flags: &'static str) -> Subject {
         Subject { flags, ..self }
     }
@@ -60,7 +67,11 @@ const fn subject(
     bug: Bug,
     symptom: Symptom,
 ) -> Subject {
-    Subject { name, workload, bug, flags: "", fault: None, symptom, evidence: &[] }
+    Subject { name, workload, bug, stage: None, flags: "", fault: None, symptom, evidence: &[] }
+}
+
+const fn elective(stage: &'static str, bug: Bug, findings: &'static [&'static str]) -> Subject {
+    Subject { stage: Some(stage), ..subject(stage, "txn-list-append", bug, Invalid(findings)) }
 }
 
 const LOST: Symptom = Invalid(&["lost", "incomplete"]);
@@ -108,6 +119,14 @@ pub const SUBJECTS: &[Subject] = &[
     // Runs that don't finish.
     subject("init", "echo", Bug::PanicsInInit, NoVerdict(LAST_WORDS)),
     subject("storm", "echo", Bug::Storms, NoVerdict("storm")),
+    subject("service", "echo", Bug::CallsAService, NoVerdict("called lin-tso")).flags("--no-services"),
     subject("exit", "echo", Bug::Exits, Abort(LAST_WORDS)),
     subject("overflow", "echo", Bug::OverflowsItsStack, Abort("overflowed its stack")),
+    // The electives, each against a server that is missing its lesson.
+    elective("raft-leadership", Bug::EarlierStage("raft-dedup"), &["downtime"]),
+    elective("raft-reads", Bug::EarlierStage("raft-leadership"), &["writes-on-read"]),
+    elective("raft-snapshots", Bug::EarlierStage("raft-reads"), &["disk-overhead"]),
+    elective("two-phase-commit", Bug::SharesNothing, &["G", "lost-update", "incompatible-order"]),
+    elective("commit-record", Bug::EarlierStage("two-phase-commit"), &["failures"]),
+    elective("percolator", Bug::EarlierStage("commit-record"), &["missed-targets"]),
 ];

@@ -20,6 +20,7 @@ use world::names::NodeNames;
 use world::plan::Plan;
 use world::record::journal::Journal;
 use world::record::recording::Recording;
+use world::workload::check_scenario;
 
 use self::conclude::{conclude, print_what_is_left};
 use self::delay::account_for;
@@ -55,7 +56,7 @@ pub async fn run_and_judge(
 
 pub(crate) struct RunExit {
     pub status: u8,
-    /// Whether it failed after its set-up. Missed targets don't count: they apply only to a whole run.
+    /// Whether it failed after its set-up, in a way that a small run can show too.
     is_shrinkable: bool,
 }
 
@@ -78,9 +79,11 @@ impl RunExit {
         let verdict = run.results.as_ref().map_or(Verdict::Unknown, |results| results.verdict);
         let failure = run.results.as_ref().and_then(FailureKind::of);
         let misses_targets = failure == Some(FailureKind::Found(Finding::MISSED_TARGETS));
+        let passes_as_scenario = failure.is_some_and(FailureKind::is_statistical)
+            && FailureKind::of(&check_scenario(&run.info.input(&run.history))).is_none();
         RunExit {
             status: verdict.exit_status(),
-            is_shrinkable: verdict == Verdict::Invalid && !misses_targets,
+            is_shrinkable: verdict == Verdict::Invalid && !misses_targets && !passes_as_scenario,
         }
     }
 }
