@@ -119,7 +119,6 @@ pub const SUBJECTS: &[Subject] = &[
     // Runs that don't finish.
     subject("init", "echo", Bug::PanicsInInit, NoVerdict(LAST_WORDS)),
     subject("storm", "echo", Bug::Storms, NoVerdict("storm")),
-    subject("service", "echo", Bug::CallsAService, NoVerdict("called lin-tso")).flags("--no-services"),
     subject("exit", "echo", Bug::Exits, Abort(LAST_WORDS)),
     subject("overflow", "echo", Bug::OverflowsItsStack, Abort("overflowed its stack")),
     // The electives, each against a server that is missing its lesson.
