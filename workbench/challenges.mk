@@ -71,9 +71,10 @@ raft-snapshots_targets = --duplicate 0.2 --liveness 5 --churn --consensus --no-s
 # Atomic commit. Keys are replaced after two appends, so that transactions on different keys can overlap, and the
 # database outgrows a single value. Latency is spiky, or requests that are sent together would be atomic. A client of a
 # dead node waits for 5 s, so it takes many to keep up the rate.
-# Two-phase commit blocks, so its outages are short, and all of them end before the first client can time out.
+# Two-phase commit blocks, so its outages are short, and all of them end before the first client can time out. The
+# liveness check is short too: its probes all use the same keys, so a request can starve for as long as they keep coming.
 two-phase-commit = -w txn-list-append --node-count 5 --concurrency 140n --time-limit 4 --rate 170 --latency 5 --key-count 2 --max-writes-per-key 2 --nemesis partition,kill --nemesis-interval 0.3
-two-phase-commit_targets = --latency-dist spiky --availability total --excuse-outages --liveness 5 --max-bytes-per-op 3200
+two-phase-commit_targets = --latency-dist spiky --availability total --excuse-outages --liveness 3 --max-bytes-per-op 3200
 # With pauses as well, and without a liveness check: a node that is down at the end stays down.
 commit-record = -w txn-list-append --node-count 5 --concurrency 120n --time-limit 10 --rate 60 --latency 5 --key-count 4 --max-writes-per-key 2 --nemesis partition,kill,pause --nemesis-interval 0.5
 commit-record_targets = --latency-dist spiky --availability total --excuse-outages --max-bytes-per-op 3200
