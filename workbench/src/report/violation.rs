@@ -88,8 +88,8 @@ impl Violation {
         Some(Violation { focus: reason.focus(), start, events, suspects: reason.suspects() })
     }
 
-    /// Also uses what only the history shows: how long a liveness check waited, and failed
-    /// operations, which have no explanation.
+    /// Also uses what only the history shows: how long a liveness check waited, and the
+    /// operations of a kind that never succeeded, which have no explanation.
     pub fn of(
         info: &RunInfo,
         history: &History,

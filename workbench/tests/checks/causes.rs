@@ -4,9 +4,9 @@ use serde_json::{Value as Json, json};
 use workbench::output::seed_outcome::{PartitionOutcome, SeedOutcome};
 use workbench::output::summary::{outage_entry, summary};
 use workbench::output::tally::Tally;
-use world::checker::Verdict;
+use world::checker::{Availability, Verdict};
 use world::network::partition::PartitionShape;
-use world::record::history::Value;
+use world::record::history::{Failure, Value};
 use world::record::outages::{self, Verb};
 use world::time::Time;
 use world::workload::WorkloadKind::{
@@ -267,4 +267,44 @@ fn a_route_around_a_partition_is_credited_only_if_partitions_explain_the_failure
         let summary = unwrapped(&tally.summary(|_| String::new()));
         assert_eq!(summary.contains("around the partition"), is_credited, "{summary}");
     }
+}
+
+/// n0 is killed for good. A request to it times out, and then one to n1.
+fn two_timeouts() -> Run {
+    let mut run = Run::new();
+    let served = run.invoke(0, 2, "generate", Value::None);
+    run.ok(1, served, json!(1));
+    nemesis(&mut run, 500, Verb::Kill, &["n0"]);
+    let to_n0 = run.invoke(1_000, 0, "generate", Value::None);
+    let to_n1 = run.invoke(2_000, 1, "generate", Value::None);
+    run.info(6_000, to_n0, Failure::Timeout);
+    run.info(7_000, to_n1, Failure::Timeout);
+    run
+}
+
+#[test]
+fn the_first_failure_that_counts_is_explained() {
+    let mut run = two_timeouts();
+    assert!(!printed(&run, UniqueIds).contains("How a request"), "failures are allowed");
+    run.availability = Some(Availability::Total);
+    assert_contains(&printed(&run, UniqueIds), "request to n0 failed generate was sent at 1.000 s");
+    assert_contains(&printed(&run, UniqueIds), "killed at 0.500 s not shown: 1 later failure");
+    run.targets.excuse_outages = true;
+    assert_contains(&printed(&run, UniqueIds), "request to n1 failed generate was sent at 2.000 s");
+}
+
+#[test]
+fn a_failed_request_mentions_the_outage_of_a_peer_only_if_its_node_sent_something() {
+    let mut run = two_timeouts();
+    (run.targets.max_failures, run.targets.excuse_outages) = (Some(0), true);
+    let with_read_at = |seconds: u64| {
+        let (at, body) = (seconds * 1_000_000_000, json!({"type": "read"}));
+        let read = format!(
+            r#"{{"id":0,"src":"n1","dest":"lin-kv","sent":{at},"delivered":{at},"body":{body}}}"#
+        );
+        printed_with(&run, UniqueIds, &read)
+    };
+    let failure = "it failed at 7.000 s: no answer in time";
+    assert_contains(&with_read_at(3), &format!("n1 sent read (1) {failure} n0 was killed"));
+    assert!(with_read_at(1).ends_with(&format!("sent at 2.000 s {failure}")));
 }

@@ -26,6 +26,7 @@ const CONFLICTING_CLAIMS: u8 = 0;
 const CRASH: u8 = 1;
 const REJECTS_ALL: u8 = 2;
 const WRONG_REPLY: u8 = 3;
+const UNSUPPORTED: u8 = 4;
 
 /// n0 sends n1 a heartbeat every 50 ms. At 3 s it also sends `handover`, which causes a conflicting claim, or a
 /// crash at the next restart. Each node logs every message.
@@ -59,6 +60,7 @@ impl<const BUG: u8> Handler for Pair<BUG> {
             (Some("txn"), REJECTS_ALL) => {
                 return Err(Error::new(ErrorCode::TemporarilyUnavailable, "no leader"));
             }
+            (Some("txn"), UNSUPPORTED) => return Err(Error::new(ErrorCode::NotSupported, "to do")),
             (Some("txn"), WRONG_REPLY) => {
                 return Ok(json!({"type": "txn_ok", "txn": [["append", 8, 9]]}));
             }
@@ -151,9 +153,11 @@ fn a_liveness_violation_is_shown_until_the_last_request() {
 }
 
 #[test]
-fn failed_operations_are_shown_although_nothing_explains_them() {
+fn failed_operations_are_shown_with_or_without_an_explanation() {
     let Evidence { diagram, .. } = evidence::<REJECTS_ALL>("availability = 'total'");
-    assert_contains(&diagram, &["the first operations that failed", "no leader"]);
+    assert_contains(&diagram, &["the request to n1 that failed", "no leader"]);
+    let Evidence { diagram, .. } = evidence::<UNSUPPORTED>("");
+    assert_contains(&diagram, &["the first operations that failed", "to do"]);
 }
 
 #[test]

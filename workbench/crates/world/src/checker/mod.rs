@@ -7,7 +7,7 @@ pub mod net;
 mod quantiles;
 pub mod stats;
 pub mod targets;
-mod unreachable;
+pub(crate) mod unreachable;
 mod verdict;
 
 pub use availability::{Availability, AvailabilityResults};

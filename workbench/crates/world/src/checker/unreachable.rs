@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::names::NodeNames;
-use crate::record::history::History;
+use crate::record::history::{Event, Failure, History};
 use crate::record::outages::{Outage, outages};
+use crate::time::Time;
 
 /// How long a node may take to recover from an outage.
 const GRACE: Duration = Duration::from_secs(1);
@@ -22,20 +23,9 @@ pub struct Unreachable {
 impl Unreachable {
     /// Finds these operations in `history`.
     pub fn find(history: &History, nodes: &NodeNames, is_excused: bool) -> Unreachable {
-        let mut by_node: Vec<Vec<Outage>> = vec![vec![]; nodes.count()];
-        for outage in outages(history) {
-            if let Some(node) = nodes.place(&outage.node) {
-                by_node[node].push(outage);
-            }
-        }
         let mut by_f = BTreeMap::new();
-        for (operation, invoked, completed) in history.pairs() {
-            let Some(failed) = completed.filter(|event| event.failure.is_some()) else { continue };
-            let outages = &by_node[operation.node];
-            let started = &outages[..outages.partition_point(|outage| outage.from <= failed.time)];
-            if started.last().is_some_and(|last| last.meets(invoked.time - GRACE, failed.time)) {
-                *by_f.entry(invoked.f).or_default() += 1;
-            }
+        for failed in failed_operations(history, nodes).filter(|failed| failed.is_unreachable) {
+            *by_f.entry(failed.invoked.f).or_default() += 1;
         }
         Unreachable { by_f, is_excused }
     }
@@ -49,4 +39,34 @@ impl Unreachable {
     pub fn excused(&self) -> usize {
         if self.is_excused { self.count() } else { 0 }
     }
+}
+
+/// An operation that ended with a failure.
+pub(crate) struct FailedOperation<'a> {
+    pub node: usize,
+    pub invoked: &'a Event,
+    pub at: Time,
+    pub failure: &'a Failure,
+    /// Whether its node was down or paused meanwhile, or shortly before.
+    pub is_unreachable: bool,
+}
+
+/// The failed operations, in the order of their invocations.
+pub(crate) fn failed_operations<'a>(
+    history: &'a History,
+    nodes: &NodeNames,
+) -> impl Iterator<Item = FailedOperation<'a>> {
+    let mut by_node: Vec<Vec<Outage>> = vec![vec![]; nodes.count()];
+    for outage in outages(history) {
+        if let Some(node) = nodes.place(&outage.node) {
+            by_node[node].push(outage);
+        }
+    }
+    history.pairs().filter_map(move |(operation, invoked, completed)| {
+        let (node, at, failure) = (operation.node, completed?.time, completed?.failure.as_ref()?);
+        let outages = &by_node[node];
+        let last = outages[..outages.partition_point(|outage| outage.from <= at)].last();
+        let is_unreachable = last.is_some_and(|last| last.meets(invoked.time - GRACE, at));
+        Some(FailedOperation { node, invoked, at, failure, is_unreachable })
+    })
 }

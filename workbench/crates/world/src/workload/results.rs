@@ -10,7 +10,7 @@ use super::checks::disk_overhead::DiskOverhead;
 use super::checks::downtime::Downtime;
 use super::checks::liveness::Liveness;
 use super::checks::write_free_reads::WriteFreeReads;
-use super::checks::{CombinedResults, bytes, costs, excuses};
+use super::checks::{CombinedResults, bytes, costs, excuses, failures};
 use super::explanation::clock_notes::mention_clocks;
 use super::explanation::one_of_each_first;
 use super::set::{ValueOperation, ValuesResults};
@@ -246,6 +246,16 @@ impl Results {
             journal.rewind()?;
             let costs = costs::explain(target, &self.net, &*self.workload, nodes, &mut journal)?;
             explanation.reasons.push(Box::new(costs));
+        }
+        let has_too_many_failures =
+            self.availability.verdict == Verdict::Invalid || missed(targets::FAILURES).is_some();
+        // After a violation, failures are probably its consequence.
+        if has_too_many_failures && self.workload.verdict() != Verdict::Invalid {
+            journal.rewind()?;
+            let excuses_outages = self.stats.unreachable.is_excused;
+            if let Some(first) = failures::explain(excuses_outages, nodes, history, &mut journal)? {
+                explanation.reasons.push(Box::new(first));
+            }
         }
         explanation.reasons = one_of_each_first(explanation.reasons, |reason| reason.noun());
         Ok(explanation)

@@ -9,6 +9,7 @@ pub mod costs;
 pub mod disk_overhead;
 pub mod downtime;
 pub mod excuses;
+pub mod failures;
 mod frequencies;
 pub mod liveness;
 mod one_node;

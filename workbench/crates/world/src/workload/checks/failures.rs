@@ -1,0 +1,129 @@
+//! Explains a run with too many failed requests. Excused failures can outnumber the others a hundred to one, so this
+//! finds the first that counts, and says what its node did while the client waited.
+
+use std::collections::BTreeMap;
+use std::io::{self, BufRead};
+
+use serde::Serialize;
+
+use super::frequencies::most_frequent;
+use crate::checker::unreachable::failed_operations;
+use crate::endpoint::Endpoint;
+use crate::json::value::JsonValue;
+use crate::names::NodeNames;
+use crate::record::history::History;
+use crate::record::message::read_messages;
+use crate::record::outages::{Outage, outages};
+use crate::record::partitions::PartitionRecord;
+use crate::text::{ID, cut};
+use crate::time::Time;
+use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason, not_shown};
+
+/// How much of a request, or of its error, is shown.
+const MAX_CHARS: usize = 100;
+
+/// How many outages are described.
+const MAX_OUTAGES: usize = 3;
+
+/// The first request whose failure is not excused.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct FailedRequest {
+    node: String,
+    request: String,
+    invoked: Time,
+    failed: Time,
+    failure: String,
+    /// The messages that its node sent to nodes and services meanwhile, by type.
+    sent: BTreeMap<String, u64>,
+    /// Those of them that didn't arrive.
+    undelivered: BTreeMap<String, u64>,
+    /// The outages that it may have been waiting for.
+    #[serde(skip)]
+    outages: Vec<Outage>,
+    /// How many more requests failed without an excuse.
+    others: usize,
+}
+
+/// Finds the first request that failed without an excuse, if there is one.
+pub fn explain(
+    excuses_outages: bool,
+    nodes: &NodeNames,
+    history: &History,
+    journal: &mut dyn BufRead,
+) -> io::Result<Option<FailedRequest>> {
+    let mut unexcused = failed_operations(history, nodes)
+        .filter(|operation| !(excuses_outages && operation.is_unreachable));
+    let Some(first) = unexcused.next() else { return Ok(None) };
+    let (node, invoked, failed) = (&nodes[first.node], first.invoked.time, first.at);
+
+    let (mut sent, mut undelivered) = (BTreeMap::new(), BTreeMap::new());
+    read_messages(nodes, journal, &mut |message| {
+        if message.src == Endpoint::Node(first.node)
+            && message.is_between_servers()
+            && !message.duplicate
+            && (invoked..=failed).contains(&message.sent)
+        {
+            *sent.entry(message.type_name()).or_default() += 1;
+            if message.delivered().is_none() {
+                *undelivered.entry(message.type_name()).or_default() += 1;
+            }
+        }
+    })?;
+
+    // A node that sends nothing can't be waiting for another.
+    let mut outages = outages(history);
+    outages.retain(|outage| match outage.node == node {
+        true => outage.meets(invoked, failed),
+        false => outage.meets(failed, failed) && !sent.is_empty(),
+    });
+    let request = format!("{} {}", first.invoked.f, first.invoked.value);
+    Ok(Some(FailedRequest {
+        node: node.to_owned(),
+        request: cut(request.trim_end(), MAX_CHARS),
+        invoked,
+        failed,
+        failure: cut(first.failure.in_words(), MAX_CHARS),
+        sent,
+        undelivered,
+        outages,
+        others: unexcused.count(),
+    }))
+}
+
+impl Reason for FailedRequest {
+    fn noun(&self) -> &'static str {
+        "failed request"
+    }
+
+    fn to_json(&self) -> JsonValue {
+        JsonValue::of(self)
+    }
+
+    fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
+        let FailedRequest { node, request, invoked, failed, failure, outages, .. } = self;
+        let mut paragraph = Paragraph::new(format!("How a request to {node} failed"), *invoked);
+        paragraph.line(format!("{request} was sent at {invoked}"));
+        if !self.sent.is_empty() {
+            let sent = most_frequent(&self.sent, ID);
+            paragraph.line(format!("while the client waited, {node} sent {sent}"));
+        }
+        if !self.undelivered.is_empty() {
+            paragraph.line(format!("not delivered: {}", most_frequent(&self.undelivered, ID)));
+        }
+        paragraph.line(format!("it failed at {failed}: {failure}"));
+        paragraph.lines.extend(outages.iter().take(MAX_OUTAGES).map(Outage::in_words));
+        paragraph.lines.extend(not_shown(outages.len().saturating_sub(MAX_OUTAGES), "more outage"));
+        paragraph.lines.extend(not_shown(self.others, "later failure"));
+        paragraph
+    }
+
+    fn focus(&self) -> Focus {
+        let words = format!("the request to {} that failed", self.node);
+        Focus { words, messages: FocusMessages::AskedAt(vec![(self.node.clone(), self.invoked)]) }
+    }
+
+    fn suspects(&self) -> Vec<(String, Time)> {
+        vec![]
+    }
+}
