@@ -215,6 +215,6 @@ fn the_story_lists_the_links_of_a_partition_without_sides() {
         { at = 1, partition = 'n0 | n1 n2' }, { at = 2, node = 'n0', op = 'echo', value = 'hello' }]",
     );
     let story = story_of(&run);
-    assert!(story.contains("a partition starts: it cuts n2 -> n0, n1 <-> n2\n"), "{story}");
+    assert!(story.contains("a partition starts: it cuts n1 <-> n2, n2 -> n0\n"), "{story}");
     assert!(story.contains("a partition starts: n0 | n1 n2\n"), "{story}");
 }

@@ -2,7 +2,9 @@
 
 use std::io;
 
-use world::compact::SortCompact;
+use world::compact::{CollectCompact, SortCompact};
+use world::names::NodeNames;
+use world::network::partition::describe_links;
 use world::record::activity::{Activity, ActivityKind, observes_disks};
 use world::record::clocks::clock_changes;
 use world::record::history::History;
@@ -275,15 +277,14 @@ fn end_of_failure(info: &RunInfo, history: &History) -> Time {
 }
 
 /// The partition's sides or, if it has none, the links that it cuts, in the notation of scenarios.
-fn sides_or_links(PartitionRecord { sides, blocked, .. }: &PartitionRecord) -> String {
+fn sides_or_links(
+    PartitionRecord { sides, blocked, .. }: &PartitionRecord,
+    nodes: &NodeNames,
+) -> String {
     const MAX_LINKS: usize = 8;
-    let is_cut = |from, to: &str| blocked.get(to).is_some_and(|senders| senders.contains(from));
     let pairs = blocked.iter().flat_map(|(to, senders)| senders.iter().map(move |from| (from, to)));
-    let links = pairs.filter_map(|(from, to)| match is_cut(to, from) {
-        true => (to < from).then(|| format!("{to} <-> {from}")),
-        false => Some(format!("{from} -> {to}")),
-    });
-    let links: Vec<String> = links.take(MAX_LINKS + 1).collect();
+    let pairs = pairs.filter_map(|(from, to)| nodes.place(from).zip(nodes.place(to)));
+    let links = describe_links(&pairs.collect_compact(), nodes);
     match sides.contains('|') || links.len() > MAX_LINKS {
         true => sides.clone(),
         false => format!("it cuts {}", links.join(", ")),
@@ -292,7 +293,7 @@ fn sides_or_links(PartitionRecord { sides, blocked, .. }: &PartitionRecord) -> S
 
 /// Partitions, holds, outages, what kills did to disks, and wrong clocks.
 fn faults(
-    RunInfo { partitions, outages, .. }: &RunInfo,
+    RunInfo { nodes, partitions, outages, .. }: &RunInfo,
     history: &History,
     style: Style,
 ) -> Vec<Line> {
@@ -302,7 +303,7 @@ fn faults(
     for partition @ PartitionRecord { from, until, .. } in partitions.clone() {
         let is_replaced = |until: &Time| partitions.clone().any(|next| next.from == *until);
         let until = until.filter(|until| style == Style::Plain || !is_replaced(until));
-        faults.push((*from, format!("a partition starts: {}", sides_or_links(partition))));
+        faults.push((*from, format!("a partition starts: {}", sides_or_links(partition, nodes))));
         faults.extend(until.map(|until| (until, "the network heals".to_owned())));
     }
     faults.extend(holds::changes(history));

@@ -2,7 +2,7 @@
 
 mod sample;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use fixedbitset::FixedBitSet;
@@ -139,6 +139,17 @@ impl fmt::Display for Partition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.words)
     }
+}
+
+/// Writes blocked `pairs` of sender and receiver in the notation of scenarios: `n0 -> n1`, or `n0 <-> n1` for both
+/// directions.
+pub fn describe_links(pairs: &BTreeSet<(usize, usize)>, nodes: &NodeNames) -> Vec<String> {
+    let links = pairs.iter().filter_map(|&(from, to)| {
+        let both = pairs.contains(&(to, from));
+        let arrow = if both { "<->" } else { "->" };
+        (!both || from < to).then(|| format!("{} {arrow} {}", &nodes[from], &nodes[to]))
+    });
+    links.collect()
 }
 
 fn sides(senders: &[FixedBitSet]) -> Option<Vec<FixedBitSet>> {

@@ -1,6 +1,5 @@
 //! Writes a scenario as a person would, with one step per line.
 
-use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use serde_json::{Number, Value as Json};
@@ -10,7 +9,7 @@ use crate::clock::ClockStep;
 use crate::compact::CollectCompact;
 use crate::names::NodeNames;
 use crate::network::hold::Hold;
-use crate::network::partition::Partition;
+use crate::network::partition::{Partition, describe_links};
 use crate::plan::generator::Assignment;
 use crate::time::Time;
 
@@ -113,14 +112,8 @@ fn cuts(partition: &Partition, nodes: &NodeNames) -> String {
     if let Some(sides) = partition.sides() {
         return quoted(&sides.iter().map(names).collect::<Vec<_>>().join(" | "));
     }
-    let pairs: BTreeSet<(usize, usize)> = partition.pairs().collect_compact();
-    let links = pairs.iter().filter_map(|&(from, to)| {
-        let both = pairs.contains(&(to, from));
-        let arrow = if both { "<->" } else { "->" };
-        let link = format!("{} {arrow} {}", &nodes[from], &nodes[to]);
-        (!both || from < to).then(|| quoted(&link))
-    });
-    format!("[{}]", links.collect::<Vec<_>>().join(", "))
+    let links = describe_links(&partition.pairs().collect_compact(), nodes);
+    format!("[{}]", links.iter().map(|link| quoted(link)).collect::<Vec<_>>().join(", "))
 }
 
 /// A time in seconds, exact to the nanosecond, without trailing zeros: `0.25`.
