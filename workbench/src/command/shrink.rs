@@ -12,7 +12,7 @@ use world::text::counted;
 
 use super::background::{Interrupt, POLL};
 use super::node_program::{DrawByDefault, NodeProgram, check_for_processes};
-use super::shrinking::{Shrinking, scenario_command};
+use super::shrinking::{RUN_AGAIN, Shrinking, scenario_command};
 use super::single_run::conclude::{conclude, print_what_is_left};
 use super::single_run::no_verdict;
 use super::single_run::scenario_file::write_scenario;
@@ -146,6 +146,6 @@ fn store(mut run: ProcessRun, program: &NodeProgram, typed: &Options) -> Result<
         print_what_is_left(&store, &error, &options, &console);
         no_verdict(&error, seed)
     });
-    print_stderr(&format!("\nRun it again: {}", options.reproduce(seed)));
+    print_stderr(&format!("{RUN_AGAIN}{}", options.reproduce(seed)));
     Ok(status)
 }

@@ -24,6 +24,9 @@ use crate::shrink::parallel::{Confirmed, Progress, shrink_processes};
 use crate::shrink::{Effort, Shrunk, shrink_with};
 use crate::store::Store;
 
+/// Introduces the last line of `workbench shrink`: the command that runs the smallest scenario.
+pub(super) const RUN_AGAIN: &str = "\nRun it again: ";
+
 /// A search in progress, whose result is a `T`.
 pub(super) struct Shrinking<T> {
     search: Background<T>,

@@ -26,6 +26,8 @@ pub fn follow(session: &mut Session, output: &Output, outcomes: &[Outcome]) -> A
     commands.sort();
     commands.dedup();
     for command in commands {
+        let has_one_seed = command.matches(" --seed ").count() <= 1;
+        session.check(PrintedCommandsWork, has_one_seed, output, "a command has two seeds");
         // Each command is the first that the user types.
         latest_run.iter().for_each(|run| session.sandbox.link("store/latest", &run.0));
         if of_warnings.contains(&command) {

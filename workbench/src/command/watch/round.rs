@@ -17,6 +17,7 @@ use super::program::WatchedProgram;
 use super::round_outcome::{Observer, RoundKind, RoundOutcome, Took, not_valid};
 use super::subject::WatchSubject;
 use super::swept::Swept;
+use crate::command::shrinking::RUN_AGAIN;
 use crate::command::status_line::status_message;
 use crate::command::subprocess::child::{self, Finished};
 use crate::command::subprocess::stage_program::{StageProgram, read_outcomes};
@@ -374,6 +375,8 @@ fn story(shown: &Finished) -> String {
     }
     // The first paragraph only introduces the run.
     let why = stderr.split_once("\n\n").map_or(stderr.as_str(), |(_, why)| why);
+    // That command names a file in the store, which a later round or Ctrl-C removes.
+    let why = why.rsplit_once(RUN_AGAIN).map_or(why, |(why, _)| why);
     let why = why.split_inclusive('\n').filter(|line| status_message(line).is_none());
     format!("{stdout}{}", why.collect::<String>())
 }

@@ -13,6 +13,7 @@ use super::program::WatchedProgram;
 use crate::command::shrinking::{make_scenario_command, test_command};
 use crate::command::subprocess::stage_program::{StageProgram, stage_crate};
 use crate::options::Options;
+use crate::options::words::without_flags;
 
 /// The folder that every stage of the tutorial is built from, besides its own.
 const COMMON: &str = "common";
@@ -59,8 +60,9 @@ impl WatchSubject {
             Some(options) => options.reproduce(seed),
             None => {
                 let seed = seed.to_string();
-                let flags = flags.iter().map(String::as_str).chain(["--seed", &seed]);
-                self.test_command(&flags.collect::<Vec<_>>())
+                let mut flags = without_flags(flags.iter().map(String::as_str), &["--seed"], &[]);
+                flags.extend(["--seed", &seed]);
+                self.test_command(&flags)
             }
         }
     }
