@@ -20,6 +20,7 @@ crate::tests![
     the_download_is_at_most_two_and_a_half_megabytes,
     links_work_on_disk_and_in_a_subfolder_of_a_static_host,
     a_started_puzzle_has_the_screen_and_the_keyboard,
+    a_win_shows_the_whole_picture_and_the_result,
     a_crash_and_an_endless_run_are_reported_and_can_be_undone,
     a_browser_without_webassembly_is_told_what_to_do,
 ];
@@ -266,6 +267,25 @@ async fn a_started_puzzle_has_the_screen_and_the_keyboard(browser: &Browser) -> 
         let before: f64 = page.evaluate(&time).await?;
         page.press("ArrowRight").await?;
         page.wait_for(&format!("{time} > {before}")).await?;
+        page.close().await?;
+    }
+    Ok(())
+}
+
+async fn a_win_shows_the_whole_picture_and_the_result(browser: &Browser) -> Result<()> {
+    const CUT_OFF: &str = "[':not(.lab-before) > .lab-stage', '#reaction'].filter((name) => {
+        const { top, bottom } = document.querySelector(name).getBoundingClientRect();
+        return top < -1 || bottom > innerHeight + 1;
+    })";
+    // Its legend is the longest.
+    let puzzle = puzzles()?.into_iter().find(|puzzle| puzzle.name == "figure-8");
+    let puzzle = puzzle.ok_or("no such puzzle")?;
+    for view in [PHONE, LAPTOP] {
+        let page = browser.page(view.reduced_motion()).await?;
+        page.open(&format!("{}{}.html", on_disk()?, puzzle.chapter)).await?;
+        start(&page, &puzzle).await?;
+        solve(&page, &puzzle).await?;
+        assert_eq!(page.evaluate::<Vec<String>>(CUT_OFF).await?, [""; 0], "at {}", view.width);
         page.close().await?;
     }
     Ok(())
