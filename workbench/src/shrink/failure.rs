@@ -46,6 +46,11 @@ impl FailureKind {
         [Finding::NEVER_OK, Finding::FAILURES].map(FailureKind::Found).contains(&self)
     }
 
+    /// Whether the rules for small scenarios excuse it, so that no smaller run would fail. `as_scenario` applies them.
+    pub(crate) fn is_excused_in_scenario(self, as_scenario: impl FnOnce() -> Results) -> bool {
+        self.is_statistical() && FailureKind::of(&as_scenario()).is_none()
+    }
+
     /// The failure of a run that ended with `error`. Returns `None` if the nodes are not to blame,
     /// or if each attempt would take seconds.
     pub fn of_error(error: &Error) -> Option<FailureKind> {

@@ -79,11 +79,11 @@ impl RunExit {
         let verdict = run.results.as_ref().map_or(Verdict::Unknown, |results| results.verdict);
         let failure = run.results.as_ref().and_then(FailureKind::of);
         let misses_targets = failure == Some(FailureKind::Found(Finding::MISSED_TARGETS));
-        let passes_as_scenario = failure.is_some_and(FailureKind::is_statistical)
-            && FailureKind::of(&check_scenario(&run.info.input(&run.history))).is_none();
+        let as_scenario = || check_scenario(&run.info.input(&run.history));
+        let is_excused = failure.is_some_and(|failure| failure.is_excused_in_scenario(as_scenario));
         RunExit {
             status: verdict.exit_status(),
-            is_shrinkable: verdict == Verdict::Invalid && !misses_targets && !passes_as_scenario,
+            is_shrinkable: verdict == Verdict::Invalid && !misses_targets && !is_excused,
         }
     }
 }

@@ -96,8 +96,8 @@ pub(crate) fn shrink_processes(
 
 /// Whether a run fails with its seed, but would pass as a scenario: see [`TOO_FEW_SUCCESSES`](super::TOO_FEW_SUCCESSES).
 pub(crate) fn has_only_too_few_successes(run: &ProcessRun) -> bool {
-    run.failure().is_some_and(FailureKind::is_statistical)
-        && FailureKind::of(&check_scenario(&run.recording, &run.options)).is_none()
+    let as_scenario = || check_scenario(&run.recording, &run.options);
+    run.failure().is_some_and(|failure| failure.is_excused_in_scenario(as_scenario))
 }
 
 fn shrink<E: Executor>(
