@@ -75,6 +75,11 @@ fn aborts_simulator(session: &Session) -> bool {
     session.is_simulated() && matches!(session.case.subject.symptom, Symptom::Abort(_))
 }
 
+/// Whether a search ends with its first check that the program starts, before it has any run.
+fn fails_to_start(session: &Session) -> bool {
+    !session.is_simulated() && session.case.subject.bug == Bug::PanicsInInit
+}
+
 /// Whether a search ends with a smaller run. A target applies only to a whole run.
 fn is_shrinkable(session: &Session) -> bool {
     let subject = session.case.subject;
@@ -85,10 +90,11 @@ fn is_shrinkable(session: &Session) -> bool {
         && !has_only_excused_failures(session)
 }
 
-/// In a scenario, message loss excuses every failed operation, so no smaller run would fail.
+/// In a scenario, frequent partitions excuse every failed operation, so no smaller run would fail.
 fn has_only_excused_failures(session: &Session) -> bool {
-    session.case.subject.bug == Bug::RejectsEveryOther
-        && matches!(session.case.variation, Variation::Faults(faults) if faults.contains("loss"))
+    let Variation::Faults(faults) = session.case.variation else { return false };
+    matches!(session.case.subject.bug, Bug::RejectsEveryOther | Bug::RejectsAdditions)
+        && (faults.contains("partition") || faults == "any")
 }
 
 fn run(session: &mut Session, seed: u64) -> Attempt {
@@ -126,10 +132,16 @@ fn reread(session: &mut Session, ran: &Ran, stored: &Stored, outcome: &Outcome) 
     }
     if outcome.verdict.is_some() {
         let check = session.run("workbench check store/latest")?.output;
-        let is_same = check.status == ran.output.status && ran.output.text.contains(&check.text);
+        let is_same = check.status == ran.output.status
+            && without_progress(&ran.output).contains(&without_progress(&check));
         session.check(CommandsAgree, is_same, &check, "its summary differs from the run's");
     }
     Ok(())
+}
+
+/// Removes lines such as `drawing the report …`, which appear only if the machine is slow.
+fn without_progress(output: &Output) -> String {
+    output.text.split_inclusive('\n').filter(|line| !line.ends_with(" …\n")).collect()
 }
 
 fn compare(session: &mut Session, seed: u64) -> Attempt {
@@ -175,6 +187,10 @@ fn shrink(session: &mut Session, seed: u64) -> Attempt {
         return Ok(());
     }
     let ran = session.run(&line)?;
+    if fails_to_start(session) {
+        rules::check_symptom_is_named(session, &ran.output);
+        return Ok(());
+    }
     session.expect(CommandsAgree, ran.shows(symptom), &ran.output, "it fails in another way")?;
     check_run(session, &ran);
     if let Some(stored) = ran.stored.as_ref().filter(|_| is_shrinkable(session)) {
@@ -200,7 +216,7 @@ fn sweep(session: &mut Session, seed: u64, simulated: Option<Outcome>) -> Attemp
         session.run(&session.line("sweep", "wrong", &seeds_up_to(seed)))?;
     let outcomes = stored.map(|stored| stored.outcomes()).unwrap_or_default();
     check_summary(session, &output, &outcomes);
-    if aborts_simulator(session) {
+    if aborts_simulator(session) || fails_to_start(session) {
         return Ok(());
     }
     let is_found = outcomes.iter().any(|outcome| outcome.shows(session.case.subject.symptom));
@@ -235,7 +251,7 @@ fn interrupt(session: &mut Session, seed: u64) -> Attempt {
         has_news.then_some(())
     });
     let output = session.interrupt(job)?;
-    if aborts_simulator(session) {
+    if aborts_simulator(session) || fails_to_start(session) {
         rules::check_symptom_is_named(session, &output);
         return Ok(());
     }
@@ -263,9 +279,7 @@ fn watch(session: &mut Session, seed: u64) -> Attempt {
     session.expect(CommandsAgree, agrees, &output, &format!("its page says {}", state["kind"]))?;
     session.check(NeverBlamesItsOwnActions, is_settled, &output, "it starts again by itself");
     rules::check_symptom_is_named(session, &output);
-    // A program that fails to start has no run to shrink.
-    let starts = session.is_simulated() || session.case.subject.bug != Bug::PanicsInInit;
-    if is_shrinkable(session) && starts {
+    if is_shrinkable(session) && !fails_to_start(session) {
         check_story(session, &output);
     }
     if let Some(run) = in_lab {

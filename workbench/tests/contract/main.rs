@@ -66,7 +66,7 @@ fn run_tests() -> ExitCode {
     let processors = std::thread::available_parallelism().map_or(1, usize::from);
     arguments.test_threads.get_or_insert(processors * CASES_PER_PROCESSOR);
     let (cases, make_program) = (matrix::all_cases(), sandbox::build_make_program());
-    let sample = matrix::sample(&cases);
+    let sample = matrix::pairwise_sample(&cases);
     let mut cases: Vec<_> = cases.into_iter().enumerate().collect();
     // Real processes take longest, so they start first.
     cases.sort_by_key(|(_, case)| case.host == Host::Simulated);

@@ -127,6 +127,12 @@ impl Case {
 
     /// The pairs of values that it covers, each with the numbers of its two dimensions.
     fn pairs(&self) -> Vec<(usize, usize, String)> {
+        // A stage's runs are long, so the sample has just one. It also types the `make shrink` that this run prints.
+        let is_plain_run = (self.command, self.host, self.variation)
+            == (Command::Run, Host::Simulated, Variation::Fixed);
+        if self.subject.stage.is_some() && !is_plain_run {
+            return vec![];
+        }
         let values = self.values();
         let dimensions = (0..4).flat_map(|second| (0..second).map(move |first| (first, second)));
         dimensions.map(|(i, j)| (i, j, format!("{} {}", values[i], values[j]))).collect()
@@ -167,21 +173,9 @@ pub fn all_cases() -> Vec<Case> {
     cases
 }
 
-/// The indexes of the cases that run by default. The stages come last, and their runs are long, so each gets only one.
-pub fn sample(cases: &[Case]) -> BTreeSet<usize> {
-    let first_stage = cases.partition_point(|case| case.subject.stage.is_none());
-    let is_plain_run = |index: &usize| {
-        let Case { command, host, variation, .. } = cases[*index];
-        (command, host, variation) == (Command::Run, Host::Simulated, Variation::Fixed)
-    };
-    let mut sample = pairwise_sample(&cases[..first_stage]);
-    sample.extend((first_stage..cases.len()).filter(is_plain_run));
-    sample
-}
-
 /// The indexes of some `cases` that together cover every pair of values. Repeatedly takes the case that adds the most
 /// pairs for its cost.
-fn pairwise_sample(cases: &[Case]) -> BTreeSet<usize> {
+pub fn pairwise_sample(cases: &[Case]) -> BTreeSet<usize> {
     let pairs: Vec<_> = cases.iter().map(Case::pairs).collect();
     let all: Vec<_> = pairs.iter().flatten().collect::<BTreeSet<_>>().into_iter().collect();
     let number = |pair| all.binary_search(&pair).expect("one of all pairs");

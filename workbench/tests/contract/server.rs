@@ -62,6 +62,8 @@ pub enum Bug {
     PanicsInInit,
     Exits,
     OverflowsItsStack,
+    /// Calls `lin-tso`, although its challenge forbids services.
+    CallsAService,
     /// The wrong server is this stage of the book, which comes before the subject's.
     EarlierStage(&'static str),
 }
@@ -243,6 +245,9 @@ impl<const IS_WRONG: bool> Server<IS_WRONG> {
                 return unavailable();
             }
             Bug::SendsTooMuch => (0..20).for_each(|_| send_to_peers(&ping)),
+            Bug::CallsAService => {
+                _ = node.rpc::<Json>("lin-tso", &json!({"type": "ts"}), TIMEOUT).await
+            }
             Bug::SendsToNobody => node.send("nobody", &ping),
             Bug::RepliesUnasked => node.send(src, &json!({"type": "echo_ok", "in_reply_to": 9999})),
             Bug::Storms => send_to_peers(&ping),

@@ -88,7 +88,8 @@ pub const SUBJECTS: &[Subject] = &[
     subject("g_counter", "g-counter", Bug::SharesNothing, WRONG_SUMS),
     subject("pn_counter", "pn-counter", Bug::SharesNothing, WRONG_SUMS),
     subject("logs", "kafka", Bug::SharesNothing, Invalid(&["inconsistent-offsets"])).flags("--key-count 2"),
-    subject("keys", "lin-kv", Bug::SharesNothing, Invalid(&["not-linearizable"])).flags("--concurrency 2n --rate 40"),
+    // With fewer operations, every `cas` of a correct server may fail.
+    subject("keys", "lin-kv", Bug::SharesNothing, Invalid(&["not-linearizable"])).flags("--concurrency 2n --rate 120"),
     subject("registers", "txn-rw-register", Bug::SharesNothing, Invalid(&["G", "lost-update", "cyclic-versions"])).flags("--key-count 2"),
     subject("lists", "txn-list-append", Bug::SharesNothing, Invalid(&["G", "lost-update", "incompatible-order"])).flags("--key-count 2"),
     // Bugs that need a fault.
@@ -119,6 +120,7 @@ pub const SUBJECTS: &[Subject] = &[
     // Runs that don't finish.
     subject("init", "echo", Bug::PanicsInInit, NoVerdict(LAST_WORDS)),
     subject("storm", "echo", Bug::Storms, NoVerdict("storm")),
+    subject("service", "echo", Bug::CallsAService, NoVerdict("called lin-tso")).flags("--no-services"),
     subject("exit", "echo", Bug::Exits, Abort(LAST_WORDS)),
     subject("overflow", "echo", Bug::OverflowsItsStack, Abort("overflowed its stack")),
     // The electives, each against a server that is missing its lesson.
