@@ -35,8 +35,9 @@ pub(crate) struct AddedFlags {
     #[serde(skip)]
     pub churn: bool,
 
-    /// With --churn, make one seed in four a race between requests and faults. In lin-kv, also require that a read
-    /// finds a key once it has been written. --consensus=false overrides a challenge (not in Maelstrom)
+    /// With --churn, make one seed in four a race between requests and faults. --write-free-reads and
+    /// --max-disk-overhead each add one in eight. In lin-kv, also require that a read finds a key once it has been
+    /// written. --consensus=false overrides a challenge (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true", help_heading = FAULTS)]
     pub consensus: bool,

@@ -81,7 +81,7 @@ pub const MAX_MESSAGES: u64 = 10_000_000;
 
 /// The error for a run that fails with its seed but passes as a scenario, which is judged more leniently.
 pub(crate) const TOO_FEW_SUCCESSES: &str = "this run fails only because too few operations succeeded, which can happen \
-    to a correct server in a short or faulty run. Try a longer --time-limit";
+    to a correct server in a short or faulty run. Try a longer --time-limit, or fewer faults";
 
 /// The longest scenario that is printed in full, in lines.
 const MAX_SCENARIO_LINES: usize = 40;

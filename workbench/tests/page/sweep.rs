@@ -136,7 +136,7 @@ fn the_example_in_the_folder_is_replayed() {
     let page = sweep.page();
     assert_eq!(count(&page, "#replay run-replay"), 1);
     assert_eq!(count(&page, "#replay a[href='example/report.html']"), 1);
-    assert!(text(&page, "#replay .note").contains("A run that fails like seed 2, shrunk by"));
+    assert!(text(&page, "#replay .note").contains("The run of seed 2, shrunk by"));
 }
 
 #[test]
