@@ -141,8 +141,11 @@ impl Solution {
     fn smallest(&self, seed: u64) -> usize {
         let shrunk = shrink(&self.program, &self.options(), seed, |_, _| true).unwrap();
         let written = shrunk.options(&self.options(), seed).unwrap();
-        let run = judge_run(self.program.clone(), &written, shrunk.case.seed).unwrap();
-        assert_eq!(FailureKind::of(&run.results), Some(shrunk.failure), "{}", self.name());
+        let failure = match judge_run(self.program.clone(), &written, shrunk.case.seed) {
+            Ok(run) => FailureKind::of(&run.results),
+            Err(error) => FailureKind::of_error(&error),
+        };
+        assert_eq!(failure, Some(shrunk.failure), "{}", self.name());
         shrunk.case.operations().len()
     }
 }
