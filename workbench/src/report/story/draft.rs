@@ -284,7 +284,8 @@ fn sides_or_links(
     const MAX_LINKS: usize = 8;
     let pairs = blocked.iter().flat_map(|(to, senders)| senders.iter().map(move |from| (from, to)));
     let pairs = pairs.filter_map(|(from, to)| nodes.place(from).zip(nodes.place(to)));
-    let links = describe_links(&pairs.collect_compact(), nodes);
+    // A link has at most two pairs, so these are enough to tell whether there are too many.
+    let links = describe_links(&pairs.take(2 * MAX_LINKS + 1).collect_compact(), nodes);
     match sides.contains('|') || links.len() > MAX_LINKS {
         true => sides.clone(),
         false => format!("it cuts {}", links.join(", ")),
