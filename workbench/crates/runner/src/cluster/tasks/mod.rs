@@ -242,9 +242,13 @@ impl Tasks {
         if lines.is_empty() { vec![] } else { vec![("its log", lines)] }
     }
 
-    /// Ends every node.
+    /// Ends every node, and flushes its log.
     pub fn stop(self) {
-        self.nodes.iter().for_each(|node| node.incarnation.stop());
+        for node in &self.nodes {
+            node.incarnation.stop();
+            // An aborted task keeps its log open until the runtime drops it, which may be after the log is read.
+            node.wiring.log.flush();
+        }
     }
 }
 
@@ -261,7 +265,7 @@ mod tests {
 
     use common::Output;
     use serde_json::value::to_raw_value;
-    use tokio::time::timeout;
+    use tokio::time::{sleep, timeout};
 
     use super::*;
 
@@ -281,5 +285,19 @@ mod tests {
             received += 1;
         }
         assert_eq!(received, limit);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_log_is_complete_as_soon_as_its_node_is_stopped() {
+        let (names, logs) = (NodeNames::numbered(1), tempfile::tempdir().unwrap());
+        let program = Program::new(|_inbox, outbox, _seed| async move {
+            outbox(Output::Log("ready".into()));
+            pending().await
+        });
+        let tasks =
+            Tasks::start(&program, &names, 1, &Watchdog::default(), Some(logs.path()), None);
+        sleep(Duration::from_secs(1)).await;
+        tasks.unwrap().stop();
+        assert_eq!(std::fs::read_to_string(logs.path().join("n0.log")).unwrap(), "ready\n");
     }
 }

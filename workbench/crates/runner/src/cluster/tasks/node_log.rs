@@ -48,4 +48,11 @@ impl NodeLog {
             intercept::suspended(|| console.line(&format!("{}: {line}", self.node)));
         }
     }
+
+    /// Writes the buffered lines to the file. Like [`keep`](Self::keep), it ignores errors.
+    pub fn flush(&self) {
+        if let Some(file) = &self.file {
+            let _ = file.lock().flush();
+        }
+    }
 }
