@@ -11,6 +11,9 @@ const SIMULATOR: [&str; 3] = ["workbench-world", "workbench-runner", "common"];
 /// Large crates that readers don't edit. Their first build is faster without an incremental cache.
 const RARELY_REBUILT: [&str; 2] = ["workbench", "workbench-runner"];
 
+/// Makes cargo name what it built on stdout, and show diagnostics as usual.
+const JSON_MESSAGES: [&str; 2] = ["--message-format", "json-render-diagnostics"];
+
 /// The prefix of the name of a stage's simulation.
 pub const SIMULATION_PREFIX: &str = "simulate-";
 
@@ -39,7 +42,7 @@ pub enum Profile {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Build {
     /// The programs of these packages: the workbench, or a stage's node. The crates of the simulator are not optimised:
-    /// that takes longer than all the rest, and a run in real time mostly waits.
+    /// that takes longer than all the rest, and a run at a low rate mostly waits. See [`optimised_workbench`] for the others.
     Programs(Vec<String>),
     /// The program that simulates this stage.
     Simulation(String, Profile),
@@ -88,26 +91,39 @@ impl Build {
     /// Builds with these additional flags, and shows cargo's messages on stderr. Returns the output
     /// folder, which depends on cargo's settings.
     pub fn run(&self, flags: &[&str]) -> Result<PathBuf, MakeError> {
-        let mut command =
-            self.command(&[flags, &["--message-format", "json-render-diagnostics"]].concat());
-        command.stderr(Stdio::inherit());
-        let output = command.output().map_err(MakeError::path("run", command.get_program()))?;
-        if !output.status.success() {
-            return Err(MakeError::Failed(output.status));
-        }
-        let messages = String::from_utf8_lossy(&output.stdout);
-        let Some(folder) = last_program(&messages).and_then(Path::parent) else {
-            let packages = match self {
-                Build::Programs(packages) => &packages.join(" and "),
-                Build::Simulation(stage, _) => stage,
-            };
-            return reject(&format!(
-                "cargo built no program for {packages}: a stage needs a src/main.rs"
-            ));
+        let packages = match self {
+            Build::Programs(packages) => &packages.join(" and "),
+            Build::Simulation(stage, _) => stage,
         };
-        let here = std::env::current_dir().unwrap_or_default();
-        Ok(folder.strip_prefix(here).unwrap_or(folder).to_owned())
+        output_folder(self.command(&[flags, &JSON_MESSAGES].concat()), packages)
     }
+}
+
+/// Builds an optimised workbench and the programs of these packages, and returns their folder.
+pub fn optimised_workbench(packages: &[&str]) -> Result<PathBuf, MakeError> {
+    let packages = [&["workbench"], packages].concat();
+    let mut command = cargo();
+    command.arg("build").args(packages.iter().flat_map(|name| ["--package", name]));
+    // Simulations have this feature too, so they share all their libraries with this build.
+    command.args(["--bins", "--features", "allocator"]).args(JSON_MESSAGES);
+    output_folder(command, &packages.join(" and "))
+}
+
+/// Runs a cargo command that has [`JSON_MESSAGES`], and returns the folder of the last program that it built.
+fn output_folder(mut command: Command, packages: &str) -> Result<PathBuf, MakeError> {
+    command.stderr(Stdio::inherit());
+    let output = command.output().map_err(MakeError::path("run", command.get_program()))?;
+    if !output.status.success() {
+        return Err(MakeError::Failed(output.status));
+    }
+    let messages = String::from_utf8_lossy(&output.stdout);
+    let Some(folder) = last_program(&messages).and_then(Path::parent) else {
+        return reject(&format!(
+            "cargo built no program for {packages}: a stage needs a src/main.rs"
+        ));
+    };
+    let here = std::env::current_dir().unwrap_or_default();
+    Ok(folder.strip_prefix(here).unwrap_or(folder).to_owned())
 }
 
 /// The last program that cargo names in its lines of JSON.

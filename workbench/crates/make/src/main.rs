@@ -91,6 +91,13 @@ impl Builder for Cargo {
         build.run(&[])
     }
 
+    fn build_for_high_rate(&self, packages: &[&str]) -> Result<PathBuf, MakeError> {
+        if self.last_built().is_none() {
+            print_stderr("The first build for a run at this rate takes a few minutes.");
+        }
+        build::optimised_workbench(packages)
+    }
+
     fn build_for_long_sweep(&self, stage: &str, flags: &[String]) -> Result<PathBuf, MakeError> {
         print_stderr("A sweep this long uses a fully optimised build, which takes a few minutes.");
         if let Some(pgo) = Pgo::find() {

@@ -3,16 +3,26 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use super::flags::take_flag;
 use crate::build::Build;
 use crate::error::{MakeError, one_of, reject};
 use crate::goal::Variable::{self, Bench, Bin, Challenge, From, Stage};
 use crate::invocation::Invocation;
 use crate::workspace::{STARTER, Solution, Workspace};
 
+/// From this `--rate` on, real processes get an optimised workbench. Otherwise the retries after a partition can
+/// overload it: replies miss their timeouts, which causes more retries, and a correct node gets no verdict.
+const HIGH_RATE: f64 = 100.0;
+
 /// Cargo, or a fake in tests.
 pub trait Builder {
     /// Builds, and returns the folder of the programs.
     fn build(&self, build: &Build) -> Result<PathBuf, MakeError>;
+
+    /// Builds the workbench and these packages for real processes at a high rate, and returns their folder.
+    fn build_for_high_rate(&self, packages: &[&str]) -> Result<PathBuf, MakeError> {
+        self.build(&Build::programs(&[&["workbench"], packages].concat()))
+    }
 
     /// Builds the fastest simulation of a stage for a sweep with these flags, and returns its folder.
     fn build_for_long_sweep(&self, stage: &str, flags: &[String]) -> Result<PathBuf, MakeError>;
@@ -112,6 +122,21 @@ impl Context<'_> {
     /// Builds the workbench and these packages. Returns the workbench's command, and the output folder.
     pub(super) fn workbench(&self, packages: &[&str]) -> Result<(Command, PathBuf), MakeError> {
         let folder = self.builder.build(&Build::programs(&[&["workbench"], packages].concat()))?;
+        Ok((Command::new(folder.join("workbench")), folder))
+    }
+
+    /// Like [`Context::workbench`], but fast enough to run real processes with `flags`, followed by `FLAGS=`.
+    pub(super) fn workbench_for_processes(
+        &self,
+        packages: &[&str],
+        flags: &[String],
+    ) -> Result<(Command, PathBuf), MakeError> {
+        let flags = flags.iter().chain(self.more_flags).take_while(|word| *word != "--");
+        let rate = take_flag(&mut flags.cloned().collect(), "--rate");
+        if rate.and_then(|rate| rate.parse().ok()).unwrap_or(0.0) < HIGH_RATE {
+            return self.workbench(packages);
+        }
+        let folder = self.builder.build_for_high_rate(packages)?;
         Ok((Command::new(folder.join("workbench")), folder))
     }
 }

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use super::context::{Context, NodeProgram};
+use super::flags::take_flag;
 use crate::build::Build;
 use crate::error::{MakeError, reject};
 use crate::goal::Variable::{self, Draw, Faults, Maelstrom, Scenario, Seed};
@@ -121,18 +122,6 @@ fn take_test_count(words: &mut Vec<String>) -> u32 {
     let Some(count @ 2..) = count else { return 1 };
     *words = others;
     count
-}
-
-/// Removes every occurrence of a flag that takes a value, and returns the last value.
-fn take_flag(words: &mut Vec<String>, flag: &str) -> Option<String> {
-    let mut last = None;
-    while let Some(index) = words.iter().position(|word| word.split('=').next() == Some(flag)) {
-        last = match words.remove(index).split_once('=') {
-            Some((_, value)) => Some(value.to_owned()),
-            None => (index < words.len()).then(|| words.remove(index)),
-        };
-    }
-    last
 }
 
 /// Fails if Maelstrom would pass a word to the node that was meant for Maelstrom itself.

@@ -2,6 +2,7 @@
 
 mod context;
 mod diff;
+mod flags;
 mod maelstrom;
 mod processes;
 mod puzzles;

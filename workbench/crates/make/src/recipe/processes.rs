@@ -18,26 +18,24 @@ pub(super) fn shrink(make: &Context) -> Result<Command, MakeError> {
 }
 
 fn search(make: &Context, words: &[&str]) -> Result<Command, MakeError> {
-    let mut flags = scenario_or_challenge(make)?;
-    flags.extend(last_flags(make, &single_run(make, make.asked)?));
-    let mut command = with_program(make, words)?;
-    command.args(flags);
+    let (flags, single_run) = (scenario_or_challenge(make)?, single_run(make, make.asked)?);
+    let mut command = with_program(make, words, &flags)?;
+    command.args(flags).args(last_flags(make, &single_run));
     Ok(command)
 }
 
 pub(super) fn watch(make: &Context) -> Result<Command, MakeError> {
     let (asked, challenge) = (make.asked, make.challenge()?);
-    challenge_flags(make)?;
-    let mut command = with_program(make, &["watch"])?;
+    let mut command = with_program(make, &["watch"], &challenge_flags(make)?)?;
     command.args(["--challenge", challenge]).args(seeds(asked)).args(page_flags(asked));
     command.args((!asked.draws()).then_some("--no-draw"));
     command.args(last_flags(make, &asked.single_run().without(Challenge)));
     Ok(command)
 }
 
-fn with_program(make: &Context, words: &[&str]) -> Result<Command, MakeError> {
+fn with_program(make: &Context, words: &[&str], flags: &[String]) -> Result<Command, MakeError> {
     let program = make.program(make.asked.get_or(Bin, ""))?;
-    let (mut command, _) = make.workbench(&[])?;
+    let (mut command, _) = make.workbench_for_processes(&[], flags)?;
     command.args(words).arg("--bin").arg(program);
     Ok(command)
 }

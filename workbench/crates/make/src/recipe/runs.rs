@@ -24,9 +24,9 @@ fn profile_for(seeds: &str) -> Profile {
 pub(super) fn run(make: &Context) -> Result<Command, MakeError> {
     let (node, flags) = (make.node()?, scenario_or_challenge(make)?);
     let (mut command, node) = match node {
-        NodeProgram::At(path) => (make.workbench(&[])?.0, path),
+        NodeProgram::At(path) => (make.workbench_for_processes(&[], &flags)?.0, path),
         NodeProgram::OfPackage(package) => {
-            let (command, folder) = make.workbench(&[&package])?;
+            let (command, folder) = make.workbench_for_processes(&[&package], &flags)?;
             (command, folder.join(package))
         }
     };

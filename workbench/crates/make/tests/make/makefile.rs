@@ -25,6 +25,30 @@ fn make_alone_fits_a_terminal_and_lists_the_stages_in_order() {
 }
 
 #[test]
+fn real_processes_at_a_high_rate_get_an_optimised_workbench() {
+    let folder = Folder::with_makefile();
+    folder.stage("busy", "-w echo --rate 1000");
+    for (typed, is_optimised) in [
+        ("run MODULE=echo", false),
+        ("run MODULE=second-stage", false),
+        ("run MODULE=busy", true),
+        ("run MODULE=echo CHALLENGE=busy", true),
+        ("run MODULE=echo FLAGS=--rate=100", true),
+        ("run MODULE=busy FLAGS='--rate 99.5'", false),
+        ("run MODULE=echo FLAGS='-- --rate 100'", false),
+        ("run BIN=node.py CHALLENGE=busy", true),
+        ("sweep BIN=node.py CHALLENGE=busy", true),
+        ("shrink BIN=node.py CHALLENGE=busy", true),
+        ("watch BIN=node.py CHALLENGE=busy", true),
+        ("watch MODULE=busy", false),
+    ] {
+        folder.shell(&format!("make {typed}")).succeeds();
+        let build = folder.called("bin/cargo").expect("a call of cargo");
+        assert_eq!(!build.contains("opt-level=0"), is_optimised, "{typed}: {build}");
+    }
+}
+
+#[test]
 fn the_projects_tests_do_not_include_a_readers_stage() {
     let folder = Folder::with_makefile();
     folder.stage("mine", "$(echo)");

@@ -53,7 +53,7 @@ fn each_goal_builds_only_what_it_needs() {
 }
 
 #[test]
-fn only_simulations_get_an_optimised_simulator() {
+fn the_default_workbench_is_not_optimised_but_simulations_are() {
     let simulation = shown(&Build::simulation("echo", Profile::Dev).command(&["--quiet"]));
     assert_contains(&simulation, " rustc --package echo --example simulate-echo --quiet -- ");
     let workbench = shown(&Build::programs(&["workbench"]).command(&[]));
