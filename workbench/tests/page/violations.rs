@@ -84,6 +84,7 @@ fn scenario<const BUG: u8>(settings: &str) -> ScenarioFile {
 
 /// What a run's folder shows.
 struct Evidence {
+    headline: String,
     /// When the replay ends, in seconds.
     replay_end: f64,
     diagram: String,
@@ -91,7 +92,11 @@ struct Evidence {
 }
 
 fn evidence<const BUG: u8>(settings: &str) -> Evidence {
-    let options = Options::of_scenario(scenario::<BUG>(settings)).unwrap();
+    evidence_of::<BUG>(scenario::<BUG>(settings))
+}
+
+fn evidence_of<const BUG: u8>(scenario: ScenarioFile) -> Evidence {
+    let options = Options::of_scenario(scenario).unwrap();
     let run = finish_run(Program::of::<Pair<BUG>>(), &options, 1).unwrap();
     let folder = TempDir::new().unwrap();
     let KeptJournal::InMemory(journal) = &run.journal else { panic!("the journal is stored") };
@@ -102,11 +107,12 @@ fn evidence<const BUG: u8>(settings: &str) -> Evidence {
     render_report(&store).unwrap();
     let read = |name| fs::read_to_string(folder.path().join(name)).unwrap();
     let trace: Json = serde_json::from_str(&read("trace.json")).unwrap();
-    let story = text(&Html::parse_document(&read("report.html")), "#story pre");
+    let page = Html::parse_document(&read("report.html"));
     Evidence {
+        headline: text(&page, "h1"),
         replay_end: trace["to"].as_f64().unwrap() / 1e4,
         diagram: read("messages.svg"),
-        story,
+        story: text(&page, "#story pre"),
     }
 }
 
@@ -122,7 +128,7 @@ fn assert_contains(text: &str, parts: &[&str]) {
 
 #[test]
 fn a_conflict_after_the_last_operation_is_shown_with_the_message_that_caused_it() {
-    let Evidence { replay_end, diagram, story } = evidence::<CONFLICTING_CLAIMS>("");
+    let Evidence { replay_end, diagram, story, .. } = evidence::<CONFLICTING_CLAIMS>("");
     assert!(replay_end >= 3.0, "{replay_end}");
     assert_contains(
         &diagram,
@@ -133,7 +139,7 @@ fn a_conflict_after_the_last_operation_is_shown_with_the_message_that_caused_it(
 
 #[test]
 fn a_crash_after_the_last_operation_is_shown_with_the_message_that_caused_it() {
-    let Evidence { replay_end, diagram, story } = evidence::<CRASH>("");
+    let Evidence { replay_end, diagram, story, .. } = evidence::<CRASH>("");
     assert!(replay_end > 3.2, "{replay_end}");
     assert_contains(&diagram, &[">handover</text>", ">n1 fails at "]);
     assert_contains(
@@ -150,6 +156,22 @@ fn a_liveness_violation_is_shown_until_the_last_request() {
         &story,
         &["; the same for 3 later requests, the last at 5.600 s", "5.800 s txn "],
     );
+}
+
+#[test]
+fn the_headline_counts_excused_failures_separately() {
+    for (is_excused, parts) in [
+        (false, ["2 of 2 operations did not succeed", "; 1 of them coincided with an outage"]),
+        (true, ["1 of 1 operation did not succeed", "; outages excuse 1 other failure"]),
+    ] {
+        let scenario = format!(
+            "workload = 'txn-list-append'\nnode-count = 2\navailability = 'total'\nexcuse-outages = {is_excused}
+            steps = [{{ at = 0, kill = 'n0' }}, {{ at = 1, node = 'n0', op = 'txn', value = [['r', 1]] }},
+                {{ at = 1, node = 'n1', op = 'txn', value = [['r', 1]] }}]"
+        );
+        let evidence = evidence_of::<REJECTS_ALL>(ScenarioFile::new("the scenario", scenario));
+        assert_contains(&evidence.headline, &parts);
+    }
 }
 
 #[test]

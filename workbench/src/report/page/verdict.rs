@@ -49,7 +49,7 @@ impl VerdictWords {
 
 /// One sentence for each problem, starting with the one that made the run invalid.
 fn points(results: &Results) -> Vec<String> {
-    let (stats, availability) = (&results.stats, &results.availability);
+    let stats = &results.stats;
     let mut points: Vec<String> = results.workload.failure().into_iter().collect();
     let missed = results.targets.iter().filter(|target| target.verdict() != Verdict::Valid);
     points.extend(missed.map(|target| format!("A target was missed: {}", target.in_words())));
@@ -58,27 +58,11 @@ fn points(results: &Results) -> Vec<String> {
     if stats.verdict == Verdict::Invalid {
         points.append(&mut never_ok);
     }
-    let is_short = availability.verdict == Verdict::Invalid;
-    let operations = results.net.operations;
-    // The availability check also counts planned crashes, and operations cut off by the end of the run. Neither is a
-    // failure.
-    let failed = match is_short {
-        true => operations - stats.total.ok,
-        false => stats.failures.values().map(|failures| failures.count).sum(),
-    };
     let values = results.workload.values();
     let mut missing = values.and_then(|values| incomplete(&values.incomplete));
     // With outages, operations fail whatever the nodes do.
     points.extend(missing.take_if(|_| stats.unreachable.count() > 0));
-    if failed > 0 {
-        let all = counted(operations, "operation");
-        let so = if is_short { ", which is more than allowed" } else { "" };
-        let out = match stats.unreachable.count() {
-            0 => String::new(),
-            count => format!("; {count} of them coincided with an outage of their node"),
-        };
-        points.push(format!("{failed} of {all} did not succeed{so}{out}"));
-    }
+    points.extend(failures(results));
     points.extend(missing);
     points.extend(never_ok);
     let violations = [
@@ -96,6 +80,24 @@ fn points(results: &Results) -> Vec<String> {
     let violations = violations.into_iter().filter(|(is_there, _)| *is_there);
     points.extend(violations.map(|(_, words)| format!("{words}: see Protocol violations")));
     points
+}
+
+/// Describes how many operations failed. If they make the run invalid, the numbers are the availability check's.
+fn failures(results: &Results) -> Option<String> {
+    let (stats, operations) = (&results.stats, results.net.operations);
+    let (failed, excused, judgement) = if results.availability.verdict == Verdict::Invalid {
+        // This check also counts planned crashes, and operations cut off by the end of the run.
+        (operations - stats.total.ok, stats.unreachable.excused(), ", which is more than allowed")
+    } else {
+        (stats.failures.values().map(|failures| failures.count).sum(), 0, "")
+    };
+    let outages = match stats.unreachable.count() {
+        0 => String::new(),
+        _ if excused > 0 => format!("; outages excuse {}", counted(excused, "other failure")),
+        count => format!("; {count} of them coincided with an outage of their node"),
+    };
+    let (failed, all) = (failed - excused, counted(operations - excused, "operation"));
+    (failed > 0).then(|| format!("{failed} of {all} did not succeed{judgement}{outages}"))
 }
 
 /// Describes how many values were missing from which nodes' final reads.
