@@ -316,7 +316,8 @@ impl Page {
     async fn picture(&self, name: &str, all: bool) -> Result<()> {
         let folder = built()?.with_file_name("screenshots");
         std::fs::create_dir_all(&folder)?;
-        let params = ScreenshotParams::builder().full_page(all).build();
+        let mut params = ScreenshotParams::builder().full_page(all).build();
+        params.cdp_params.optimize_for_speed = Some(true);
         self.page.save_screenshot(params, folder.join(format!("{name}.png"))).await?;
         Ok(())
     }

@@ -52,14 +52,17 @@ fn name(file: &std::path::Path) -> String {
 async fn every_page_looks_right_in_every_view(browser: &Browser) -> Result<()> {
     let own = format!("file://{}/", folder()?.display());
     let mut looks = Looks::new(browser, &[View::PHONE, View::DESK], &own);
-    for file in pages()? {
-        let open = async |page: &Page| {
+    // One tab for each view: a new tab takes almost as long as loading a page.
+    for view in looks.views() {
+        let mut page = browser.page(view).await?;
+        for file in pages()? {
             page.open_file(&file, "").await?;
             // Check collapsed content too.
             page.run("document.querySelectorAll('details').forEach((one) => { one.open = true })")
-                .await
-        };
-        looks.look(&format!("book-{}", name(&file)), open).await?;
+                .await?;
+            looks.check(&format!("book-{}", name(&file)), &mut page, view).await?;
+        }
+        page.close().await?;
     }
     looks.assert_right();
     Ok(())
@@ -67,8 +70,8 @@ async fn every_page_looks_right_in_every_view(browser: &Browser) -> Result<()> {
 
 async fn every_replay_plays(browser: &Browser) -> Result<()> {
     let mut count = 0;
+    let mut page = browser.page(View::DESK).await?;
     for file in pages()? {
-        let mut page = browser.page(View::DESK).await?;
         page.open_file(&file, "").await?;
         let replays: usize =
             page.evaluate("document.querySelectorAll('run-replay').length").await?;
@@ -85,10 +88,9 @@ async fn every_replay_plays(browser: &Browser) -> Result<()> {
             count += 1;
         }
         assert_eq!(page.problems().await?, [""; 0], "{}", file.display());
-        page.close().await?;
     }
     assert!(count >= 5, "only {count} replays");
-    Ok(())
+    page.close().await
 }
 
 async fn a_replay_of_logs_marks_skipped_offsets(browser: &Browser) -> Result<()> {
@@ -121,8 +123,8 @@ async fn captions_and_buttons_are_on_one_screen_with_the_ring(browser: &Browser)
             const top = replay.getBoundingClientRect().top; \
             return Math.max(bottom('.replay-story'), bottom('.replay-buttons')) - top; })";
     let mut count = 0;
+    let page = browser.page(View { width: 1280, height: 720, ..View::DESK }).await?;
     for file in pages()? {
-        let page = browser.page(View { width: 1280, height: 720, ..View::DESK }).await?;
         page.open_file(&file, "").await?;
         page.run("document.querySelectorAll('details').forEach((one) => { one.open = true })")
             .await?;
@@ -130,18 +132,17 @@ async fn captions_and_buttons_are_on_one_screen_with_the_ring(browser: &Browser)
         let high: Vec<&f64> = heights.iter().filter(|height| **height > SCREEN).collect();
         assert!(high.is_empty(), "{}: {high:?}", file.display());
         count += heights.len();
-        page.close().await?;
     }
     assert!(count >= 5, "only {count} replays with captions");
-    Ok(())
+    page.close().await
 }
 
 async fn compared_replays_are_side_by_side(browser: &Browser) -> Result<()> {
     const POSITIONS: &str = "[...document.querySelectorAll('run-replay[clock=side-by-side]')]\
         .map((replay) => replay.getBoundingClientRect()).map(({ left, top }) => [left, top])";
     let mut count = 0;
+    let page = browser.page(View::DESK).await?;
     for file in pages()? {
-        let page = browser.page(View::DESK).await?;
         page.open_file(&file, "").await?;
         let positions: Vec<[f64; 2]> = page.evaluate(POSITIONS).await?;
         for pair in positions.chunks(2) {
@@ -149,23 +150,21 @@ async fn compared_replays_are_side_by_side(browser: &Browser) -> Result<()> {
             assert!(left < right && top == other_top, "{}: {pair:?}", file.display());
             count += 1;
         }
-        page.close().await?;
     }
     assert!(count >= 1, "no page compares replays");
-    Ok(())
+    page.close().await
 }
 
 async fn no_diagram_is_cut_off_on_a_desktop(browser: &Browser) -> Result<()> {
     const CUT_OFF: &str = "[...document.querySelectorAll('.picture .scroll')]\
         .filter((one) => one.scrollWidth > one.clientWidth).map((one) => one.ariaLabel)";
+    let page = browser.page(View::DESK).await?;
     for file in pages()? {
-        let page = browser.page(View::DESK).await?;
         page.open_file(&file, "").await?;
         let cut_off: Vec<String> = page.evaluate(CUT_OFF).await?;
         assert_eq!(cut_off, [""; 0], "{}", file.display());
-        page.close().await?;
     }
-    Ok(())
+    page.close().await
 }
 
 async fn a_phone_shows_whole_tables_and_whole_flags(browser: &Browser) -> Result<()> {
@@ -220,16 +219,15 @@ async fn callouts_link_both_ways(browser: &Browser) -> Result<()> {
             || there.getAttribute('href') !== '#' + link.id; \
         }).map((link) => link.outerHTML)";
     let mut count = 0;
+    let page = browser.page(View::DESK).await?;
     for file in pages()? {
-        let page = browser.page(View::DESK).await?;
         page.open_file(&file, "").await?;
         let broken: Vec<String> = page.evaluate(BROKEN).await?;
         assert_eq!(broken, [""; 0], "{}", file.display());
         count += page.evaluate::<usize>("document.querySelectorAll('a.callout').length").await?;
-        page.close().await?;
     }
     assert!(count > 50, "only {count} callouts");
-    Ok(())
+    page.close().await
 }
 
 async fn the_search_finds_partition(browser: &Browser) -> Result<()> {
