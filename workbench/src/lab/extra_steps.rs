@@ -36,6 +36,8 @@ struct LabHold {
     until: f64,
     from: String,
     to: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    sent_before: Option<f64>,
 }
 
 /// The settings that store the scenario's extra steps.
@@ -47,8 +49,9 @@ pub fn write(scenario: &Scenario, nodes: &NodeNames) -> impl Iterator<Item = (St
         if let TimedStep::Clock(ClockStep { node, error, .. }) = step {
             let (offset, drift) = (error.offset(), error.drift());
             clocks.push(json!(LabClockStep { at, node: name(node), offset, drift }));
-        } else if let TimedStep::Hold(Hold { from, to, .. }) = step {
-            holds.push(json!(LabHold { at, until, from: name(from), to: name(to) }));
+        } else if let TimedStep::Hold(Hold { from, to, sent_before, .. }) = step {
+            let sent_before = sent_before.map(|time| time.seconds());
+            holds.push(json!(LabHold { at, until, from: name(from), to: name(to), sent_before }));
         }
     }
     let lists = [(CLOCKS, clocks), (HOLDS, holds)].into_iter().filter(|(_, list)| !list.is_empty());
@@ -62,9 +65,10 @@ pub fn read(settings: &[(String, String)], nodes: &NodeNames) -> Result<Vec<Time
         let error = ClockError::in_seconds(offset, drift);
         steps.push(TimedStep::Clock(ClockStep::new(time(at)?, node_index(nodes, &node)?, error)));
     }
-    for LabHold { at, until, from, to } in list(settings, HOLDS)? {
+    for LabHold { at, until, from, to, sent_before } in list(settings, HOLDS)? {
         let link = (node_index(nodes, &from)?, node_index(nodes, &to)?);
-        steps.push(TimedStep::Hold(Hold::new(link, time(at)?, time(until)?)));
+        let hold = Hold::new(link, time(at)?, time(until)?);
+        steps.push(TimedStep::Hold(hold.only_sent_before(time(sent_before.unwrap_or(until))?)));
     }
     Ok(steps)
 }

@@ -14,6 +14,7 @@ use world::record::history::History;
 use world::record::steady_state::MinorityLinks;
 use world::workload::WorkloadKind;
 
+use super::names::Name;
 use super::{CHECKS, FAULTS, KEYS, Options, settings};
 
 /// The workloads that have probes for `--liveness`, for error messages.
@@ -41,6 +42,18 @@ pub(crate) struct AddedFlags {
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true", help_heading = FAULTS)]
     pub consensus: bool,
+
+    /// With --consensus, make one more seed in four one of these races, separated by commas (not in Maelstrom)
+    #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = Name::<Race>::new(),
+        conflicts_with = "scenario", hide_possible_values = true, help_heading = FAULTS)]
+    #[serde(skip)]
+    pub races: Vec<Race>,
+
+    /// Let a kill fall between two consecutive saves of a simulated node, as it can for a real process. By default,
+    /// saves with no wait between them are atomic (not in Maelstrom)
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
+        default_missing_value = "true", help_heading = FAULTS)]
+    pub separate_saves: bool,
 
     /// After the faults, connect only a bare majority, and require that it answers within this time. Operations
     /// need not succeed before that (not in Maelstrom)
@@ -166,6 +179,7 @@ impl Options {
         plan.requires_write_free_reads = self.added().write_free_reads;
         plan.downtime = self.downtime_check(seed);
         plan.forbids_services = self.added().no_services;
+        plan.has_separate_saves = self.added().separate_saves;
         plan.read_fraction = self.added().read_fraction;
         plan.max_bytes_per_op = self.added().max_bytes_per_op;
         plan.is_without_cas = self.is_without_cas();

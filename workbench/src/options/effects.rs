@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use world::error::Error;
+use world::record::outages::OutageKind;
 use world::text::{counted, listed};
 use world::workload::WorkloadKind;
 
@@ -14,6 +15,7 @@ impl Options {
     pub fn check(&self) -> Result<(), Error> {
         self.check_added_flags(self.scenario()?.as_ref())?;
         self.check_churn()?;
+        self.check_races()?;
         if self.requested_workers() > MAX_WORKERS {
             return Err(Error::Asked(format!(
                 "--concurrency {} means {} clients for {}: the limit is {MAX_WORKERS}",
@@ -127,6 +129,14 @@ impl Options {
             && !self.has_node_faults()
         {
             notes.push("--excuse-outages has no effect without kills or pauses".into());
+        }
+        notes.extend(self.note_on_races());
+        if self.added().separate_saves
+            && self.faults.is_empty()
+            && self.scenario.is_none()
+            && !self.outage_kinds().contains(&OutageKind::Killed)
+        {
+            notes.push("--separate-saves has no effect without kills".into());
         }
         if self.topology.is_some() && !self.workload.has_topology() {
             notes.push(format!(

@@ -14,9 +14,10 @@ struct List {
     heading: &'static str,
 }
 
-const LISTS: [List; 4] = [
+const LISTS: [List; 5] = [
     List { flag: "--nemesis", reset: "--reset-nemesis", discarded: &["nemesis"], heading: FAULTS },
     List { flag: "--faults", reset: "--reset-faults", discarded: &["faults"], heading: FAULTS },
+    List { flag: "--races", reset: "--reset-races", discarded: &["races"], heading: FAULTS },
     List {
         flag: "--consistency-models",
         reset: "--reset-consistency-models",
@@ -96,6 +97,7 @@ mod tests {
             ("--nemesis", "partition,kill", "pause"),
             ("--faults", "clock,kill", "loss"),
             ("--consistency-models", "serializable", "read-committed"),
+            ("--races", "duel,blackout", "handover"),
             ("--nodes", "a,b", "x,y"),
         ] {
             let both = format!("{flag} {first} {flag}={second}");

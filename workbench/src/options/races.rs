@@ -10,15 +10,18 @@ use world::plan::{Draw, Plan};
 use world::random;
 use world::record::outages::OutageKind;
 
-use super::Options;
 use super::churn::MAX_STEPS;
 use super::sample::pick;
+use super::{Drawing, Options};
 
 /// One seed in this many is a race from [`TURNS`].
 const SEEDS_PER_RACE: u64 = 4;
 
 /// One more seed in this many is a race against fast reads or snapshots, if a flag requires the server to have them.
 const SEEDS_PER_FEATURE_RACE: u64 = 8;
+
+/// The seeds with this remainder, after division by [`SEEDS_PER_RACE`], are for the races that `--races` names.
+const NAMED_RACE_REMAINDER: u64 = 3;
 
 /// Races take turns, so that even a short sweep has each of them. A race that must guess the leader and its timeouts
 /// succeeds less often, so it gets more turns.
@@ -56,17 +59,50 @@ impl Options {
         if !self.draws_races() {
             return None;
         }
-        if !seed.is_multiple_of(SEEDS_PER_RACE) {
-            return match seed % SEEDS_PER_FEATURE_RACE {
-                2 => self.added().write_free_reads.then_some(StaleLeader),
-                6 => self.added().max_disk_overhead.map(|_| NeedlessSnapshot),
-                _ => None,
-            };
+        let turn = seed / SEEDS_PER_RACE;
+        match (seed % SEEDS_PER_RACE, seed % SEEDS_PER_FEATURE_RACE) {
+            (0, _) => self.race_in_turn(&TURNS, turn.wrapping_sub(1)),
+            (NAMED_RACE_REMAINDER, _) => self.race_in_turn(&self.added().races, turn),
+            (_, 2) => self.added().write_free_reads.then_some(StaleLeader),
+            (_, 6) => self.added().max_disk_overhead.map(|_| NeedlessSnapshot),
+            _ => None,
         }
+    }
+
+    /// The race whose `turn` it is, among the `races` that the nemesis has the faults for.
+    fn race_in_turn(&self, races: &[Race], turn: u64) -> Option<Race> {
         let may_kill = self.outage_kinds().contains(&OutageKind::Killed);
-        let races: Vec<Race> =
-            TURNS.into_iter().filter(|race| may_kill || !race.has_kills()).collect();
-        Some(races[((seed / SEEDS_PER_RACE).wrapping_sub(1) % races.len() as u64) as usize])
+        let races: Vec<&Race> = races.iter().filter(|race| may_kill || !race.has_kills()).collect();
+        Some(*races[turn.checked_rem(races.len() as u64)? as usize])
+    }
+
+    /// Fails if `--races` can have no effect.
+    pub(super) fn check_races(&self) -> Result<(), Error> {
+        let why = if !self.added().races.is_empty() && !self.added().churn {
+            "--races has no effect without --churn: add --churn --consensus"
+        } else if self.added().races.contains(&SlowElection)
+            && self.added().max_downtime.is_none()
+            && self.drawing != Drawing::Done
+        {
+            "the race slow-election only prepares a downtime check: add --max-downtime 400"
+        } else {
+            return Ok(());
+        };
+        Err(Error::Asked(why.into()))
+    }
+
+    /// A note if other flags rule out a race of `--races`. That is no error, because they may override a challenge.
+    pub(super) fn note_on_races(&self) -> Option<String> {
+        let races = &self.added().races;
+        if races.is_empty() || !self.draws_churn() || !self.is_drawing() {
+            None
+        } else if !self.draws_races() {
+            Some("--races has no effect: a race needs --consensus, partitions, three nodes and no fixed --rate".into())
+        } else {
+            let has_kills = self.outage_kinds().contains(&OutageKind::Killed);
+            let skipped = races.iter().find(|race| race.has_kills() && !has_kills)?;
+            Some(format!("--races: \"{}\" is skipped, because it needs kills", skipped.name()))
+        }
     }
 
     /// Chooses the race's settings, except for flags that follow `--draw`.
@@ -80,9 +116,18 @@ impl Options {
             Duel => (40, 400, 12_000),
             Straggler => (5, 400, 2_400),
             Blackout => (5, 2 * guess, 16 * guess),
+            SlowElection => (25, 400, 100),
+            StaggeredReplies => (2, guess, 24 * guess),
+            Reelection => (2, guess, 30 * guess),
+            InterruptedSaves => (2, guess.max(400), 24 * guess.max(400)),
+            LateDuplicate => (2, 400, 6_000),
             SlowLink => (2, guess, (60 * guess).clamp(30_000, 60_000)),
             _ => (2, guess, (16 * guess).max(8_000)),
         };
+        // Their bursts of requests and restarts would leave more on the disks than a challenge's own load does.
+        if matches!(race, InterruptedSaves | LateDuplicate) && self.may_draw("max_disk_overhead") {
+            self.added_mut().max_disk_overhead = None;
+        }
         // Among five nodes, a stale leader can keep a follower.
         self.limit_nodes(if race == StaleLeader { 5 } else { MIN_NODES });
         if self.may_draw("time_limit") {

@@ -3,6 +3,7 @@
 use world::checker::Finding;
 use world::error::Error;
 use world::plan::downtime::DowntimeCheck;
+use world::plan::races::Race;
 use world::record::history::History;
 
 use super::Options;
@@ -38,7 +39,10 @@ impl Options {
     /// Decides whether a run with churn or a race keeps the downtime check. If so, random latencies end with the faults,
     /// because a few slow messages in a row are a gap too.
     pub(super) fn draw_downtime_check(&mut self, seed: u64) {
-        let is_chosen = seed % SEEDS_PER_DOWNTIME_CHECK == 1 && self.added().race.is_none();
+        let is_chosen = match self.added().race {
+            Some(race) => race == Race::SlowElection,
+            None => seed % SEEDS_PER_DOWNTIME_CHECK == 1,
+        };
         if !is_chosen && self.may_draw("max_downtime") {
             self.remove_downtime_check();
         }

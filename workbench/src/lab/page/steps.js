@@ -118,8 +118,10 @@ const describeStep = (step, run) => {
       return `${messageFaultInWords(step)}: ${messageInWords(step, run)}`;
     case "clock":
       return clockInWords(step);
-    case "hold":
-      return `hold ${step.from} → ${step.to} until ${seconds(step.until)}`;
+    case "hold": {
+      const which = step.sent_before ? `, if sent before ${seconds(step.sent_before)}` : "";
+      return `hold ${step.from} → ${step.to} until ${seconds(step.until)}${which}`;
+    }
     default:
       return `${step.do === "start" ? "restart" : step.do} ${listed(step.nodes)}`;
   }

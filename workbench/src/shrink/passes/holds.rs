@@ -12,13 +12,20 @@ use crate::shrink::search::{Over, Search};
 const UNITS: [i64; 3] = [1_000_000_000, 100_000_000, 10_000_000];
 
 impl Case {
-    /// Applies `edit` to every hold, and removes the holds that then have no duration.
+    /// Whether later messages can overtake the messages of some hold.
+    fn has_overtaken_holds(&self) -> bool {
+        let is_overtaken =
+            |step: &TimedStep| matches!(step, TimedStep::Hold(hold) if hold.sent_before.is_some());
+        self.scenario.timeline().iter().any(is_overtaken)
+    }
+
+    /// Applies `edit` to every hold, and removes the holds that then hold nothing.
     fn with_edited_holds(&self, edit: impl Fn(&mut Hold)) -> Case {
         let mut steps = self.scenario.timeline();
         steps.retain_mut(|step| {
             let TimedStep::Hold(hold) = step else { return true };
             edit(hold);
-            hold.at < hold.until
+            hold.at < hold.cutoff()
         });
         self.with_timeline(steps)
     }
@@ -33,9 +40,13 @@ fn round_up(time: Time, unit: i64) -> Time {
 }
 
 impl<J: Judge> Search<J> {
-    /// Removes holds, and rounds the times of the remaining ones.
+    /// Removes holds, makes the remaining holds keep their links in order, and rounds their times.
     pub fn simplify_holds(&mut self) -> Result<(), Over> {
         self.drop_steps_of(FaultKind::Hold)?;
+        let case = self.best.clone();
+        if case.has_overtaken_holds() {
+            self.keep_first_that_fails([case.with_edited_holds(|hold| hold.sent_before = None)])?;
+        }
         let case = self.best.clone();
         let later_start = |unit| case.with_edited_holds(|hold| hold.at = round_up(hold.at, unit));
         self.keep_first_that_fails(UNITS.map(later_start))?;

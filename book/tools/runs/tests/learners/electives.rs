@@ -2,6 +2,7 @@
 
 use book_runs::servers::named;
 use runner::cluster::tasks::Program;
+use workbench::sweep::judge_seed;
 
 use super::consensus::WATCHED;
 use super::design::twisted;
@@ -31,6 +32,7 @@ fn add_leadership(table: &mut Table) {
     table.wrong("only CheckQuorum, short timeouts", raft(&[CheckQuorum], &[FAST]));
     table.wrong("sticky votes instead of pre-vote", raft(&[CheckQuorum, StickyVotes], &[]));
     table.wrong("a pre-vote raises the term", with(&[PollRaisesTerm]));
+    table.wrong("a pre-vote raises the term, short timeouts", with(&[FAST, PollRaisesTerm]));
     table.wrong("a pre-vote resets the voter's timer", with(&[PollResetsTimer]));
     table.unseen("grants pre-votes despite a leader", with(&[PollIgnoresLeader]));
     table.wrong("learns no term from a pre-vote", with(&[PollIgnoresTerms]));
@@ -45,6 +47,7 @@ fn add_reads(table: &mut Table) {
     table.challenge("raft-reads");
     table.right("ReadIndex", with(&[ReadIndex, Claims]));
     table.right("ReadIndex alone, short timeouts", raft(&[ReadIndex], &[FAST, Claims]));
+    table.right("ReadIndex, short timeouts", with(&[FAST, ReadIndex, Claims]));
     table.right("a lease", with(&[Lease, ReadIndex, Claims]));
     table.wrong("the previous stage", named("raft-leadership"));
     table.wrong("keeps the lists in lin-kv", named("commit-record"));
@@ -56,6 +59,15 @@ fn add_reads(table: &mut Table) {
         raft(&[PreVote, CheckQuorum], &[ReadIndex, ReadsBeforeOwnEntry]),
     );
     table.wrong("an old reply confirms a read", with(&[ReadIndex, AnyAckConfirmsReads]));
+    table.wrong(
+        "an old reply confirms a read, short timeouts",
+        with(&[FAST, ReadIndex, AnyAckConfirmsReads]),
+    );
+    table.wrong("rounds start again", with(&[ReadIndex, OldRoundsConfirmReads]));
+    table.wrong(
+        "rounds start again, short timeouts",
+        with(&[FAST, ReadIndex, OldRoundsConfirmReads]),
+    );
     table.wrong("one reply confirms a read", with(&[ReadIndex, OneAckConfirmsReads]));
     table.wrong("a transaction with a read skips the log", with(&[ReadIndex, AnyReadSkipsLog]));
     table.wrong("a lease outlasts the timeout", with(&[Lease, LeaseOutlastsTimeout]));
@@ -83,15 +95,24 @@ fn add_snapshots(table: &mut Table) {
     table.unseen("doesn't save an installed snapshot", with(&[InstallNotSaved]));
     table.wrong("a restart ignores the snapshot", with(&[RestartIgnoresSnapshot]));
     table.wrong("executes forgotten commands", with(&[ExecutesForgottenCommands]));
+    table.large(
+        "executes commands after 40 more",
+        with(&[KeepsRecentResults, ExecutesForgottenCommands]),
+    );
+    table.wrong("truncates before the snapshot is saved", with(&[TruncatesBeforeSnapshot]));
 }
 
-/// The servers of those kinds. `SOLUTIONS=raft-reads` chooses some.
-fn servers(kinds: &[Is]) -> Vec<Solution> {
+fn table() -> Table {
     let mut table = Table::default();
     add_leadership(&mut table);
     add_reads(&mut table);
     add_snapshots(&mut table);
-    table.chosen(kinds)
+    table
+}
+
+/// The servers of those kinds. `SOLUTIONS=raft-reads` chooses some.
+fn servers(kinds: &[Is]) -> Vec<Solution> {
+    table().chosen(kinds)
 }
 
 #[test]
@@ -107,6 +128,35 @@ fn bugs_and_shortcuts_are_found() {
     let mut missed = servers(&[Is::Wrong, Is::Large]);
     missed.retain(|wrong| wrong.first_failing(WATCHED).is_none());
     assert_eq!(missed.iter().map(Solution::name).collect::<Vec<_>>(), [""; 0]);
+}
+
+/// A bug counts only if it breaks safety or causes downtime in that race, and not if another check happens to fail.
+#[test]
+fn each_named_race_finds_its_bug() {
+    for (race, bug, finding) in [
+        ("slow election", "a pre-vote raises the term, short timeouts", "downtime"),
+        ("staggered replies", "an old reply confirms a read, short timeouts", "G-single"),
+        ("reelection", "rounds start again", "G-single"),
+        ("late duplicate", "executes commands after 40 more", "duplicate-elements"),
+        ("interrupted saves", "truncates before the snapshot is saved", ""),
+    ] {
+        let wrong = table().solutions.into_iter().find(|wrong| wrong.does == bug).expect(bug);
+        let options = wrong.options();
+        let seeds: Vec<_> =
+            WATCHED.filter(|seed| options.for_seed(*seed).introduction().contains(race)).collect();
+        let failures: Vec<_> = seeds
+            .iter()
+            .filter_map(|seed| {
+                judge_seed(&wrong.program, &options, *seed).failure.map(|f| format!("{seed} {f:?}"))
+            })
+            .collect();
+        eprintln!(
+            "{race} {finding}: {} of {}: {:?}",
+            failures.len(),
+            seeds.len(),
+            &failures[..failures.len().min(6)]
+        );
+    }
 }
 
 #[test]

@@ -2,8 +2,9 @@
 
 use crate::time::Time;
 
-/// A period in which one node's messages to another are held. A message that is sent from `at` on arrives no earlier
-/// than `until`. Unlike a partition, a hold loses nothing, so it produces replies that are long out of date.
+/// A period in which one node's messages to another are held. A message that is sent from `at` on, and before
+/// `sent_before`, arrives no earlier than `until`. Unlike a partition, a hold loses nothing, so it produces messages
+/// that are long out of date.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Hold {
@@ -15,11 +16,30 @@ pub struct Hold {
     pub from: usize,
     /// The receiver.
     pub to: usize,
+    /// If this is set, messages that are sent from this time on aren't held, and so overtake the held messages.
+    pub sent_before: Option<Time>,
 }
 
 impl Hold {
     /// The hold of the link from one node to another, from `at` to `until`.
     pub fn new((from, to): (usize, usize), at: Time, until: Time) -> Hold {
-        Hold { at, until, from, to }
+        Hold { at, until, from, to, sent_before: None }
+    }
+
+    /// Holds only the messages that are sent before `time`.
+    pub fn only_sent_before(self, time: Time) -> Hold {
+        Hold { sent_before: (time < self.until).then_some(time), ..self }
+    }
+
+    /// The time from which new messages are no longer held.
+    pub fn cutoff(&self) -> Time {
+        self.sent_before.map_or(self.until, |time| time.min(self.until))
+    }
+
+    /// Maps the hold's times. Returns `None` if it then holds nothing.
+    pub fn retimed(self, time: impl Fn(Time) -> Time) -> Option<Hold> {
+        let hold = Hold { at: time(self.at), until: time(self.until), ..self };
+        let hold = hold.only_sent_before(time(self.cutoff()));
+        (hold.at < hold.cutoff()).then_some(hold)
     }
 }

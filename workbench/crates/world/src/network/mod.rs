@@ -18,7 +18,8 @@
 //! partitions only separate nodes from other nodes.
 //!
 //! A [hold](hold::Hold) only postpones the arrival of the messages that are sent during it. They
-//! arrive in the order of sending, unless a partition drops them then.
+//! arrive in the order of sending, unless a partition drops them then. A hold can stop taking new
+//! messages before it releases the old ones, which lets the new messages overtake them.
 //!
 //! Random faults are sampled per link (see `link`). A scenario can also give a single message a
 //! fault, by its position on its link.
@@ -70,8 +71,15 @@ pub struct Network {
     latency_end: Option<Instant>,
     next_id: u64,
     partition: Option<Partition>,
-    /// When the latest hold of each link ends.
-    releases: BTreeMap<(Endpoint, Endpoint), Instant>,
+    /// The holds of each link that may still apply to new messages.
+    holds: BTreeMap<(Endpoint, Endpoint), Vec<ActiveHold>>,
+}
+
+/// Messages that are sent before `cutoff` arrive no earlier than `release`.
+#[derive(Debug)]
+struct ActiveHold {
+    cutoff: Instant,
+    release: Instant,
 }
 
 impl Network {
@@ -89,7 +97,7 @@ impl Network {
             latency_end: None,
             next_id: 0,
             partition: None,
-            releases: BTreeMap::new(),
+            holds: BTreeMap::new(),
         }
     }
 
@@ -106,9 +114,20 @@ impl Network {
 
     /// Holds the messages that one node sends to another from now on, until `release`.
     pub fn hold(&mut self, from: usize, to: usize, release: Instant) {
+        self.hold_sent_before(from, to, release, release);
+    }
+
+    /// Like [`Network::hold`], but only for the messages that are sent before `cutoff`.
+    pub fn hold_sent_before(&mut self, from: usize, to: usize, cutoff: Instant, release: Instant) {
         let link = (Endpoint::Node(from), Endpoint::Node(to));
-        let latest = self.releases.entry(link).or_insert(release);
-        *latest = release.max(*latest);
+        self.holds.entry(link).or_default().push(ActiveHold { cutoff, release });
+    }
+
+    /// The earliest arrival that the link's holds allow for a message that is sent `now`.
+    fn release_time(&mut self, link: (Endpoint, Endpoint), now: Instant) -> Instant {
+        let Some(holds) = self.holds.get_mut(&link) else { return now };
+        holds.retain(|hold| now < hold.cutoff);
+        holds.iter().map(|hold| hold.release).fold(now, Instant::max)
     }
 
     /// Numbers a message and decides when it is due. Also returns its second copy, if it is
@@ -132,7 +151,7 @@ impl Network {
         if self.latency_end.is_some_and(|end| end <= now) {
             self.conditions.latency = Duration::ZERO;
         }
-        let release = self.releases.get(&(src, dest)).copied().unwrap_or(now);
+        let release = self.release_time((src, dest), now);
         if !self.conditions.are_random() && self.faults.is_empty() && self.planned_delays.is_none()
         {
             envelope.due = release.max(now + self.conditions.latency);

@@ -68,6 +68,8 @@ pub struct Plan {
     pub downtime: Option<DowntimeCheck>,
     /// Whether a node fails if it calls a service (`--no-services`).
     pub forbids_services: bool,
+    /// Whether a kill can fall between two consecutive saves (`--separate-saves`).
+    pub has_separate_saves: bool,
     /// The share of operations that is made read-only (`--read-fraction`).
     pub read_fraction: Option<f64>,
     /// How many bytes servers may receive from each other per operation (`--max-bytes-per-op`).
@@ -130,6 +132,7 @@ impl Plan {
             requires_write_free_reads: false,
             downtime: None,
             forbids_services: false,
+            has_separate_saves: false,
             read_fraction: None,
             max_bytes_per_op: None,
             is_without_cas: false,

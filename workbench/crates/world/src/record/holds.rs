@@ -21,12 +21,17 @@ pub(crate) struct HeldLink {
     pub from: String,
     /// The receiver.
     pub to: String,
+    /// When the link stopped holding new messages, if that was before the release.
+    pub sent_before: Option<Time>,
 }
 
 /// Records the start of a hold.
 pub fn record(history: &mut History, hold: &Hold, nodes: &NodeNames) {
     let (from, to) = (&nodes[hold.from], &nodes[hold.to]);
-    let value = json!({"from": from, "to": to, "until": hold.until.nanos()});
+    let mut value = json!({"from": from, "to": to, "until": hold.until.nanos()});
+    if hold.cutoff() < hold.until {
+        value["sent-before"] = hold.cutoff().nanos().into();
+    }
     history.nemesis(hold.at, HOLD, Value::Json(value));
 }
 
@@ -41,17 +46,18 @@ fn parse(event: &Event) -> Option<HeldLink> {
         return None;
     };
     let name = |key: &str| value[key].as_str().map(str::to_owned);
-    let until = Time::from_nanos(value["until"].as_i64()?);
-    Some(HeldLink { at: event.time, until, from: name("from")?, to: name("to")? })
+    let time = |key: &str| value[key].as_i64().map(Time::from_nanos);
+    let (until, sent_before) = (time("until")?, time("sent-before"));
+    Some(HeldLink { at: event.time, until, from: name("from")?, to: name("to")?, sent_before })
 }
 
 /// Describes the start and the end of each hold: `n1's messages to n0 are held`.
 pub fn changes(history: &History) -> Vec<(Time, String)> {
-    let changes = held_links(history).into_iter().flat_map(|HeldLink { at, until, from, to }| {
-        [
-            (at, format!("{from}'s messages to {to} are held")),
-            (until, format!("{from}'s messages to {to} are released")),
-        ]
+    let changes = held_links(history).into_iter().flat_map(|hold| {
+        let HeldLink { at, until, from, to, sent_before } = hold;
+        let period = sent_before.map(|cutoff| format!(" from {at} to {cutoff}"));
+        let messages = format!("{from}'s messages to {to}{}", period.unwrap_or_default());
+        [(at, format!("{messages} are held")), (until, format!("{messages} are released"))]
     });
     changes.collect()
 }

@@ -68,6 +68,8 @@ pub enum Twist {
     // Bugs of `ReadIndex` and `Lease`.
     ReadsBeforeOwnEntry,
     OneAckConfirmsReads,
+    /// Rounds start again at each election, and the rejection of an earlier term's request confirms its round.
+    OldRoundsConfirmReads,
     AnyReadSkipsLog,
     LeaseOutlastsTimeout,
     // Bugs of `Snapshots` and `Sessions`.
@@ -83,6 +85,8 @@ pub enum Twist {
     InstallNotSaved,
     RestartIgnoresSnapshot,
     ExecutesForgottenCommands,
+    /// Compaction saves the shortened log first, and the state machine second.
+    TruncatesBeforeSnapshot,
     // Correct variations.
     Claims,
     /// The heartbeat interval and the shortest election timeout, in milliseconds.
@@ -99,6 +103,8 @@ pub enum Twist {
     Snapshots(usize),
     /// Each incarnation has a session with a random ID, which never expires.
     Sessions,
+    /// The table also keeps the results of a session's last 40 finished commands.
+    KeepsRecentResults,
     /// After a rejection, as in the paper. Otherwise the leader skips to the end of the follower's log.
     StepsBackByOne,
     /// A read waits for a round of heartbeats instead of a log entry.
@@ -134,15 +140,36 @@ pub enum Request {
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Message {
-    Poll { last: Position },
+    Poll {
+        last: Position,
+    },
     Support,
-    Elect { last: Position },
+    Elect {
+        last: Position,
+    },
     Vote,
-    Append { after: Position, entries: Vec<(u64, Command)>, committed: usize, round: usize },
-    Appended { length: usize, round: usize },
-    Mismatch { after: usize, length: usize },
-    Install { snapshot: Snapshot, round: usize },
-    Outdated,
+    Append {
+        after: Position,
+        entries: Vec<(u64, Command)>,
+        committed: usize,
+        round: usize,
+    },
+    Appended {
+        length: usize,
+        round: usize,
+    },
+    Mismatch {
+        after: usize,
+        length: usize,
+    },
+    Install {
+        snapshot: Snapshot,
+        round: usize,
+    },
+    /// The round is only sent with [`OldRoundsConfirmReads`].
+    Outdated {
+        round: Option<usize>,
+    },
 }
 
 #[derive(Serialize, Deserialize)]
@@ -231,7 +258,8 @@ impl Server {
             let id = self.node.random_range(1..1 << 53);
             return self.submit(Command { id, txn, oldest: None }).await;
         }
-        let command = self.session.lock().start(&self.node, txn);
+        let extra_results = if self.twists.has(KeepsRecentResults) { 40 } else { 0 };
+        let command = self.session.lock().start(&self.node, txn, extra_results);
         let response = self.submit(command.clone()).await;
         self.session.lock().finish(&command);
         response

@@ -37,7 +37,10 @@ impl Rounds {
 
     pub fn add_read(&mut self, txn: Txn, client: Client) {
         let round = self.current() + 1;
-        self.reads.push(PendingRead { txn, client, round, confirmed_by: BTreeSet::new() });
+        // In a correct server, no follower has answered a round that has yet to start.
+        let ahead = self.answered.iter().filter(|(_, answered)| **answered >= round);
+        let confirmed_by = ahead.map(|(peer, _)| peer.clone()).collect();
+        self.reads.push(PendingRead { txn, client, round, confirmed_by });
     }
 
     /// Notes a follower's answer to that round. If it `confirms_all`, it also counts for reads that came later.
@@ -56,6 +59,7 @@ impl Rounds {
 
     /// How many followers have answered a round that started less than `age` ago.
     pub fn recent_followers(&self, age: Duration) -> usize {
-        self.answered.values().filter(|round| self.started[**round - 1].elapsed() < age).count()
+        let starts = self.answered.values().filter_map(|round| self.started.get(round - 1));
+        starts.filter(|start| start.elapsed() < age).count()
     }
 }

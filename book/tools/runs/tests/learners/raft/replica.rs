@@ -264,7 +264,13 @@ impl Replica {
         }
         let counts_anyway = self.twists.has(StaleVotesCount) && matches!(message, Message::Vote);
         if term < self.saved.term && !counts_anyway {
-            return self.send(peer, Message::Outdated);
+            let round = match message {
+                Message::Append { round, .. } if self.twists.has(OldRoundsConfirmReads) => {
+                    Some(round)
+                }
+                _ => None,
+            };
+            return self.send(peer, Message::Outdated { round });
         }
         if matches!(message, Message::Appended { .. } | Message::Mismatch { .. }) {
             self.active.insert(peer.to_owned());
@@ -296,6 +302,9 @@ impl Replica {
                 self.commit();
                 self.rounds.note_answer(peer, round, self.twists.has(AnyAckConfirmsReads));
                 self.answer_confirmed_reads();
+            }
+            (Message::Outdated { round: Some(round) }, Role::Leader(_)) => {
+                self.rounds.note_answer(peer, round, false);
             }
             (Message::Mismatch { after, length }, Role::Leader(followers)) => {
                 let progress = followers.get_mut(peer).unwrap();

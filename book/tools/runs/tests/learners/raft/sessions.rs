@@ -16,11 +16,14 @@ pub struct Session {
 }
 
 impl Session {
-    pub fn start(&mut self, node: &Node, txn: Txn) -> Command {
+    /// The next command. It lets the table forget finished commands, except for the last `extra_results` of them.
+    pub fn start(&mut self, node: &Node, txn: Txn, extra_results: u64) -> Command {
         let id = self.next.unwrap_or_else(|| node.random_range(1..1 << 32) * SESSION_SIZE);
         self.next = Some(id + 1);
         self.waiting.insert(id);
-        Command { id, txn, oldest: self.waiting.first().copied() }
+        let oldest =
+            self.waiting.first().map(|first| first - extra_results.min(first % SESSION_SIZE));
+        Command { id, txn, oldest }
     }
 
     pub fn finish(&mut self, command: &Command) {

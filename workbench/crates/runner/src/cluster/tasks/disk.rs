@@ -16,6 +16,9 @@ const SYNC: Duration = Duration::from_millis(5);
 /// How long it takes until the system syncs a write by itself.
 const WRITE_BACK: Duration = Duration::from_secs(1);
 
+/// How many writes at one instant a disk keeps apart with `--separate-saves`. Without a limit, a loop could exhaust memory.
+const MAX_SEPARATE_WRITES: usize = 16;
+
 /// How many bytes a replay shows from each end of a long value: in detail, and otherwise.
 const DETAILED_BYTES: usize = 2_000;
 const EXCERPT_BYTES: usize = 20;
@@ -32,6 +35,8 @@ pub struct SimulatedDisk {
     has_served_torn_write: bool,
     /// How many saves and writes there have been.
     writes: u64,
+    /// Whether a crash can fall between writes that a node makes at the same instant.
+    separates_writes: bool,
 }
 
 #[derive(Debug)]
@@ -41,7 +46,19 @@ struct Unsynced {
     may_tear: bool,
 }
 
+impl Unsynced {
+    /// Whether both writes are of the same kind, and were made at the same instant.
+    fn is_simultaneous_with(&self, other: &Unsynced) -> bool {
+        (self.synced_at, self.may_tear) == (other.synced_at, other.may_tear)
+    }
+}
+
 impl SimulatedDisk {
+    /// From now on, a crash can fall between writes that a node makes at the same instant.
+    pub(crate) fn separate_writes(&mut self) {
+        self.separates_writes = true;
+    }
+
     /// The most recently written bytes.
     pub fn read(&self) -> Option<Vec<u8>> {
         self.unsynced.back().map(|last| &last.bytes).or(self.synced.as_ref()).cloned()
@@ -84,6 +101,11 @@ impl SimulatedDisk {
         let mut unsynced = std::mem::take(&mut self.unsynced);
         let kept = rng.random_range(0..=unsynced.len());
         let mut damage = (kept < unsynced.len()).then_some("lost a write that was not synced");
+        if kept > 0
+            && unsynced.get(kept).is_some_and(|lost| lost.is_simultaneous_with(&unsynced[kept - 1]))
+        {
+            damage = Some("kept a write, but lost the write that followed it at once");
+        }
         unsynced.truncate(kept);
         if let Some(Unsynced { mut bytes, may_tear, .. }) = unsynced.pop_back() {
             self.is_synced_torn = may_tear && rng.random();
@@ -115,10 +137,10 @@ impl SimulatedDisk {
     fn add(&mut self, write: Unsynced, now: Instant) {
         self.settle(now);
         self.writes += 1;
-        // Keep only the last of several simultaneous writes, so that a loop can't exhaust memory.
-        if self.unsynced.back().is_some_and(|last| {
-            (last.synced_at, last.may_tear) == (write.synced_at, write.may_tear)
-        }) {
+        // By default, a write replaces an earlier write of the same instant, so the two are atomic.
+        let simultaneous =
+            self.unsynced.iter().rev().take_while(|last| last.is_simultaneous_with(&write));
+        if simultaneous.count() >= if self.separates_writes { MAX_SEPARATE_WRITES } else { 1 } {
             self.unsynced.pop_back();
         }
         self.unsynced.push_back(write);
@@ -168,6 +190,32 @@ mod tests {
         let save = |disk: &mut SimulatedDisk, now| _ = disk.save("new".into(), now);
         assert_eq!(after_crash(save, SYNC / 2), ["new", "old"]);
         assert_eq!(after_crash(save, SYNC), ["new"]);
+    }
+
+    #[test]
+    fn a_crash_falls_between_two_saves_only_if_they_are_separate() {
+        fn save_twice(disk: &mut SimulatedDisk, now: Instant) {
+            disk.save("half".into(), now);
+            disk.save("new".into(), now);
+        }
+        let separately = |disk: &mut SimulatedDisk, now| {
+            disk.separate_writes();
+            save_twice(disk, now);
+        };
+        assert_eq!(after_crash(save_twice, SYNC / 2), ["new", "old"]);
+        assert_eq!(after_crash(separately, SYNC / 2), ["half", "new", "old"]);
+        assert_eq!(after_crash(separately, SYNC), ["new"]);
+    }
+
+    #[test]
+    fn a_loop_of_separate_saves_takes_bounded_memory() {
+        let (mut disk, now) = (SimulatedDisk::default(), Instant::now());
+        disk.separate_writes();
+        (0..1000).for_each(|number| _ = disk.save(number.to_string().into(), now));
+        assert_eq!(
+            (disk.unsynced.len(), disk.read().unwrap()),
+            (MAX_SEPARATE_WRITES, "999".into())
+        );
     }
 
     #[test]

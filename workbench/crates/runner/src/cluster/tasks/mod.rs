@@ -202,6 +202,10 @@ impl Tasks {
         self.recorder.with(|log| log.take(origin))
     }
 
+    pub(super) fn separate_saves(&self) {
+        self.nodes.iter().for_each(|node| node.wiring.disk.lock().separate_writes());
+    }
+
     pub(super) fn disk_usage(&self, node: usize) -> DiskUsage {
         self.nodes[node].wiring.disk.lock().usage()
     }

@@ -15,7 +15,8 @@ impl EventLoop<'_> {
     /// Starts all holds that are planned up to `time`.
     pub(super) fn start_holds(&mut self, time: Time) {
         while let Some(hold) = self.plan.take_hold(time) {
-            self.network.hold(hold.from, hold.to, self.instant(hold.until));
+            let (cutoff, release) = (self.instant(hold.cutoff()), self.instant(hold.until));
+            self.network.hold_sent_before(hold.from, hold.to, cutoff, release);
             record(&mut self.history, &hold, &self.settings.nodes);
         }
     }

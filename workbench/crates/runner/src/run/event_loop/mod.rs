@@ -204,6 +204,9 @@ impl<'a> EventLoop<'a> {
         if journal.is_written() {
             cluster.record_activity();
         }
+        if plan.has_separate_saves {
+            cluster.separate_saves();
+        }
         let mut session = match plan.is_without_cas {
             true => session_without_cas(&settings.session),
             false if plan.requires_keys => session_requiring_keys(&settings.session),

@@ -6,14 +6,14 @@
 //! A round divides the cluster into three groups, so that it works the same way with any number of nodes.
 //! With three nodes, each group is one node.
 
+mod logs;
 mod planner;
+mod registers;
 
 use std::time::Duration;
 
-use rand::RngExt;
-use rand::seq::SliceRandom;
+use clap::ValueEnum;
 
-use self::planner::Group::{self, Left, Middle, Right};
 use self::planner::Planner;
 use super::Draw;
 use super::liveness::probed_node;
@@ -24,7 +24,7 @@ use crate::workload::WorkloadKind;
 pub const MIN_NODES: usize = 3;
 
 /// A coincidence that a run aims for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 #[non_exhaustive]
 pub enum Race {
     /// One node handles several writes at once. Finds timestamps that are not unique.
@@ -49,6 +49,16 @@ pub enum Race {
     StaleLeader,
     /// A node's acknowledgements are so late that it seems to need a snapshot. Finds snapshots that discard later entries.
     NeedlessSnapshot,
+    /// A node is cut off, and gets old replies one at a time. Finds reads that old replies confirm, despite CheckQuorum.
+    StaggeredReplies,
+    /// A leader is elected again before its old requests arrive. Finds replies that count for the wrong term.
+    Reelection,
+    /// A request arrives long after its retry, and after many other requests. Finds tables that forget old requests.
+    LateDuplicate,
+    /// All nodes restart during a burst of writes. Finds changes that need one save, but are split into two.
+    InterruptedSaves,
+    /// Messages are slow during a downtime check. Finds needless elections, even if election timeouts are short.
+    SlowElection,
 }
 
 /// What a race is planned for, besides the [`Draw`].
@@ -82,12 +92,18 @@ impl Race {
             Race::RestartedVoter => "restarted voter",
             Race::StaleLeader => "stale leader",
             Race::NeedlessSnapshot => "needless snapshot",
+            Race::StaggeredReplies => "staggered replies",
+            Race::Reelection => "reelection",
+            Race::LateDuplicate => "late duplicate",
+            Race::InterruptedSaves => "interrupted saves",
+            Race::SlowElection => "slow election",
         }
     }
 
     /// Whether it restarts nodes.
     pub fn has_kills(self) -> bool {
-        matches!(self, Race::Duel | Race::RestartedWriter | Race::Blackout | Race::RestartedVoter)
+        use Race::*;
+        matches!(self, Duel | RestartedWriter | Blackout | RestartedVoter | InterruptedSaves)
     }
 
     /// The plan of `seed`: as many rounds as fit into the time limit. The nemesis interval of `draw` is the guess at
@@ -102,231 +118,27 @@ impl Race {
         plan.wait(plan.timeout);
         while !plan.is_over() {
             match self {
-                Race::ConcurrentWrites => concurrent_writes(&mut plan),
-                Race::Duel => duel(&mut plan),
-                Race::RestartedWriter => restarted_writer(&mut plan),
-                Race::Blackout => blackout(&mut plan),
-                Race::Straggler => straggler(&mut plan, probed_node(draw.nodes.count(), seed)),
-                Race::Handover => handover(&mut plan),
-                Race::LateReplies => late_replies(&mut plan),
-                Race::SlowLink => slow_link(&mut plan),
-                Race::RestartedVoter => restarted_voter(&mut plan),
-                Race::StaleLeader => stale_leader(&mut plan),
-                Race::NeedlessSnapshot => needless_snapshot(&mut plan),
+                Race::ConcurrentWrites => registers::concurrent_writes(&mut plan),
+                Race::Duel => registers::duel(&mut plan),
+                Race::RestartedWriter => registers::restarted_writer(&mut plan),
+                Race::Blackout => registers::blackout(&mut plan),
+                Race::Straggler => {
+                    registers::straggler(&mut plan, probed_node(draw.nodes.count(), seed))
+                }
+                Race::Handover => logs::handover(&mut plan),
+                Race::LateReplies => logs::late_replies(&mut plan),
+                Race::SlowLink => logs::slow_link(&mut plan),
+                Race::RestartedVoter => logs::restarted_voter(&mut plan),
+                Race::StaleLeader => logs::stale_leader(&mut plan),
+                Race::NeedlessSnapshot => logs::needless_snapshot(&mut plan),
+                Race::StaggeredReplies => logs::staggered_replies(&mut plan),
+                Race::Reelection => logs::reelection(&mut plan),
+                Race::LateDuplicate => logs::late_duplicate(&mut plan),
+                Race::InterruptedSaves => logs::interrupted_saves(&mut plan),
+                // Only its latency matters, which the caller chooses.
+                Race::SlowElection => break,
             }
         }
         plan.finish()
-    }
-}
-
-/// The writes overtake each other on the network, so replicas get them in different orders. Each read uses another
-/// majority, which includes a replica that the previous read could not repair.
-fn concurrent_writes(plan: &mut Planner) {
-    plan.start_round();
-    for _ in 0..plan.rng.random_range(2..=3) {
-        plan.write(Left);
-        plan.wait_up_to(plan.latency);
-    }
-    plan.settle();
-    plan.settle();
-    for mut groups in [[Left, Middle, Right], [Middle, Right, Left], [Right, Left, Middle]] {
-        groups[1..].shuffle(&mut plan.rng);
-        let [excluded, reader, _] = groups;
-        plan.isolate(excluded);
-        plan.read(reader);
-        plan.settle();
-    }
-    plan.heal();
-}
-
-/// The restart is aimed between the first and the second round trip of both requests.
-fn duel(plan: &mut Planner) {
-    plan.start_round();
-    let initial = plan.write(Middle);
-    plan.settle();
-    plan.cut(&[(Left, Right), (Right, Left)]);
-    plan.update(Left, initial);
-    plan.wait_up_to(plan.latency);
-    plan.update(Right, initial);
-    plan.wait(plan.latency);
-    plan.wait_up_to(plan.latency);
-    plan.restart(&[Middle]);
-    plan.settle();
-    plan.heal();
-    read_in_turn(plan, [Left, Right]);
-}
-
-/// The first restart makes both writes the first of an incarnation.
-fn restarted_writer(plan: &mut Planner) {
-    plan.start_round();
-    plan.restart(&[Left]);
-    if plan.rng.random() {
-        plan.isolate(Middle);
-    }
-    plan.write(Left);
-    plan.wait(plan.latency * 2);
-    plan.wait_up_to(plan.latency * 6);
-    plan.restart(&[Left]);
-    plan.settle();
-    plan.isolate(Right);
-    plan.write(Left);
-    plan.settle();
-    plan.isolate(Left);
-    read_in_turn(plan, [Middle, Right]);
-    plan.heal();
-}
-
-/// The requests are far apart, so that even slow servers have elected a leader for some of them.
-fn blackout(plan: &mut Planner) {
-    plan.start_round();
-    for group in [Left, Middle, Right] {
-        plan.wait(plan.timeout);
-        plan.write(group);
-    }
-    plan.settle();
-    plan.restart(&[Left, Middle, Right]);
-    for group in [Left, Middle, Right] {
-        plan.wait(plan.timeout);
-        plan.read(group);
-    }
-}
-
-/// A single round, which lasts until the liveness check probes `node`.
-fn straggler(plan: &mut Planner, node: usize) {
-    plan.start_round_with(node);
-    plan.repeat_values();
-    plan.isolate(Left);
-    while !plan.is_over() {
-        plan.write(Right);
-        plan.settle();
-    }
-}
-
-/// Right is cut off until it wants to lead. Nothing is written meanwhile, so its log stays up to date.
-fn handover(plan: &mut Planner) {
-    plan.start_round_with(plan.node(Right));
-    plan.isolate(Right);
-    plan.wait(plan.timeout * 2);
-    plan.isolate(Left);
-    for _ in 0..8 {
-        plan.wait(plan.timeout / 16);
-        plan.write(Right);
-        plan.wait(plan.timeout / 16);
-        plan.read(Left);
-    }
-    plan.heal();
-    plan.wait(plan.timeout * 2);
-}
-
-/// Only Middle reaches Left, and its replies date from before Left was cut off, unless it starts an election.
-fn late_replies(plan: &mut Planner) {
-    plan.start_round_with(plan.node(Right));
-    plan.cut(&[(Left, Right), (Right, Left)]);
-    let start = plan.now();
-    plan.wait(plan.timeout / 3);
-    plan.cut(&[(Left, Right), (Right, Left), (Left, Middle)]);
-    for writer in [Right, Middle, Right, Middle] {
-        plan.wait(plan.timeout / 2);
-        plan.write(writer);
-    }
-    plan.wait(plan.timeout / 4);
-    plan.read(Left);
-    plan.wait(plan.latency);
-    plan.hold_since(start, Middle, Left);
-    plan.settle();
-    plan.heal();
-    plan.wait(plan.timeout);
-}
-
-/// Left and Right keep deposing each other through Middle. Both get requests when the replies are released.
-fn slow_link(plan: &mut Planner) {
-    plan.start_round();
-    plan.cut(&[(Left, Right), (Right, Left)]);
-    let start = plan.now();
-    plan.wait(plan.timeout * 2);
-    plan.wait_up_to(plan.timeout * 3);
-    plan.write(Right);
-    plan.hold_since(start, Middle, Left);
-    plan.write(Left);
-    plan.wait(plan.latency);
-    plan.write(Left);
-}
-
-/// Restarting all nodes starts their timers together. Holding its vote keeps Left from changing Middle's log.
-fn restarted_voter(plan: &mut Planner) {
-    plan.start_round();
-    plan.restart(&[Left, Middle, Right]);
-    plan.cut(&[(Left, Right), (Right, Left)]);
-    let start = plan.now();
-    for _ in 0..8 {
-        plan.wait(plan.timeout / 5);
-        plan.restart(&[Middle]);
-    }
-    if plan.rng.random() {
-        plan.hold_since(start, Middle, Left);
-    }
-    plan.settle();
-    plan.write(Left);
-    plan.write(Right);
-    plan.settle();
-    read_in_turn(plan, [Left, Right]);
-    plan.heal();
-    plan.wait(plan.timeout * 2);
-}
-
-/// The last replies to Left are late, so a leader there notices its isolation later than its followers do.
-fn stale_leader(plan: &mut Planner) {
-    plan.start_round_with(plan.node(Right));
-    let start = plan.now();
-    plan.wait(plan.timeout / 4);
-    plan.cut(&[(Left, Middle), (Left, Right)]);
-    plan.wait(plan.timeout / 2);
-    plan.hold_since(start, Middle, Left);
-    plan.hold_since(start, Right, Left);
-    plan.wait(plan.latency);
-    plan.isolate(Left);
-    for _ in 0..10 {
-        plan.wait(plan.timeout / 8);
-        plan.write(Right);
-        plan.settle();
-        plan.read(Left);
-    }
-    plan.heal();
-    plan.wait(plan.timeout);
-}
-
-/// If Left leads, it commits the first writes with Right and the last write with Middle. In between, it compacts its
-/// log, and sends Middle a snapshot without the last write. Middle and Right must then remember that write without Left.
-fn needless_snapshot(plan: &mut Planner) {
-    plan.start_round_with(plan.node(Right));
-    let start = plan.now();
-    for _ in 0..plan.rng.random_range(4..=12) {
-        plan.write(Left);
-    }
-    plan.settle();
-    plan.cut(&[(Left, Right)]);
-    plan.write(Left);
-    plan.settle();
-    plan.hold_since(start, Right, Left);
-    // Until the next heartbeat.
-    plan.wait(plan.timeout / 3);
-    plan.cut(&[(Left, Middle), (Left, Right)]);
-    plan.hold_since(start, Middle, Left);
-    plan.settle();
-    plan.isolate(Left);
-    plan.wait(plan.timeout * 3);
-    plan.write(Right);
-    plan.settle();
-    plan.read(Right);
-    plan.heal();
-    plan.wait(plan.timeout);
-}
-
-/// Reads at each of the groups, in random order.
-fn read_in_turn<const N: usize>(plan: &mut Planner, mut groups: [Group; N]) {
-    groups.shuffle(&mut plan.rng);
-    for group in groups {
-        plan.read(group);
-        plan.settle();
     }
 }

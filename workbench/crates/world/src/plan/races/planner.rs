@@ -1,5 +1,6 @@
 //! Writes the steps of a race in the order of their times, with groups instead of nodes.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use rand::RngExt;
@@ -39,6 +40,16 @@ pub(super) enum Group {
     Left,
     Middle,
     Right,
+}
+
+impl Group {
+    pub const ALL: [Group; 3] = [Group::Left, Group::Middle, Group::Right];
+
+    /// Every ordered pair of different groups.
+    pub fn pairs() -> impl Iterator<Item = (Group, Group)> {
+        let pairs = Group::ALL.into_iter().flat_map(|from| Group::ALL.map(|to| (from, to)));
+        pairs.filter(|(from, to)| from != to)
+    }
 }
 
 /// The steps of a race so far.
@@ -105,6 +116,11 @@ impl Planner {
         self.order.swap(0, index.expect("a node of the cluster"));
     }
 
+    /// Makes this round's values ascend, so that they stay positive however many writes there are.
+    pub fn use_ascending_values(&mut self) {
+        self.values = (1, 1);
+    }
+
     /// Writes the same value to this round's register every time. Many different writes with unknown outcomes would
     /// make the history too expensive to check. Appended elements must stay unique.
     pub fn repeat_values(&mut self) {
@@ -149,6 +165,10 @@ impl Planner {
         self.wait(Duration::from_millis(millis));
     }
 
+    pub fn wait_until_over(&mut self) {
+        self.now = self.now.max(self.end);
+    }
+
     /// Waits until an operation has probably ended.
     pub fn settle(&mut self) {
         self.wait(self.latency * LATENCIES_PER_OPERATION);
@@ -167,8 +187,7 @@ impl Planner {
     }
 
     pub fn isolate(&mut self, group: Group) {
-        let others =
-            [Group::Left, Group::Middle, Group::Right].into_iter().filter(|other| *other != group);
+        let others = Group::ALL.into_iter().filter(|other| *other != group);
         self.cut(&others.flat_map(|other| [(group, other), (other, group)]).collect::<Vec<_>>());
     }
 
@@ -178,8 +197,14 @@ impl Planner {
 
     /// Holds the messages that one group has sent to another since `start`, and releases them now.
     pub fn hold_since(&mut self, start: Time, from: Group, to: Group) {
-        let links = self.links(from, to).filter(|_| start < self.now);
-        let holds: Vec<Hold> = links.map(|link| Hold::new(link, start, self.now)).collect();
+        self.hold(start..self.now, from, to, self.now);
+    }
+
+    /// Holds the messages that one group sends to another in the period `sent`, until `release`.
+    pub fn hold(&mut self, sent: Range<Time>, from: Group, to: Group, release: Time) {
+        let hold = |link| Hold::new(link, sent.start, release).only_sent_before(sent.end);
+        let holds: Vec<Hold> =
+            self.links(from, to).filter(|_| !sent.is_empty()).map(hold).collect();
         self.holds.extend(holds);
     }
 
@@ -197,6 +222,15 @@ impl Planner {
     pub fn read(&mut self, group: Group) {
         let key = self.key;
         self.request(group, ("read", json!([key, null])), json!(["r", key, null]));
+    }
+
+    /// Reads at each of the groups, in random order.
+    pub fn read_in_turn<const N: usize>(&mut self, mut groups: [Group; N]) {
+        groups.shuffle(&mut self.rng);
+        for group in groups {
+            self.read(group);
+            self.settle();
+        }
     }
 
     /// Writes or appends a new value, and returns it.

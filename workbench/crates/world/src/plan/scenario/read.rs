@@ -130,7 +130,7 @@ impl Reader<'_> {
         Ok(nodes.into_iter().map(|node| ClockStep::new(at, node, error)).collect())
     }
 
-    /// `hold = "n1 -> n0", until = 2.5`
+    /// `hold = "n1 -> n0", sent-before = 1.2, until = 2.5`
     fn hold(&self, at: Time, item: &Item, mut entries: Entries) -> Result<Vec<Hold>, Mistake> {
         let links = self.links(HOLD, item)?;
         if links.is_empty() {
@@ -139,13 +139,22 @@ impl Reader<'_> {
             return Err(Mistake::new(item.span(), what));
         }
         let release = entries.need("until", "the time at which the held messages are released")?;
-        entries.end("at, hold and until")?;
+        let sent_before = entries.take("sent-before");
+        entries.end("at, hold, sent-before and until")?;
         let until = time(release)?;
         if until <= at {
             let what = format!("`until` is a time, not a duration: it must be later than {at}");
             return Err(Mistake::new(release.span(), what));
         }
-        Ok(links.into_iter().map(|link| Hold::new(link, at, until)).collect())
+        let cutoff = sent_before.map_or(Ok(until), time)?;
+        if let Some(item) = sent_before.filter(|_| cutoff <= at || cutoff > until) {
+            let what = format!(
+                "`sent-before` is a time during the hold: it must be later than {at}, and at most {until}"
+            );
+            return Err(Mistake::new(item.span(), what));
+        }
+        let hold = |link| Hold::new(link, at, until).only_sent_before(cutoff);
+        Ok(links.into_iter().map(hold).collect())
     }
 
     fn operation(&mut self, op: &Item, entries: &mut Entries) -> Result<Action, Mistake> {

@@ -110,11 +110,11 @@ impl TimedStep {
 
     /// Maps the step's times. Returns `None` if that leaves a hold without a duration.
     pub fn retimed(self, time: impl Fn(Time) -> Time) -> Option<TimedStep> {
-        let (at, until) = (time(self.at()), time(self.until()));
+        let at = time(self.at());
         match self {
             Self::Action(step) => Some(Self::Action(Step { at, ..step })),
             Self::Clock(step) => Some(Self::Clock(ClockStep { at, ..step })),
-            Self::Hold(hold) => (at < until).then_some(Self::Hold(Hold { at, until, ..hold })),
+            Self::Hold(hold) => hold.retimed(time).map(Self::Hold),
         }
     }
 

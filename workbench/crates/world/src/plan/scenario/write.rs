@@ -96,10 +96,14 @@ fn clock_fields(ClockStep { node, error, .. }: &ClockStep, nodes: &NodeNames) ->
     if error.drift() == 0.0 { fields } else { format!("{fields}, drift = {}", error.drift()) }
 }
 
-/// `hold = "n1 -> n0", until = 2.5`
-fn hold_fields(Hold { until, from, to, .. }: &Hold, nodes: &NodeNames) -> String {
-    let link = quoted(&format!("{} -> {}", &nodes[*from], &nodes[*to]));
-    format!("hold = {link}, until = {}", seconds(*until))
+/// `hold = "n1 -> n0", sent-before = 1.2, until = 2.5`
+fn hold_fields(hold: &Hold, nodes: &NodeNames) -> String {
+    let mut fields =
+        format!("hold = {}", quoted(&format!("{} -> {}", &nodes[hold.from], &nodes[hold.to])));
+    if hold.cutoff() < hold.until {
+        fields += &format!(", sent-before = {}", seconds(hold.cutoff()));
+    }
+    format!("{fields}, until = {}", seconds(hold.until))
 }
 
 /// `"n0 | n1 n2"`, or `["n0 -> n1", "n0 <-> n2"]` for a partition without sides.

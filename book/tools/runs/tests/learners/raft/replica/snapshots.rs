@@ -44,6 +44,13 @@ impl Replica {
         if self.twists.has(SnapshotOmitsTable) {
             snapshot.results.clear();
         }
+        if self.twists.has(TruncatesBeforeSnapshot) {
+            self.replace_prefix(
+                Snapshot { end: snapshot.end, ..self.saved.snapshot.clone() },
+                true,
+            );
+            self.save();
+        }
         self.replace_prefix(snapshot, !self.twists.has(CompactionClearsLog));
         self.save();
     }
