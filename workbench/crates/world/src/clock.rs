@@ -1,4 +1,4 @@
-//! How wrong a node's wall clock is.
+//! Errors in the nodes' wall clocks: offset and drift.
 
 use std::fmt;
 use std::time::Duration;
@@ -12,7 +12,6 @@ const MILLION: i64 = 1_000_000;
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub struct ClockError {
     offset_nanos: i64,
-    /// Parts per million.
     drift_ppm: i64,
 }
 
@@ -28,22 +27,22 @@ impl ClockError {
         ClockError::new(offset.round() as i64, drift.round() as i64)
     }
 
-    /// How many seconds the clock is ahead at first.
+    /// How many seconds the clock is ahead before it starts to drift.
     pub fn offset(self) -> f64 {
         self.offset_nanos as f64 / NANOS_PER_SECOND
     }
 
-    /// How many seconds it gains per second.
+    /// How many seconds the clock gains per second.
     pub fn drift(self) -> f64 {
         self.drift_ppm as f64 / MILLION as f64
     }
 
-    /// How many nanoseconds it is ahead after drifting for that long.
+    /// How many nanoseconds the clock is ahead after drifting for `elapsed`.
     pub fn offset_after(self, elapsed: Duration) -> i64 {
         self.offset_nanos + elapsed.as_micros() as i64 * self.drift_ppm / 1000
     }
 
-    /// The error after drifting for that long.
+    /// The clock's error after drifting for `elapsed`.
     pub fn after(self, elapsed: Duration) -> ClockError {
         ClockError { offset_nanos: self.offset_after(elapsed), ..self }
     }
@@ -65,11 +64,12 @@ impl fmt::Display for ClockError {
     }
 }
 
-/// Sets the error of a node's wall clock. It lasts until that node's next step, across restarts.
+/// A change to a node's wall clock. The new error lasts until the node's next clock step, even if
+/// the node restarts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ClockStep {
-    /// When. A step at time zero applies from the node's start.
+    /// When the clock changes. A step at time zero applies from the node's start.
     pub at: Time,
     /// The node's index.
     pub node: usize,
@@ -78,7 +78,7 @@ pub struct ClockStep {
 }
 
 impl ClockStep {
-    /// A step with these fields.
+    /// Creates a step that sets the clock error of `node` at time `at`.
     pub fn new(at: Time, node: usize, error: ClockError) -> ClockStep {
         ClockStep { at, node, error }
     }

@@ -6,17 +6,17 @@
 use std::cmp::Ordering;
 use std::mem::replace;
 
-/// Stable sorts, as `sort`, `sort_by` and `sort_by_key` are.
+/// Stable sorts that behave like `sort`, `sort_by` and `sort_by_key`.
 pub trait SortCompact<T> {
-    /// Sorts with that comparison.
+    /// Sorts with a comparison function.
     fn sort_compact_by(&mut self, compare: impl Fn(&T, &T) -> Ordering);
 
-    /// Sorts by that key.
+    /// Sorts with a key function.
     fn sort_compact_by_key<K: Ord>(&mut self, key: impl Fn(&T) -> K) {
         self.sort_compact_by(|one, other| key(one).cmp(&key(other)));
     }
 
-    /// Sorts.
+    /// Sorts in ascending order.
     fn sort_compact(&mut self)
     where
         T: Ord,
@@ -35,12 +35,12 @@ impl<T> SortCompact<T> for [T] {
 
 /// The swaps that sort `count` items. `compare` takes their indices.
 fn swaps(count: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<(usize, usize)> {
-    // For each index, where the item that belongs there is now.
+    // `sources[i]` is the current index of the item that belongs at index `i`.
     let mut sources: Vec<usize> = (0..count).collect();
     sources.sort_by(|&one, &other| compare(one, other));
     let mut swaps = vec![];
     for start in 0..count {
-        // The item from `start` is passed along its cycle, until it is where it belongs.
+        // Follow one cycle of the permutation, until the item from `start` reaches its index.
         let mut index = start;
         while sources[index] != start && sources[index] != index {
             let source = replace(&mut sources[index], index);

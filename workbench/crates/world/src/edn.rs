@@ -1,7 +1,7 @@
 //! EDN, the notation of Maelstrom's results, laid out as Maelstrom does.
 //!
-//! It is written by hand because `results.edn` has Maelstrom's line breaks and indentation, so that
-//! the two can be compared with `diff`. A general EDN library prints another layout.
+//! We don't use an EDN library, because `results.edn` needs Maelstrom's line breaks and
+//! indentation, so that the results of both tools can be compared with `diff`.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Write};
@@ -17,7 +17,7 @@ use crate::json::value::{JsonKey, JsonValue};
 /// Longer lines are broken up.
 const WIDTH: usize = 70;
 
-/// An EDN value. `Display` writes it on one line, [`Edn::pretty`] on as many as it takes.
+/// An EDN value. `Display` writes it on one line, and [`Edn::pretty`] on several.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Edn {
     /// `nil`
@@ -49,24 +49,24 @@ pub enum Edn {
 }
 
 impl Edn {
-    /// A keyword, named without its colon.
+    /// Creates a keyword. `name` has no leading colon.
     pub fn keyword(name: &str) -> Edn {
         Edn::Keyword(name.to_owned())
     }
 
-    /// A map with keywords for keys, named without their colons.
+    /// Creates a map whose keys are keywords. The names have no leading colon.
     pub fn map<'a>(entries: impl IntoIterator<Item = (&'a str, Edn)>) -> Edn {
         Edn::Map(entries.into_iter().map(|(key, value)| (Edn::keyword(key), value)).collect())
     }
 
-    /// A map with more entries, named without their colons.
+    /// Appends entries to a map. Any other value is returned unchanged.
     pub fn with<'a>(self, more: impl IntoIterator<Item = (&'a str, Edn)>) -> Edn {
         let Edn::Map(mut entries) = self else { return self };
         entries.extend(more.into_iter().map(|(key, value)| (Edn::keyword(key), value)));
         Edn::Map(entries)
     }
 
-    /// A list of whatever can be EDN.
+    /// Creates a list, converting each item to EDN.
     pub fn list<T: Into<Edn>>(items: impl IntoIterator<Item = T>) -> Edn {
         Edn::List(items.into_iter().map(Into::into).collect())
     }
@@ -78,7 +78,7 @@ impl Edn {
         text
     }
 
-    /// Writes the value from `column` on.
+    /// Appends the value to `text`, whose last line already has `column` characters.
     fn lay_out(&self, text: &mut String, column: usize) {
         let mut line = ShortLine { text: String::new(), remaining: WIDTH.saturating_sub(column) };
         if write!(line, "{self}").is_ok() {
@@ -123,7 +123,6 @@ impl Edn {
 /// A writer that fails once the line is full, so that a long value isn't formatted in vain.
 struct ShortLine {
     text: String,
-    /// How many more characters fit.
     remaining: usize,
 }
 

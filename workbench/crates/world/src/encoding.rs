@@ -3,7 +3,7 @@
 /// Some Windows programs start UTF-8 files with this.
 pub const BYTE_ORDER_MARK: &str = "\u{feff}";
 
-/// An error message with advice, if a file that starts with these bytes is UTF-16.
+/// Returns an error message with advice if `start`, the first bytes of a file, look like UTF-16.
 pub fn utf_16(start: &[u8]) -> Option<String> {
     // Without a byte-order mark, rely on the first character being ASCII.
     let encoding = match start {

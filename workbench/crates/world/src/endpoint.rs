@@ -2,14 +2,14 @@
 
 use crate::service::Service;
 
-/// Either end of a message. [`NodeNames`](crate::names::NodeNames) knows what it is called.
+/// The sender or receiver of a message. [`NodeNames`](crate::names::NodeNames) gives its name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Endpoint {
     /// A node, by index.
     Node(usize),
     /// A client, by number.
     Client(u64),
-    /// A service that the workbench offers nodes.
+    /// A service that nodes can call, such as `lin-kv`.
     Service(Service),
 }
 

@@ -1,4 +1,4 @@
-//! What can go wrong, and what to do about it.
+//! The errors that stop a command or a run, and their messages for the user.
 
 use std::path::PathBuf;
 use std::{fmt, io};
@@ -18,7 +18,7 @@ pub enum Error {
         node: String,
         /// What happened, as in "exited with status 1, 3.2 s into the run".
         what: String,
-        /// Its last lines, by stream.
+        /// The last lines that the node wrote, with the name of each stream.
         recent_output: Vec<(&'static str, Vec<String>)>,
     },
     /// An operation on a file, a folder or a process failed.
@@ -30,9 +30,9 @@ pub enum Error {
     },
     /// The nodes sent more messages than any reasonable run has.
     Storm {
-        /// How many, as in "more than 100500 at one moment, and no end in sight".
+        /// How many were sent, as in "more than 100500 at one moment, and no end in sight".
         what: String,
-        /// Some of the messages, a line each.
+        /// A sample of the messages, one per line.
         messages: Vec<String>,
     },
     /// A simulated node blocks the thread.
@@ -41,7 +41,7 @@ pub enum Error {
         node: Option<String>,
         /// For how many seconds the run made little or no progress.
         seconds: u64,
-        /// The last delivered messages, a line each.
+        /// The last delivered messages, one per line.
         messages: Vec<String>,
     },
     /// The user's request is invalid. The text says why, and what to do instead.
@@ -57,7 +57,7 @@ impl Error {
         move |source| Error::System { doing, source }
     }
 
-    /// Whether another process printed this text for an [`Error::System`].
+    /// Whether `text`, the output of another process, is the message of an [`Error::System`].
     pub fn is_system_message(text: &str) -> bool {
         let line = text.lines().next().unwrap_or_default();
         line.starts_with("could not ") && line.contains("(os error ")

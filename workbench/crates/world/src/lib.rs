@@ -1,5 +1,5 @@
-//! Everything around the nodes of a run: the network, the services, the clients, and the checkers
-//! of what the clients saw. This crate doesn't know how a node is written or hosted.
+//! The world that the nodes run in: the network, the services, the clients, and the checkers that
+//! judge the clients' history. This crate doesn't know how a node is written or hosted.
 
 #![warn(missing_docs)]
 
@@ -30,8 +30,9 @@ use unicode_ident as _;
 #[doc(hidden)]
 pub use compat::{arrange, fields, json_file, json_key};
 
-// Copies of two files of `common`, rather than a dependency: this crate takes longest to optimise, and cargo would do
-// that again after every change there. A package can't include files outside its folder. `.ci/packages` compares them.
+// These two files are copied from `common`. With a dependency, every change to `common` would
+// rebuild this crate, which is the slowest to optimise. A package can't include files from outside
+// its folder, so `.ci/packages` checks that the copies match.
 #[path = "../from-common/error_code.rs"]
 mod error_code;
 #[path = "../from-common/excerpt.rs"]

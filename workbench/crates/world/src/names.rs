@@ -13,10 +13,9 @@ use crate::compact::{CollectCompact, SortCompact};
 use crate::endpoint::Endpoint;
 use crate::service::Service;
 
-/// How many nodes a run may have.
 const MAX_NODES: usize = 1000;
 
-/// The maximum length of a name, since `<name>.log` is a file.
+/// The maximum length of a name, which must fit into the file name `<name>.log`.
 const MAX_NAME_BYTES: usize = 64;
 
 /// The names of a run's nodes, by index. Clones are cheap.
@@ -28,7 +27,7 @@ pub struct NodeNames(Arc<Names>);
 struct Names {
     in_order: Vec<String>,
     indices: BTreeMap<String, usize>,
-    /// Whether they are `n0`, `n1`, …, as in most runs.
+    /// Whether the names are `n0`, `n1`, …, as in most runs.
     are_numbered: bool,
 }
 
@@ -55,7 +54,7 @@ impl NodeNames {
         self.0.in_order.iter().map(String::as_str)
     }
 
-    /// The index of the node of that name, if there is one.
+    /// The index of the node called `name`, if there is one.
     pub fn place(&self, name: &str) -> Option<usize> {
         if !self.0.are_numbered {
             return self.0.indices.get(name).copied();
@@ -63,7 +62,7 @@ impl NodeNames {
         usize::try_from(number_after('n', name)?).ok().filter(|&index| index < self.count())
     }
 
-    /// Serializes the flags that name these nodes.
+    /// Serialises the names as the command-line flags that produce them.
     pub fn serialize_as_flags<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let count = self.count();
         let flags = if self.0.are_numbered {
@@ -93,7 +92,7 @@ impl NodeNames {
         }
     }
 
-    /// The node, service or client of that name. `c01` is not a client.
+    /// The node, service or client called `name`. A client's number has no leading zeros.
     pub fn endpoint(&self, name: &str) -> Option<Endpoint> {
         let client = || number_after('c', name).map(Endpoint::Client);
         let service = || Service::of_name(name).map(Endpoint::Service);
@@ -121,7 +120,7 @@ impl TryFrom<Vec<String>> for NodeNames {
         names.iter().try_for_each(|name| check(name))?;
         let count = names.len();
         let nodes = NodeNames::of(names);
-        // Two names that differ in case alone would share a log on some file systems.
+        // Names that differ only in case would share a log file on some file systems.
         let mut lower: Vec<String> = nodes.iter().map(str::to_ascii_lowercase).collect();
         lower.sort_compact();
         lower.dedup();
@@ -157,7 +156,7 @@ fn check(name: &str) -> Result<(), String> {
     }
 }
 
-/// The number in a name such as `c7` or `n12`. `c01` and `c+1` have none.
+/// Parses the number in a name such as `c7` or `n12`. Rejects `c01` and `c+1`.
 fn number_after(letter: char, name: &str) -> Option<u64> {
     let digits = name.strip_prefix(letter)?;
     match *digits.as_bytes() {
@@ -195,7 +194,7 @@ impl TryFrom<NodeFlags> for NodeNames {
                 let trimmed = nodes.iter().map(|name| name.trim().to_owned());
                 NodeNames::try_from(trimmed.collect::<Vec<_>>())
             }
-            // Maelstrom's default, which is Jepsen's.
+            // Maelstrom inherits this default from Jepsen.
             (None, true) => Ok(NodeNames::of((1..=5).map(|node| format!("n{node}")).collect())),
         }
     }
@@ -285,7 +284,7 @@ mod tests {
         assert!(names(&format!("--nodes {}", "x".repeat(65))).is_err());
         let many: Vec<String> = (0..1001).map(|node| format!("x{node}")).collect();
         assert!(names(&format!("--nodes {}", many.join(","))).is_err());
-        // Neither a client nor a service.
+        // These names only resemble the name of a client or a service.
         for name in ["c", "c01", "cat", "seq-kv2"] {
             assert_eq!(names(&format!("-n {name}")).as_deref(), Ok(name));
         }

@@ -1,5 +1,5 @@
-//! Random numbers: one seed per run, and from it a generator for each purpose, so that one more latency
-//! does not change the partitions of a run.
+//! Random numbers. A run has one seed, and derives a separate generator from it for each purpose.
+//! That way, sampling one more latency does not change the run's partitions.
 
 use rand::SeedableRng;
 use rand::rngs::StdRng;

@@ -1,4 +1,4 @@
-//! Time as a run counts it: nanoseconds since the main phase began.
+//! Times within a run, measured in nanoseconds since the main phase started.
 
 use std::fmt;
 use std::ops::{Add, Sub};
@@ -20,12 +20,12 @@ impl Time {
     /// Later than any event.
     pub const MAX: Time = Time(i64::MAX);
 
-    /// The moment that many whole milliseconds after the main phase began.
+    /// The time `millis` milliseconds after the main phase started.
     pub const fn from_millis(millis: i64) -> Time {
         Time(millis * 1_000_000)
     }
 
-    /// The moment that many nanoseconds after the main phase began.
+    /// The time `nanos` nanoseconds after the main phase started.
     pub const fn from_nanos(nanos: i64) -> Time {
         Time(nanos)
     }
@@ -54,7 +54,7 @@ impl Time {
         self.0 as f64 / 1e9
     }
 
-    /// How long after `earlier` this is; zero if it is not later.
+    /// The time that has passed since `earlier`, or zero if `earlier` is in fact later.
     pub fn since(self, earlier: Time) -> Duration {
         Duration::from_nanos(u64::try_from(self.0 - earlier.0).unwrap_or(0))
     }

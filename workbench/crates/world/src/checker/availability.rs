@@ -12,7 +12,7 @@ use crate::record::history::{History, Kind};
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub enum Availability {
-    /// All of them.
+    /// Every operation must succeed.
     Total,
     /// At least this fraction, from 0 to 1.
     Fraction(f64),
@@ -80,7 +80,7 @@ pub fn check(history: &History, demanded: Option<Availability>) -> AvailabilityR
     check_excusing(history, demanded, 0)
 }
 
-/// Like [`check`], but ignores that many `excused` failures.
+/// Like [`check`], but omits `excused` failed operations from the total.
 pub fn check_excusing(
     history: &History,
     demanded: Option<Availability>,

@@ -10,7 +10,7 @@ use crate::record::history::{Failure, History};
 /// A group of replies that are malformed in the same way.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Exception {
-    /// How many there were.
+    /// The number of replies in the group.
     pub count: usize,
     /// A description of the mistake that they share.
     pub message: String,

@@ -12,17 +12,17 @@ impl Finding {
     pub const INCOMPLETE: Finding = Finding("incomplete");
     /// Reads that returned a duplicate, a value of the wrong type, or a value that no client sent.
     pub const ODD_READS: Finding = Finding("odd-reads");
-    /// Two claims of one key whose values differ.
+    /// Two claims that give the same key different values.
     pub const CONFLICTING_CLAIMS: Finding = Finding("conflicting-claims");
     /// Targets that were not met.
     pub const MISSED_TARGETS: Finding = Finding("missed-targets");
     /// Operations of a kind that never once succeeded.
     pub const NEVER_OK: Finding = Finding("never-ok");
-    /// After the faults, a majority or a single node did not answer in time (`--liveness`).
+    /// After the faults ended, the probed nodes did not answer in time (`--liveness`).
     pub const NO_PROGRESS: Finding = Finding("no-progress");
     /// No operation succeeded for too long, although only a minority had faulty links (`--max-downtime`).
     pub const DOWNTIME: Finding = Finding("downtime");
-    /// A disk held too much besides the clients' data (`--max-disk-overhead`).
+    /// A disk held too many bytes besides the clients' data (`--max-disk-overhead`).
     pub const DISK_OVERHEAD: Finding = Finding("disk-overhead");
     /// Reads made nodes write to their disks (`--write-free-reads`).
     pub const WRITES_ON_READ: Finding = Finding("writes-on-read");
@@ -32,6 +32,6 @@ impl Finding {
     pub const MALFORMED_REPLIES: Finding = Finding("malformed-replies");
     /// Lines on stdout that are not valid messages, or that have no receiver.
     pub const INVALID_OUTPUT: Finding = Finding("invalid-output");
-    /// Replies that no request was waiting for, except late ones.
+    /// Replies that match no request. Late replies don't count.
     pub const UNEXPECTED_REPLIES: Finding = Finding("unexpected-replies");
 }

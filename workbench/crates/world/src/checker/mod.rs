@@ -1,4 +1,4 @@
-//! The checks that workloads share, and how verdicts merge into one. They see only the record of a run.
+//! The checks that all workloads share, and their verdicts. A check sees only the record of a run.
 
 pub mod availability;
 pub mod exceptions;

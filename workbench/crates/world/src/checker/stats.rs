@@ -42,7 +42,7 @@ impl Counts {
 pub struct StatsResults {
     /// Invalid if an operation that must succeed was never ok.
     pub verdict: Verdict,
-    /// The names of those operations.
+    /// The names of the operations that must succeed but never did.
     pub never_ok: Vec<&'static str>,
     /// All operations.
     pub total: Counts,
@@ -55,8 +55,8 @@ pub struct StatsResults {
 }
 
 impl StatsResults {
-    /// Adds the `unreachable` operations. If every operation in `never_ok` had only excused
-    /// failures, the verdict becomes unknown instead of invalid.
+    /// Adds the `unreachable` operations. If all attempts at the operations in `never_ok` are
+    /// excused, the verdict becomes unknown instead of invalid.
     pub fn with_unreachable(mut self, unreachable: Unreachable) -> StatsResults {
         let had_no_chance = |f: &&str| unreachable.by_f.get(f) == Some(&self.by_f[f].count());
         if unreachable.is_excused
@@ -78,7 +78,7 @@ impl StatsResults {
 /// Operations that failed for the same reason.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Failures {
-    /// How many there were.
+    /// The number of operations.
     pub count: usize,
     /// The text of the first error reply, if there was one.
     pub text: String,

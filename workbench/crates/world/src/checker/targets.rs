@@ -54,7 +54,7 @@ pub const FAILURES: &str = "failures";
 pub struct Target {
     /// What is limited: `server-msgs-per-op`, `server-bytes-per-op`, `failures`, `median-latency` or `max-latency`.
     pub name: &'static str,
-    /// The unit, with a space before it; empty for a plain number.
+    /// The unit, with a leading space. Empty for a plain number.
     pub unit: &'static str,
     /// The highest value that is allowed.
     pub limit: f64,
@@ -63,7 +63,7 @@ pub struct Target {
 }
 
 impl Target {
-    /// What was measured and what was allowed: `server-msgs-per-op 35.2, at most 30`.
+    /// Describes the measurement and the limit: `server-msgs-per-op 35.2, at most 30`.
     pub fn in_words(&self) -> String {
         let Target { name, unit, limit, measured } = self;
         match measured {
@@ -87,8 +87,8 @@ pub fn rounded(measured: f64, limit: f64) -> f64 {
     if (rounded <= limit) == (measured <= limit) { rounded } else { measured }
 }
 
-/// Compares the cost of a run with each target that is set. `latencies` are the stable latencies of
-/// its values, if it has values.
+/// Compares the cost of a run with each target that is set. `latencies` are the stable latencies,
+/// which only the broadcast and set workloads measure.
 pub fn check(
     targets: &Targets,
     stats: &StatsResults,
@@ -112,7 +112,7 @@ pub fn check(
     enabled.collect()
 }
 
-/// The target for bytes, if the run had one. Without operations, there is nothing to measure.
+/// Checks the bytes per operation against their limit, if the run had one.
 pub(crate) fn check_bytes(history: &History) -> Option<Target> {
     let (bytes, limit) = server_bytes(history)?;
     let operations = history.operations().len() as u64;

@@ -1,4 +1,5 @@
-//! The operations that failed while their node was down or paused. No server could have done better.
+//! Finds the operations that failed while their node was down or paused. No implementation could
+//! have avoided these failures.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,9 +15,9 @@ const GRACE: Duration = Duration::from_secs(1);
 /// The operations that failed while their node was down or paused, or shortly afterwards.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Unreachable {
-    /// Their number, by operation name.
+    /// The number of such operations, by operation name.
     pub by_f: BTreeMap<&'static str, usize>,
-    /// Whether the checks that require success ignore them (`--excuse-outages`).
+    /// Whether the checks that require success ignore these operations (`--excuse-outages`).
     pub is_excused: bool,
 }
 
@@ -30,12 +31,12 @@ impl Unreachable {
         Unreachable { by_f, is_excused }
     }
 
-    /// Their total number.
+    /// The total number of such operations.
     pub fn count(&self) -> usize {
         self.by_f.values().sum()
     }
 
-    /// How many are excused: all or none.
+    /// The number of excused operations: all with `--excuse-outages`, and otherwise none.
     pub fn excused(&self) -> usize {
         if self.is_excused { self.count() } else { 0 }
     }
@@ -47,7 +48,7 @@ pub(crate) struct FailedOperation<'a> {
     pub invoked: &'a Event,
     pub at: Time,
     pub failure: &'a Failure,
-    /// Whether its node was down or paused meanwhile, or shortly before.
+    /// Whether the node was down or paused during the operation, or shortly before it.
     pub is_unreachable: bool,
 }
 

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::edn::Edn;
 
-/// The outcome of a check, from the best to the worst. In JSON, its [name](Verdict::name).
+/// The outcome of a check, ordered from best to worst. Serialised as its [name](Verdict::name).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Verdict {

@@ -6,8 +6,8 @@ use crate::record::propagation::Propagation;
 /// The `Deref` target of a recording.
 #[derive(Debug)]
 pub struct EarlierFields {
-    /// Its `partitions`.
+    /// The old name of `partitions`.
     pub cuts: Vec<PartitionSpan>,
-    /// Its `propagation`.
+    /// The old name of `propagation`.
     pub spread: Propagation,
 }

@@ -1,6 +1,7 @@
 //! Shortens JSON values, so that they fit into a picture and a trace stays small.
 //!
-//! An array keeps its first elements, and ends in the string `… 7 more`. So does an object, under the name `…`.
+//! A long array keeps its first elements, followed by a string such as `… 7 more`. A long object
+//! gets the same string in an extra field named `…`.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -11,19 +12,17 @@ use super::fields::string;
 use crate::compact::SortCompact;
 use crate::text::cut;
 
-/// How many characters of a value are kept.
 const MAX_CHARS: usize = 32;
 
-/// How many elements of a list are kept.
 const MAX_ELEMENTS: usize = 8;
 
-/// How many keys of a [`KeyTable`] are shown.
 const MAX_KEYS: usize = 8;
 
 /// The most digits of an integer that JavaScript always represents exactly.
 const MAX_DIGITS: usize = 15;
 
-/// A JSON value that is short, and that JavaScript does not round. Anything else becomes an excerpt in a string.
+/// Returns `json` unchanged if it is short and JavaScript reads it exactly. Otherwise, abridges a
+/// flat array by element, and turns any other value into a truncated string.
 pub(crate) fn abridge(json: &str) -> String {
     if json.len() <= MAX_CHARS && is_exact(json) {
         return json.to_owned();
@@ -41,13 +40,13 @@ pub(crate) fn is_exact(json: &str) -> bool {
     json.split(|c: char| !c.is_ascii_digit()).all(|run| run.len() <= MAX_DIGITS)
 }
 
-/// An array of at most `max` of these JSON values.
+/// Formats a JSON array of the first `max` elements, with a note if there are more.
 pub(crate) fn array(elements: impl ExactSizeIterator<Item = String>, max: usize) -> String {
     let omitted = more(elements.len().saturating_sub(max));
     format!("[{}]", elements.take(max).chain(omitted).collect::<Vec<_>>().join(","))
 }
 
-/// An object with these fields, and a note if `omitted` is not zero.
+/// Formats a JSON object with these fields, and a note if `omitted` is not zero.
 pub(crate) fn object<'a>(fields: impl Iterator<Item = &'a str>, omitted: usize) -> String {
     let more = more(omitted).map(|more| format!("\"…\":{more}"));
     let mut fields: Vec<&str> = fields.collect();
@@ -55,12 +54,11 @@ pub(crate) fn object<'a>(fields: impl Iterator<Item = &'a str>, omitted: usize) 
     format!("{{{}}}", fields.join(","))
 }
 
-/// A name and a JSON value, as a field of an [`object`].
+/// Formats a name and a JSON value as a field of an [`object`].
 pub(crate) fn field(name: &str, json: &str) -> String {
     format!("{}:{json}", quoted(&cut(name, MAX_CHARS)))
 }
 
-/// A text as a JSON string.
 pub(crate) fn quoted(text: &str) -> String {
     Json::from(text).to_string()
 }
@@ -69,16 +67,16 @@ fn more(omitted: usize) -> Option<String> {
     (omitted > 0).then(|| format!("\"… {omitted} more\""))
 }
 
-/// Keys and their values. Only the keys that changed last are shown.
+/// A table of keys and JSON values that shows only the most recently changed keys.
 #[derive(Debug, Default)]
 pub struct KeyTable {
     values: BTreeMap<String, String>,
-    /// The keys that are shown, in the order of their last changes, each with its abridged field.
+    /// The keys to show, least recently changed first, each with its formatted field.
     recent: VecDeque<(String, String)>,
 }
 
 impl KeyTable {
-    /// Gives a key a JSON value, or removes the key.
+    /// Sets `key` to a JSON value, or removes the key if `value` is `None`.
     pub fn set(&mut self, key: &str, value: Option<&str>) {
         if self.values.get(key).map(String::as_str) == value {
             return;

@@ -11,7 +11,7 @@ use super::tokens::{token_length, value_length};
 use crate::excerpt::excerpt;
 use crate::json::value::{Text, plain_string};
 
-/// The fields of a JSON object, in order. If a name is given twice, the last value counts, as under
+/// The fields of a JSON object, in order. If a name appears twice, the last value wins, as in
 /// Maelstrom.
 #[derive(Debug, Clone, Default)]
 pub struct Fields<'a> {
@@ -92,18 +92,18 @@ impl<'a> Fields<'a> {
         self.repeated.as_deref()
     }
 
-    /// Whether a field has that string as its value.
+    /// Whether the field `name` is a string that equals `text`.
     pub fn is(&self, name: &str, text: &str) -> bool {
         self.text(name).and_then(string).is_some_and(|value| value == text)
     }
 }
 
-/// The text of a field as a value.
+/// Converts the JSON text of a field to a `RawValue`.
 pub(crate) fn raw(text: &str) -> &RawValue {
     serde_json::from_str(text).expect("the value of a field is JSON")
 }
 
-/// The value of a JSON string; none if the JSON is anything else.
+/// The contents of a JSON string, or `None` if `text` is another kind of value.
 pub fn string(text: &str) -> Option<Cow<'_, str>> {
     let unescaped = || serde_json::from_str(text).ok().map(|Text(text)| text);
     plain_string(text).map(Cow::Borrowed).or_else(unescaped)
@@ -146,7 +146,8 @@ pub fn without_place(error: &serde_json::Error) -> String {
     }
 }
 
-/// Serde's `invalid type: map, expected a tuple of size 3` as `expected an array of 3, found an object`.
+/// Rewrites serde's `invalid type: map, expected a tuple of size 3` as
+/// `expected an array of 3, found an object`.
 fn describe_malformed(text: &str) -> Option<String> {
     let (problem, expected) = text.rsplit_once(", expected ")?;
     let (kind, found) = problem.split_once(": ").or_else(|| problem.rsplit_once(' '))?;
@@ -155,7 +156,7 @@ fn describe_malformed(text: &str) -> Option<String> {
             format!("the string {quoted}")
         }
         ("invalid type" | "invalid value", _) => match found.split_once('`') {
-            // boolean `true`, integer `1`, floating point `1.5`
+            // Serde puts the value in backticks: boolean `true`, floating point `1.5`.
             Some((_, value)) => value.trim_end_matches('`').to_owned(),
             None => json_type(found).into_owned(),
         },

@@ -95,14 +95,14 @@ pub fn read_lines(
     Ok(())
 }
 
-/// How many lines of `text` end before `part`, which is a part of it.
+/// The number of line breaks in `text` before `part`, which must be a slice of `text`.
 fn lines_before(text: &str, part: &str) -> usize {
     let start = part.as_ptr() as usize - text.as_ptr() as usize;
     text[..start].matches('\n').count()
 }
 
-/// Removes the whitespace from an object that an editor has reformatted. An object that the
-/// workbench wrote is left alone, so the bodies in it stay as nodes sent them.
+/// Removes the whitespace from an object that an editor has reformatted. Objects that the workbench
+/// wrote are left alone, so that message bodies stay exactly as nodes sent them.
 fn compact(object: &str) -> Cow<'_, str> {
     let is_space = |character: char| character.is_ascii_whitespace();
     let spaced =
@@ -130,7 +130,6 @@ pub fn expect(count: u64, found: u64, noun: &str) -> io::Result<()> {
     Err(invalid(format!("it has only {found} of {all}, and the rest is missing{LOST}")))
 }
 
-/// Checks the encoding, and skips any byte-order mark.
 fn skip_byte_order_mark(mut file: impl BufRead) -> io::Result<impl BufRead> {
     let start = file.fill_buf()?;
     if start.starts_with(&[0, 0]) {

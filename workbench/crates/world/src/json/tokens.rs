@@ -50,7 +50,8 @@ fn word_length(text: &[u8]) -> usize {
     text.iter().position(ends_it).unwrap_or(text.len())
 }
 
-/// The length of an array or an object. Brackets of the other kind come in pairs inside it, and need no counting.
+/// The length of an array or an object. Only the given kind of bracket is counted, because the
+/// other kind is always balanced inside it.
 fn nested_length(text: &[u8], opening: u8, closing: u8) -> usize {
     let (mut depth, mut end) = (1_usize, 1);
     while depth > 0 {

@@ -1,4 +1,5 @@
-//! JSON values that keep their original text, have a total order, and are equal when Maelstrom's are.
+//! JSON values that keep their original text and have a total order. Two values are equal if
+//! Maelstrom considers them equal.
 
 use std::borrow::Cow;
 use std::cmp::Ordering;
@@ -13,14 +14,15 @@ use serde_json::value::{RawValue, to_raw_value};
 /// How deep arrays and objects may be nested: as deep as serde_json allows.
 const MAX_DEPTH: usize = 127;
 
-/// The JSON text of a value: [`Json`] would make a float of an integer of more than 64 bits. It is
-/// compared by its `JsonKey`.
+/// A JSON value that is stored as text, because [`Json`] would round an integer of more than 64
+/// bits to a float. Values are compared through `JsonKey`.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct JsonValue(Box<RawValue>);
 
 impl JsonValue {
-    /// Keeps a value as it is written. Fails if it is nested too deep, or a string in it is malformed.
+    /// Copies a value without changing its text. Fails if the value is nested too deeply or
+    /// contains a malformed string.
     pub fn read(text: &RawValue) -> serde_json::Result<JsonValue> {
         let bytes = text.get().as_bytes();
         let brackets = bytes.iter().filter(|byte| matches!(byte, b'[' | b'{')).count();
@@ -41,7 +43,7 @@ impl JsonValue {
         self.0.get()
     }
 
-    /// The value as a `T`, which may borrow from it; none if it does not fit.
+    /// Deserialises the value as a `T`, or returns `None` if it is not a valid `T`.
     pub fn parse<'a, T: Deserialize<'a>>(&'a self) -> Option<T> {
         serde_json::from_str(self.0.get()).ok()
     }
@@ -58,7 +60,7 @@ impl JsonValue {
     }
 }
 
-/// The [`Json`] that serde_json writes as exactly that text, if there is one.
+/// Parses `text`, but returns `None` unless the result serialises to exactly the same text.
 pub(crate) fn json_written_as(text: &str) -> Option<Json> {
     let json: Json = serde_json::from_str(text).ok()?;
     if !text.bytes().any(|byte| matches!(byte, b'\\' | ..=b' ')) && has_one_spelling(&json) {
@@ -69,7 +71,8 @@ pub(crate) fn json_written_as(text: &str) -> Option<Json> {
     (written == text.as_bytes()).then_some(json)
 }
 
-/// Whether the value has only one text, apart from spaces and escapes. Floats and objects have many.
+/// Whether there is only one way to write the value, apart from spaces and escapes. That is not
+/// true of floats and objects.
 fn has_one_spelling(json: &Json) -> bool {
     match json {
         Json::Null | Json::Bool(_) | Json::String(_) => true,
@@ -103,7 +106,8 @@ impl Ord for JsonValue {
     }
 }
 
-/// Compares two JSON strings without unescaping them. Returns `None` if an escape gets in the way.
+/// Compares two JSON strings without unescaping them. Returns `None` if either is not a string, or
+/// if an escape comes before their first difference.
 fn order_of_strings(one: &str, other: &str) -> Option<Ordering> {
     let mut pairs = one.strip_prefix('"')?.bytes().zip(other.strip_prefix('"')?.bytes());
     match pairs.find(|(one, other)| one != other || *one == b'\\') {
@@ -130,8 +134,8 @@ impl PartialEq for JsonValue {
 
 impl Eq for JsonValue {}
 
-/// What a JSON value is compared by: `null`, then false and true, then numbers, strings, arrays and
-/// objects, each kind in its natural order.
+/// A parsed JSON value, used for comparisons. `null` sorts first, then booleans, numbers, strings,
+/// arrays and objects.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum JsonKey<'a> {
     Null,
@@ -188,7 +192,7 @@ impl<'a> JsonKey<'a> {
     }
 }
 
-/// A string, borrowed from the JSON where nothing in it is escaped.
+/// A string that borrows from the JSON text, unless it contains escapes.
 #[derive(Deserialize, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Text<'a>(#[serde(borrow)] pub Cow<'a, str>);
 
@@ -202,7 +206,7 @@ impl NumberKey<'_> {
 
 impl Ord for NumberKey<'_> {
     fn cmp(&self, other: &Self) -> Ordering {
-        // JSON has no NaN, and `-0.0` equals `0.0` there.
+        // JSON has no NaN, so `partial_cmp` succeeds. It also treats `-0.0` as equal to `0.0`.
         let by_float = self.float.partial_cmp(&other.float).unwrap_or(Ordering::Equal);
         by_float.then_with(|| match (self.digits(), other.digits()) {
             (Some(a), Some(b)) => {
@@ -232,7 +236,7 @@ impl Eq for NumberKey<'_> {}
 mod tests {
     use super::*;
 
-    /// For numbers that `json!` can't represent.
+    /// Parses a number that `json!` can't represent.
     fn number(text: &str) -> JsonValue {
         JsonValue::read(serde_json::from_str(text).unwrap()).unwrap()
     }

@@ -20,12 +20,12 @@ pub enum Distribution {
     Spiky,
 }
 
-/// The conditions between nodes, and between nodes and services, apart from partitions.
+/// The latency, loss and duplication of messages between servers (nodes and services).
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Conditions {
     /// The mean latency (`--latency`).
     pub latency: Duration,
-    /// How latencies vary around it (`--latency-dist`).
+    /// How latencies vary around the mean (`--latency-dist`).
     pub distribution: Distribution,
     /// The probability that a message is lost (`--loss`).
     pub loss: f64,
@@ -48,7 +48,7 @@ impl Conditions {
     pub(super) fn latency(&self, random: f64) -> Duration {
         let mean = self.latency.as_secs_f64() * 1000.0;
         let millis = match self.distribution {
-            // As a float, 1001 ms would be a little less.
+            // Skip the conversion to a float, which would turn 1001 ms into 1000 ms.
             Distribution::Constant => return self.latency,
             Distribution::Uniform => random * 2.0 * mean,
             Distribution::Spiky => return self.latency * if random < 0.1 { 10 } else { 0 },

@@ -1,7 +1,7 @@
-//! The latencies of single messages, by when they were sent.
+//! The latencies of individual messages, identified by their send times.
 //!
-//! A scenario identifies a message by its position on its link, which changes when an earlier operation is removed. Its
-//! send time does not, so shrinking uses that to find a slow message again.
+//! A scenario identifies a message by its position on its link, but removing an earlier operation
+//! changes that position. The send time stays the same, so the shrinker uses the send time instead.
 
 use std::time::Duration;
 
@@ -15,14 +15,14 @@ pub struct Departure {
     pub at: Duration,
     /// Its sender and its receiver.
     pub link: (Endpoint, Endpoint),
-    /// How many messages were sent on that link before it at the same moment.
+    /// How many earlier messages were sent on the same link at the same instant.
     pub rank: u32,
 }
 
 /// A message whose latency is random, or set by a scenario.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Delay {
-    /// Its position on its link.
+    /// The message's position on its link.
     pub place: MessagePlace,
     /// When it was sent.
     pub departure: Departure,

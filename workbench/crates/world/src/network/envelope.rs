@@ -38,12 +38,12 @@ pub enum Disposition {
 }
 
 impl Envelope {
-    /// Whether neither end is a client: both are nodes, or one is a service.
+    /// Whether both the sender and the receiver are servers (nodes or services).
     pub fn is_between_servers(&self) -> bool {
         !self.src.is_client() && !self.dest.is_client()
     }
 
-    /// `#17 n0 -> n1 {"type":"broadcast","message":3}`, with the body truncated.
+    /// Describes the message, with a truncated body: `#17 n0 -> n1 {"type":"read"}`.
     pub fn in_words(&self, nodes: &NodeNames) -> String {
         let Envelope { id, src, dest, body, .. } = self;
         let [src, dest] = [src, dest].map(|end| nodes.of_endpoint(*end));

@@ -1,4 +1,4 @@
-//! Faults of single messages, as a scenario names them: the third from n0 to n1 is lost.
+//! Faults that affect one message, such as "the third message from n0 to n1 is lost".
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,11 +11,11 @@ use crate::endpoint::Endpoint;
 /// Identifies a message by its position on its link. Neither end is a client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct MessagePlace {
-    /// Who sends it.
+    /// The sender.
     pub src: Endpoint,
-    /// Who is to receive it.
+    /// The receiver.
     pub dest: Endpoint,
-    /// The message's position among those from `src` to `dest`, counted from 1.
+    /// The message's position among all messages from `src` to `dest`, counted from 1.
     pub nth: u64,
 }
 
@@ -30,17 +30,17 @@ pub struct MessageFault {
     pub latency: Option<Duration>,
 }
 
-/// The faults of single messages.
+/// The faults of individual messages.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 pub struct MessageFaults {
     messages: BTreeMap<MessagePlace, MessageFault>,
-    // Steps that `Scenario` has no field for. Only `plan::scenario::timeline` uses them.
+    // Stored here because `Scenario` can't gain fields. See `plan::scenario::timeline`.
     pub(crate) clock_steps: Vec<ClockStep>,
     pub(crate) holds: Vec<Hold>,
 }
 
 impl MessageFaults {
-    /// Whether there are none.
+    /// Whether no message has a fault.
     pub fn is_empty(&self) -> bool {
         self.messages.is_empty()
     }
@@ -52,7 +52,7 @@ impl MessageFaults {
         self.messages = faults.into_iter().collect_compact();
     }
 
-    /// Removes and returns the message's fault. The default fault has no effect.
+    /// Removes and returns the message's fault, or a harmless default if it has none.
     pub(super) fn take(&mut self, place: MessagePlace) -> MessageFault {
         self.messages.remove(&place).unwrap_or_default()
     }

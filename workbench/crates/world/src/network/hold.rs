@@ -1,9 +1,10 @@
-//! Holds: a link keeps its messages for a while, and then delivers them all.
+//! Holds: faults in which a link buffers its messages for a while, and then delivers them all.
 
 use crate::time::Time;
 
-/// A period in which one node's messages to another are held. A message that is sent from `at` on arrives no earlier
-/// than `until`. Unlike a partition, a hold loses nothing, so it produces replies that are long out of date.
+/// A period during which one node's messages to another are held back. A message that is sent at
+/// `at` or later arrives no earlier than `until`. Unlike a partition, a hold loses nothing, so it
+/// produces replies that are long out of date.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Hold {
@@ -18,7 +19,7 @@ pub struct Hold {
 }
 
 impl Hold {
-    /// The hold of the link from one node to another, from `at` to `until`.
+    /// Creates a hold on the link `(from, to)` that lasts from `at` to `until`.
     pub fn new((from, to): (usize, usize), at: Time, until: Time) -> Hold {
         Hold { at, until, from, to }
     }

@@ -1,4 +1,4 @@
-//! A link from one server to another, which numbers its messages and gives them random numbers.
+//! A link from one server to another. It counts its messages and samples their random faults.
 //!
 //! Each link has its own generator, derived from the run's seed, and every message consumes the
 //! same amount of randomness. So the third message from n0 to n1 gets the same random numbers
@@ -45,7 +45,7 @@ impl Link {
         Link { ends: (src, dest), rng: random::generator(seed, &purpose), sent: 0, last: None }
     }
 
-    /// Counts a message that is sent `at` this time after the run's first message.
+    /// Registers a message. `at` is its send time, measured from the run's first message.
     pub fn send(&mut self, at: Duration) -> (MessagePlace, Departure, Chance) {
         self.sent += 1;
         let rank = self.last.filter(|last| last.at == at).map_or(0, |last| last.rank + 1);

@@ -75,7 +75,7 @@ pub struct Network {
 }
 
 impl Network {
-    /// A connected network. `seed` determines its random faults, and `faults` are added to those.
+    /// Creates a connected network. `faults` add to the random faults that `seed` produces.
     pub fn new(conditions: Conditions, faults: MessageFaults, seed: u64) -> Network {
         Network {
             conditions,
@@ -93,7 +93,7 @@ impl Network {
         }
     }
 
-    /// Delays the messages that have the departures in `planned`, and starts to record latencies.
+    /// Starts to record latencies. A message whose departure is in `planned` gets that latency.
     pub fn track_delays(&mut self, planned: &[Delay]) {
         let planned = planned.iter().map(|delay| (delay.departure, delay.latency));
         self.planned_delays = Some(planned.collect_compact());
@@ -174,7 +174,7 @@ impl Network {
         std::mem::take(&mut self.happened)
     }
 
-    /// The faults of messages that were never sent.
+    /// The messages that have a planned fault but were never sent.
     pub fn faults_left(&self) -> impl Iterator<Item = MessagePlace> {
         self.faults.places()
     }

@@ -67,8 +67,8 @@ fn messages_of_clients_have_no_latency_loss_or_duplicates() {
     assert!(duplicate.is_none());
 }
 
-/// As in Maelstrom, a service's messages have latency and ignore partitions. Here they can also be
-/// lost or duplicated.
+/// As in Maelstrom, a service's messages have latency and ignore partitions. Unlike in Maelstrom,
+/// they can also be lost or duplicated.
 #[test]
 fn a_service_is_reached_as_a_node_is_and_never_cut_off() {
     let latency = Duration::from_millis(100);
@@ -121,7 +121,7 @@ fn the_second_copy_of_a_message_has_a_latency_of_its_own() {
     assert!(earlier > 400 && later > 400, "{earlier} earlier, {later} later");
 }
 
-/// This is why removing one operation doesn't reshuffle the rest of a run.
+/// Because of this independence, removing one operation doesn't reshuffle the rest of a run.
 #[test]
 fn latencies_do_not_depend_on_other_links_or_on_loss() {
     let (latency, distribution) = (Duration::from_millis(100), Distribution::Uniform);

@@ -1,4 +1,4 @@
-//! Clock faults: whose wall clock is wrong, from when, and by how much.
+//! Generates random clock faults, which make the nodes' wall clocks jump and drift.
 
 use std::time::Duration;
 
@@ -10,8 +10,9 @@ use crate::clock::{ClockError, ClockStep};
 use crate::random;
 use crate::time::Time;
 
-/// Random clock steps in the order of their times, without end. Every clock starts out wrong. After each gap, one
-/// clock gets a new error, so it jumps forwards or backwards, as when NTP or an administrator sets it.
+/// An endless sequence of random clock steps, in time order. Every clock starts out wrong. Then, at
+/// random intervals, one clock gets a new error and jumps forwards or backwards, as when NTP or an
+/// administrator sets it.
 #[derive(Debug)]
 pub struct ClockNemesis {
     rng: StdRng,
@@ -43,7 +44,7 @@ impl Iterator for ClockNemesis {
             node = rng.random_range(0..self.nodes);
         }
         self.steps += 1;
-        // Up to 1%, which is a hundred times the drift of a real clock: runs are short.
+        // Runs are short, so clocks drift by up to 1%, a hundred times as much as real clocks.
         let drift_ppm = rng.random_range(-10..=10) * 1_000;
         let error = ClockError::new(rng.random_range(-*max..=*max) * 1_000_000, drift_ppm);
         Some(ClockStep { at: self.time, node, error })

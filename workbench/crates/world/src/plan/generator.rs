@@ -1,5 +1,5 @@
-//! Generates operations, with their times and workers. They depend only on the seed, not on how
-//! fast nodes reply, so real and simulated runs have the same plan.
+//! Generates operations, with their times and workers. The operations depend only on the seed, not
+//! on how fast nodes reply, so real and simulated runs have the same plan.
 
 use std::time::Duration;
 
@@ -25,9 +25,9 @@ pub struct ScheduledOperation {
 /// Who executes an operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Assignment {
-    /// The worker whose turn it is; if that one is busy, the next free one takes over.
+    /// The worker with this index or, if that worker is busy, the next free worker.
     Turn(usize),
-    /// A worker of this node. If all are busy, a new one is added.
+    /// Any free worker of the node with this index. If all are busy, a new worker is added.
     Node(usize),
 }
 
@@ -42,14 +42,14 @@ pub struct Generator {
 }
 
 impl Generator {
-    /// A generator of `rate` operations a second, more than 0, for that many workers.
+    /// Creates a generator of `rate` operations per second. `rate` must be positive.
     pub fn new(rate: f64, workers: usize, seed: u64) -> Generator {
         let rng = random::generator(seed, "operations");
         Generator { rng, rate, time: Time::ZERO, workers, turns: vec![] }
     }
 
-    /// The next operation of `session`. The first is due at once; the gap to each further one is uniform in
-    /// [0, 2 / rate). Workers take turns, in a new order each round.
+    /// The next operation of `session`. The first operation is due at once, and the gaps between
+    /// operations are uniform in [0, 2 / rate). Workers take turns, in a new order each round.
     pub fn next(&mut self, session: &mut dyn Session) -> ScheduledOperation {
         let time = self.time;
         let gap = self.rng.random::<f64>() * 2.0 / self.rate;
@@ -58,7 +58,7 @@ impl Generator {
         ScheduledOperation { time, assignment, request: session.next(time, &mut self.rng) }
     }
 
-    /// Every worker once, in random order.
+    /// Returns all workers in random order.
     pub fn round(&mut self) -> Vec<usize> {
         let mut round: Vec<usize> = (0..self.workers).collect();
         round.shuffle(&mut self.rng);

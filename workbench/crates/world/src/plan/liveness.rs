@@ -1,9 +1,11 @@
-//! The plan of a liveness check: when the main phase ends, only a bare majority can communicate, and is probed.
+//! Plans a liveness check. After the main phase, only a bare majority of the nodes stays connected,
+//! and clients send those nodes requests, called probes.
 //!
 //! Healing the whole network would be a weaker test: a cluster that needs all its nodes would pass.
 //!
-//! Probing the nodes in turn hides a node that fails every request until another node's request updates it. So a
-//! second kind of check heals the network, and probes one node alone for a long time before it probes the others.
+//! A node might fail every request until a request to another node brings it up to date. Probing
+//! the nodes in turn would hide that bug. So a second kind of check heals the network, and probes a
+//! single node for a long time before it probes the others.
 
 use std::time::Duration;
 
@@ -25,10 +27,10 @@ pub const PROBE_INTERVAL: Duration = Duration::from_millis(200);
 /// How many requests a node gets when it is probed alone.
 const SOLO_PROBES: u32 = 20;
 
-/// How many requests each of the other nodes gets afterwards: enough for every kind of operation.
+/// How many requests each other node gets afterwards. Three cover every kind of operation.
 const PEER_PROBES: usize = 3;
 
-/// The node that `seed` probes alone, in a cluster of that many `nodes`.
+/// Chooses the node that is probed alone, in a cluster of `nodes` nodes.
 pub(super) fn probed_node(nodes: usize, seed: u64) -> usize {
     random::generator(seed, "probed node").random_range(0..nodes)
 }
@@ -42,7 +44,7 @@ pub struct LivenessCheck {
 }
 
 impl LivenessCheck {
-    /// The check in which a bare majority of that many `nodes`, chosen by `seed`, must answer within `limit`.
+    /// Plans a check in which a bare majority, chosen by `seed`, must answer within `limit`.
     pub fn new(nodes: usize, limit: Duration, seed: u64) -> LivenessCheck {
         let mut majority: Vec<usize> = (0..nodes).collect();
         majority.shuffle(&mut random::generator(seed, "majority"));
@@ -51,8 +53,8 @@ impl LivenessCheck {
         LivenessCheck { majority, limit, solo: None }
     }
 
-    /// The check in which all nodes are connected, and one of them, chosen by `seed`, must answer. It has twice the
-    /// `limit`, because the cluster may need the first half to recover.
+    /// Plans a check in which all nodes are connected, and one node, chosen by `seed`, must answer.
+    /// The node gets twice `limit`, because the cluster may need the first half to recover.
     pub fn of_one_node(nodes: usize, limit: Duration, seed: u64) -> LivenessCheck {
         let solo = Some(probed_node(nodes, seed));
         LivenessCheck { majority: (0..nodes).collect(), limit: limit * 2, solo }
@@ -74,12 +76,13 @@ impl LivenessCheck {
         &self.majority
     }
 
-    /// How long they have to answer.
+    /// How long the probed nodes have to answer.
     pub fn limit(&self) -> Duration {
         self.limit
     }
 
-    /// The partition with that `number` that isolates every other node. None if the majority is the whole cluster.
+    /// The partition that isolates each node outside the majority, or `None` if the majority is the
+    /// whole cluster. `number` is the partition's position in the run.
     pub fn partition(&self, number: usize, nodes: &NodeNames) -> Option<Partition> {
         let all = || 0..nodes.count();
         let isolated = all().filter(|node| !self.majority.contains(node));
@@ -138,7 +141,7 @@ impl LivenessCheck {
     }
 }
 
-/// When a probe is sent after the start of the check, to which node, and which kind of operation it is.
+/// A probe, sent `after` the start of the check. `turn` selects the kind of operation.
 struct Probe {
     after: Duration,
     node: usize,

@@ -49,20 +49,20 @@ pub struct Draw {
     pub rate: f64,
     /// How long the main phase lasts.
     pub time_limit: Duration,
-    /// The mean time between two actions of the nemesis; none without partitions.
+    /// The mean time between two actions of the nemesis, or `None` for a run without partitions.
     pub nemesis_interval: Option<Duration>,
 }
 
 /// The plan of a run.
 #[derive(Debug)]
 pub struct Plan {
-    /// Extra slow messages, for shrinking. If this is set, the run records latencies.
+    /// Latencies that the shrinker sets for single messages. If `Some`, the run records latencies.
     pub delays: Option<Vec<Delay>>,
     /// The liveness check that follows the main phase (`--liveness`).
     pub liveness: Option<LivenessCheck>,
     /// How many bytes a disk may hold besides the data, after the liveness check (`--max-disk-overhead`).
     pub max_disk_overhead: Option<u64>,
-    /// Whether reads must then succeed without disk writes (`--write-free-reads`).
+    /// Whether reads must succeed without disk writes after that check (`--write-free-reads`).
     pub requires_write_free_reads: bool,
     /// The downtime check that comes last (`--max-downtime`).
     pub downtime: Option<DowntimeCheck>,
@@ -88,7 +88,6 @@ pub struct Plan {
     /// The upcoming clock steps: all of a scenario's, or the next random one.
     clock_steps: VecDeque<ClockStep>,
     clock_nemesis: Option<Box<ClockNemesis>>,
-    /// The holds that have yet to start.
     holds: VecDeque<Hold>,
 }
 
@@ -188,7 +187,7 @@ impl Plan {
             || self.node_faults.iter().any(|(_, fault)| fault.verb == Verb::Kill)
     }
 
-    /// The next operation; none if there is no more.
+    /// The next operation, or `None` if the main phase has no more.
     pub fn next_operation(&mut self, session: &mut dyn Session) -> Option<ScheduledOperation> {
         let planned = match &mut self.source {
             Source::Drawn { is_idle: true, .. } => return None,
@@ -204,7 +203,7 @@ impl Plan {
         (planned.time < self.end).then_some(planned)
     }
 
-    /// The next action of the nemesis; none if there is no more.
+    /// The next action of the nemesis, or `None` if the main phase has no more.
     pub fn next_action(&mut self) -> Option<(Time, NemesisAction)> {
         let (time, action) = match &mut self.source {
             Source::Drawn { nemesis, .. } => nemesis.as_mut()?.next()?,
@@ -232,7 +231,7 @@ impl Plan {
         self.node_faults.pop_front()
     }
 
-    /// When a wall clock is next set; none if that never happens.
+    /// When the next clock step is due, if there is one.
     pub fn next_clock_step_time(&self) -> Option<Time> {
         self.clock_steps.front().map(|step| step.at).filter(|time| *time < self.end)
     }
@@ -244,7 +243,7 @@ impl Plan {
         self.clock_steps.pop_front()
     }
 
-    /// When the next hold starts; none if there is no more.
+    /// When the next hold starts, if there is one.
     pub fn next_hold_time(&self) -> Option<Time> {
         self.holds.front().map(|hold| hold.at).filter(|time| *time < self.end)
     }
@@ -271,12 +270,12 @@ impl Plan {
         }
     }
 
-    /// When the main phase ends. What is planned for later does not happen.
+    /// When the main phase ends. Steps that are planned for a later time are skipped.
     pub fn end(&self) -> Time {
         self.end
     }
 
-    /// Whether there is ever a partition.
+    /// Whether the run can have a partition, either in the main phase or in a liveness check.
     pub fn has_partitions(&self) -> bool {
         self.has_partitions || self.liveness.is_some()
     }

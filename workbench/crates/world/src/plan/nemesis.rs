@@ -19,10 +19,10 @@ pub enum NemesisAction {
     Stop,
 }
 
-/// The actions of a nemesis, in the order of their times: start, stop, start, … endlessly.
+/// An endless sequence of actions that alternately start and heal a partition, in time order.
 ///
-/// The first start is due at once; each gap after it is uniform in [0, 2 * interval), as under
-/// Maelstrom, and here a whole number of milliseconds.
+/// The first partition starts at once. As in Maelstrom, the gaps between actions are uniform in [0,
+/// 2 * interval). Here they are rounded down to whole milliseconds.
 #[derive(Debug)]
 pub struct Nemesis {
     rng: StdRng,
@@ -57,7 +57,7 @@ impl Iterator for Nemesis {
     }
 }
 
-/// The time from one action to the next.
+/// Samples the time from one action to the next.
 pub(super) fn gap(interval: Duration, rng: &mut StdRng) -> Duration {
     Duration::from_millis((rng.random::<f64>() * 2.0 * interval.as_secs_f64() * 1000.0) as u64)
 }

@@ -12,10 +12,10 @@ use crate::random;
 use crate::record::outages::{OutageKind, Verb};
 use crate::time::Time;
 
-/// A kill, start, pause or resume. It skips nodes that are in the wrong state for it.
+/// A kill, start, pause or resume of some nodes. Nodes in the wrong state for it are skipped.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodeFault {
-    /// What it does.
+    /// What happens to the nodes.
     pub verb: Verb,
     /// The indices of the nodes, in ascending order.
     pub nodes: Vec<usize>,
@@ -49,13 +49,13 @@ impl NodeNemesis {
         NodeNemesis { time, ..self }
     }
 
-    /// Whether it kills nodes, and does not only pause them.
+    /// Whether this nemesis kills nodes, rather than only pausing them.
     pub(super) fn kills(&self) -> bool {
         self.series.as_flattened().contains(&Verb::Kill)
     }
 
-    /// Chooses a random number of nodes, one, fewer than a third, a minority, a majority, or all.
-    /// In a small cluster, the result may be empty.
+    /// Chooses the nodes to hit. As in Jepsen, their number is one of: a random count, one, fewer
+    /// than a third, a minority, a majority, or all. In a small cluster, the result may be empty.
     fn victims(&mut self) -> Vec<usize> {
         let all = self.nodes;
         let counts = [self.rng.random_range(1..=all), 1, (all - 1) / 3, all / 2, all / 2 + 1, all];

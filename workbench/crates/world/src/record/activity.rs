@@ -1,7 +1,7 @@
 //! Node activity: what nodes do apart from sending messages, such as logging and using their disks.
 //!
-//! The history has what clients saw, and the journal has what crossed the network. Neither shows
-//! why a restarted node has forgotten a value. Its activity does:
+//! The history records what clients saw, and the journal records what crossed the network. Only the
+//! activity shows why a restarted node has lost a value:
 //!
 //! ```text
 //! time     node  incarnation  kind
@@ -26,7 +26,7 @@ use crate::time::Time;
 pub const TORN_LOAD: &str =
     "--- load() found a torn write: a kill tore a write that was not synced ---";
 
-/// The line in a process's log before whatever it wrote after the end of the run.
+/// The line that marks the end of the run in a process's log. Later output follows it.
 pub const END_OF_RUN: &str = "--- the run is over: the workbench closed this node's stdin ---";
 
 /// One thing that a node did.
@@ -39,7 +39,7 @@ pub struct Activity<T = Time> {
     pub node: usize,
     /// How often the node had been restarted.
     pub incarnation: usize,
-    /// The ID of the last message that this incarnation had been given. It orders the events of one instant.
+    /// The ID of the last message delivered to this incarnation. It orders simultaneous entries.
     pub last_message: Option<u64>,
     /// What the node did.
     pub kind: ActivityKind,
@@ -49,19 +49,19 @@ pub struct Activity<T = Time> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ActivityKind {
-    /// It tried to load a value, but its disk was empty.
+    /// The node tried to load a value, but its disk was empty.
     LoadedNothing,
-    /// It loaded this value.
+    /// The node loaded this value.
     Loaded(String),
-    /// It loaded this remainder of a write that a kill had torn.
+    /// The node loaded this fragment, which a kill left behind by tearing a write.
     LoadedTorn(String),
-    /// It saved this value, with a sync.
+    /// The node saved this value, with a sync.
     Saved(String),
-    /// It wrote this value without a sync.
+    /// The node wrote this value without a sync.
     Wrote(String),
-    /// It logged this line.
+    /// The node logged this line.
     Logged(String),
-    /// It claimed that a key has a value. The time is when the claim left the node.
+    /// The node claimed that a key has a value. The time is when the claim left the node.
     Claimed {
         /// The claim's key.
         key: String,
@@ -107,7 +107,8 @@ pub fn without_colours(text: &[u8]) -> Cow<'_, [u8]> {
     Cow::Owned(plain)
 }
 
-/// How much of a text the next entry keeps. A short run keeps more, because a story shows all of its entries.
+/// How much text the next entry keeps. Early entries keep more, because a short run is shown with
+/// all of its entries.
 #[derive(Debug, Clone, Copy)]
 pub struct Detail {
     is_high: bool,
@@ -119,7 +120,7 @@ impl Detail {
         ActivityKind::Logged(self.text(&without_colours(line), 1_000))
     }
 
-    /// The text of a value on a disk.
+    /// Converts a value on a disk to text, truncated if necessary.
     pub fn value(self, bytes: &[u8]) -> String {
         self.text(bytes, 8_000)
     }
@@ -151,10 +152,10 @@ struct Position {
 }
 
 impl ActivityLog {
-    /// A node that logs in a loop must not fill the memory.
+    /// This limit stops a node that logs in a loop from exhausting memory.
     const MAX_ENTRIES: usize = 50_000;
 
-    /// An empty log for that many nodes.
+    /// Creates an empty log for a cluster of `nodes` nodes.
     pub fn new(nodes: usize) -> ActivityLog {
         ActivityLog { entries: vec![], nodes: vec![Position::default(); nodes], converted: 0 }
     }
@@ -164,7 +165,7 @@ impl ActivityLog {
         Detail { is_high: self.entries.len() < 3_000 }
     }
 
-    /// Notes that a node has been given the message with that ID.
+    /// Records that the message with the ID `message` was delivered to `node`.
     pub fn delivered(&mut self, node: usize, message: u64) {
         self.nodes[node].last_message = Some(message);
     }
@@ -180,7 +181,8 @@ impl ActivityLog {
         self.add_to_incarnation(node, self.nodes[node].incarnation, kind);
     }
 
-    /// Like [`ActivityLog::add`], for output that may be read only after its process has been replaced.
+    /// Like [`ActivityLog::add`], but for a given incarnation. A process's output may be read after
+    /// the node has restarted.
     pub fn add_to_incarnation(
         &mut self,
         node: usize,
@@ -197,7 +199,8 @@ impl ActivityLog {
         self.entries.push(Activity { time: Instant::now(), node, incarnation, last_message, kind });
     }
 
-    /// Converts the times of the entries since the previous call, for a run whose clock is not tokio's.
+    /// Applies `convert` to the times of the entries added since the last call. This is for runs
+    /// that don't use tokio's clock.
     pub fn convert_times(&mut self, convert: impl Fn(Instant) -> Instant) {
         self.entries[self.converted..]
             .iter_mut()
@@ -205,7 +208,7 @@ impl ActivityLog {
         self.converted = self.entries.len();
     }
 
-    /// Takes the entries, in order, for a run whose main phase started at `origin`.
+    /// Takes the entries, in order, with times relative to `origin`, the start of the main phase.
     pub fn take(&mut self, origin: Instant) -> Vec<Activity> {
         let relative = |Activity { time, node, incarnation, last_message, kind }| Activity {
             time: Time::between(origin, time),

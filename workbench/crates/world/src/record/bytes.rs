@@ -1,5 +1,5 @@
-//! The bytes that servers received from each other, and their limit. They are recorded only if there is a limit, as
-//! the last event of the history, so that a stored run can be checked again.
+//! Records how many bytes servers received from each other. If the run has a limit, the count and
+//! the limit become the history's last event, so that a stored run can be checked again.
 
 use serde_json::json;
 
@@ -15,7 +15,6 @@ pub fn record(history: &mut History, time: Time, bytes: u64, max_per_op: u64) {
     history.nemesis(time, SERVER_BYTES, Value::Json(value));
 }
 
-/// The bytes and the limit that were recorded, if any.
 pub(crate) fn server_bytes(history: &History) -> Option<(u64, u64)> {
     let event = history.events().last()?;
     let (Process::Nemesis, SERVER_BYTES, Value::Json(value)) =

@@ -1,4 +1,4 @@
-//! Claims: invariants that nodes report. All claims of one key must have the same value.
+//! Claims: invariants that nodes report. All claims about the same key must have the same value.
 //!
 //! A claim is a line of a node's log, so any language can make one, and Maelstrom ignores it:
 //!
@@ -6,8 +6,8 @@
 //! claim: {"key":"leader of term 3","value":"n0"}
 //! ```
 //!
-//! A [`ClaimLog`] compares each claim with the first claim of its key while the run goes on. Only the first
-//! [`Conflict`] outlives the run, because later conflicts are usually its consequences.
+//! During the run, a [`ClaimLog`] compares each claim with the first claim about the same key. Only
+//! the first [`Conflict`] is kept, because later conflicts are usually its consequences.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -21,7 +21,6 @@ use crate::names::NodeNames;
 use crate::text::{cut, cut_apart};
 use crate::time::Time;
 
-/// How much of a key or a value is shown.
 const MAX_SHOWN_CHARS: usize = 80;
 
 /// A node's statement that a key has a value.
@@ -30,13 +29,13 @@ const MAX_SHOWN_CHARS: usize = 80;
 pub struct Claim {
     /// What the claim is about: `leader of term 3`.
     pub key: String,
-    /// Compared as JSON, so spaces and the order of fields don't matter.
+    /// The claimed value. It is compared as JSON, so spaces and the order of fields don't matter.
     pub value: JsonValue,
 }
 
 impl Claim {
-    /// The claim in a line of a log; none for an ordinary line. Fails, with the reason, if the line only starts
-    /// like a claim.
+    /// Parses a log line. Returns `None` for an ordinary line, and an error for a line that starts
+    /// like a claim but is malformed.
     pub fn parse(line: &[u8]) -> Result<Option<Claim>, String> {
         #[derive(Deserialize)]
         struct ClaimLine<'a> {
@@ -62,7 +61,7 @@ impl Claim {
     }
 }
 
-/// Two claims of one key whose values differ.
+/// Two claims that give the same key different values.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Conflict {
@@ -90,7 +89,7 @@ impl Conflict {
         cut(&self.key, MAX_SHOWN_CHARS)
     }
 
-    /// Both values, short and safe to print. Long values start shortly before their first difference.
+    /// Both values, safe to print. Long values are cut to the part around their first difference.
     pub fn shown_values(&self) -> [String; 2] {
         cut_apart(self.claims.each_ref().map(|claim| &claim.value), MAX_SHOWN_CHARS)
     }
@@ -115,7 +114,7 @@ struct Entry {
 }
 
 impl ClaimLog {
-    /// Beyond this size, the oldest keys are forgotten: a node that claims in a loop must not fill the memory.
+    /// The oldest keys are evicted beyond this size, so that endless claims can't exhaust memory.
     const MAX_BYTES: usize = 64 * 1024 * 1024;
 
     /// Records a claim that a node makes now.
@@ -134,7 +133,7 @@ impl ClaimLog {
         }
     }
 
-    /// Makes room for the first claim of a key.
+    /// Evicts the oldest keys until there is room for `claim`, whose key is new.
     fn reserve(&mut self, claim: &Claim) {
         let bytes = claim.bytes();
         self.bytes += bytes;
@@ -147,7 +146,7 @@ impl ClaimLog {
         self.keys.push_back((claim.key.clone(), bytes));
     }
 
-    /// The first conflict, for a run of those `nodes` whose main phase started at `origin`.
+    /// The first conflict, with times relative to `origin`, the start of the main phase.
     pub fn conflict(&self, nodes: &NodeNames, origin: Instant) -> Option<Conflict> {
         let (key, entries) = self.conflict.clone()?;
         let claims = entries.map(|Entry { node, time, value }| ClaimedValue {

@@ -1,4 +1,4 @@
-//! The changes to nodes' wall clocks. The history is their only record.
+//! Records changes to the nodes' wall clocks in the history, and reads them back.
 
 use std::collections::BTreeMap;
 
@@ -8,10 +8,10 @@ use crate::clock::ClockError;
 use crate::record::history::{Event, History, Process, Value};
 use crate::time::Time;
 
-/// The name of such an event in histories and scenarios.
+/// The name of a clock change in histories and scenarios.
 pub const CLOCK: &str = "clock";
 
-/// The value of the last such event, if no node read its clock.
+/// The value of an extra clock event at the end of a run in which no node read its clock.
 const UNREAD: &str = "never read";
 
 /// A change to a node's wall clock.
@@ -67,7 +67,7 @@ impl ClockChange {
         self.at
     }
 
-    /// Whose clock it is.
+    /// The name of the node whose clock changed.
     pub fn node(&self) -> &str {
         &self.node
     }
@@ -83,7 +83,7 @@ impl ClockChange {
         (seconds > 0.0 && self.at > Time::ZERO).then_some(seconds)
     }
 
-    /// `n1's clock jumps back 0.250 s: now 0.100 s behind`
+    /// Describes the change: `n1's clock jumps back 0.250 s: now 0.100 s behind`.
     pub fn in_words(&self) -> String {
         let ClockChange { node, after, .. } = self;
         match self.jump_back() {

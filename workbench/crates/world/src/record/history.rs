@@ -13,7 +13,7 @@ use crate::record::states::NodeTrack;
 use crate::record::value_set::ValueSet;
 use crate::time::Time;
 
-/// Who did something: a client's process, or the nemesis.
+/// The source of an event: a client's process, or the nemesis.
 ///
 /// As in Jepsen, a worker whose operation ended in [`Kind::Info`] continues as a new process,
 /// because that operation may still take effect.
@@ -34,16 +34,16 @@ impl fmt::Display for Process {
     }
 }
 
-/// What an event says of its operation.
+/// Whether an event starts an operation, or how it ends the operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
-    /// It starts.
+    /// The operation starts.
     Invoke,
-    /// It happened.
+    /// The operation succeeded.
     Ok,
-    /// It definitely failed.
+    /// The operation definitely failed.
     Fail,
-    /// Its outcome is unknown: it may have happened, or may still happen.
+    /// The outcome is unknown: the operation may have taken effect, or may do so later.
     Info,
 }
 
@@ -64,7 +64,7 @@ impl Kind {
 pub enum Value {
     /// Nothing, as when a read is invoked.
     None,
-    /// A JSON value: what to echo, what to broadcast, an id, what the nemesis cut.
+    /// A JSON value, such as a text to echo, a value to broadcast, an ID or a partition.
     Json(Json),
     /// A node's value that [`Json`] would alter, such as `1E2` or an integer of more than 64 bits.
     Text(JsonValue),
@@ -121,15 +121,15 @@ pub enum Failure {
     Timeout,
     /// The reply is an error.
     Reply {
-        /// The error's code: a whole number as in the Maelstrom protocol, or whatever the node sent; null
-        /// if it is missing.
+        /// The error code as the node sent it, or null if it is missing. The Maelstrom protocol
+        /// requires an integer.
         code: Json,
         /// The error's text.
         text: String,
     },
-    /// The reply does not fit the workload.
+    /// The reply does not have the type or the fields that the workload expects.
     Malformed {
-        /// A message that says what is wrong with it.
+        /// A message that says what is wrong with the reply.
         text: String,
         /// The message without the details of this reply, for grouping.
         kind: String,
@@ -155,7 +155,7 @@ impl Failure {
         if self.is_definite() { Kind::Fail } else { Kind::Info }
     }
 
-    /// What kind of failure it is, in a few words: `error 11`.
+    /// A short name for the kind of failure: `error 11`.
     pub fn name(&self) -> String {
         match self {
             Failure::Timeout => "no answer in time".into(),
@@ -175,7 +175,7 @@ impl Failure {
     }
 }
 
-/// `error 11: not now`; without the colon if no reason is given.
+/// Joins a failure and its reason: `error 11: not now`. Omits the colon if `reason` is empty.
 pub fn with_reason(failure: &str, reason: &str) -> String {
     if reason.is_empty() { failure.to_owned() } else { format!("{failure}: {reason}") }
 }
@@ -183,21 +183,21 @@ pub fn with_reason(failure: &str, reason: &str) -> String {
 /// One line of the history.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Event {
-    /// Its index in the history.
+    /// The event's index in the history.
     pub index: usize,
     /// When it happened.
     pub time: Time,
     /// Whether the operation starts, or how it ended.
     pub kind: Kind,
-    /// Who did it.
+    /// The client process that executed the operation, or the nemesis.
     pub process: Process,
     /// The operation's name: `echo`, `generate`, `broadcast`, `read`, `start-partition`, …
     pub f: &'static str,
-    /// Its argument or result.
+    /// The operation's argument or result.
     pub value: Value,
-    /// Why it did not end in [`Kind::Ok`].
+    /// Why the operation did not end in [`Kind::Ok`].
     pub failure: Option<Failure>,
-    /// Whether it belongs to the final phase, after the last partition healed.
+    /// Whether the event belongs to the final phase, after the last partition healed.
     pub is_final: bool,
 }
 
@@ -206,9 +206,9 @@ pub struct Event {
 pub struct Operation {
     /// The index of the node that received the request.
     pub node: usize,
-    /// The index of its invocation.
+    /// The index of the invocation event.
     pub invoked: usize,
-    /// The index of the event that ended it; none if the run ended first.
+    /// The index of the completion event, or `None` if the run ended first.
     pub completed: Option<usize>,
 }
 
@@ -249,7 +249,7 @@ impl History {
         History { activity, ..self }
     }
 
-    /// What simulated nodes did, in order. None for processes, for runs without a journal and for stored runs.
+    /// What the nodes did, in order. `None` for runs without a journal and for stored runs.
     pub fn activity(&self) -> Option<&[Activity]> {
         self.activity.as_deref()
     }
@@ -269,7 +269,7 @@ impl History {
         History { conflict: conflict.map(Box::new), ..self }
     }
 
-    /// The first two claims of one key that differed, if any did.
+    /// The first two claims that gave the same key different values, if any did.
     pub fn conflict(&self) -> Option<&Conflict> {
         self.conflict.as_deref()
     }
@@ -309,7 +309,7 @@ impl History {
         OperationId(self.operations.len() - 1)
     }
 
-    /// Records how an operation ended. Without a result, the event repeats the argument.
+    /// Records how an operation ended. If there is no result, the event's value is the argument.
     pub fn complete(
         &mut self,
         operation: OperationId,

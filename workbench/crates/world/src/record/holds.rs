@@ -1,4 +1,4 @@
-//! The holds of links between nodes. The history is their only record.
+//! Records holds, which delay a link's messages, in the history, and reads them back.
 
 use serde_json::json;
 
@@ -7,19 +7,16 @@ use crate::network::hold::Hold;
 use crate::record::history::{Event, History, Process, Value};
 use crate::time::Time;
 
-/// The name of such an event in histories and scenarios.
+/// The name of a hold in histories and scenarios.
 pub const HOLD: &str = "hold";
 
-/// A hold, with nodes by name.
+/// A hold that identifies its nodes by name rather than by index.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct HeldLink {
-    /// When it started.
     pub at: Time,
     /// When the messages were released.
     pub until: Time,
-    /// The sender.
     pub from: String,
-    /// The receiver.
     pub to: String,
 }
 
@@ -30,7 +27,7 @@ pub fn record(history: &mut History, hold: &Hold, nodes: &NodeNames) {
     history.nemesis(hold.at, HOLD, Value::Json(value));
 }
 
-/// The holds of a run, in the order of their starts.
+/// The holds of a run, ordered by start time.
 pub(crate) fn held_links(history: &History) -> Vec<HeldLink> {
     history.events().iter().filter_map(parse).collect()
 }

@@ -14,7 +14,7 @@ use crate::time::Time;
 pub struct InvalidLine {
     /// When it was read.
     pub time: Time,
-    /// What is wrong with it, in a sentence for people.
+    /// A sentence that tells the user what is wrong with the line.
     pub reason: String,
     /// The line, truncated.
     pub line: String,
@@ -25,16 +25,16 @@ pub struct InvalidLine {
 pub struct InvalidOutputOf {
     /// The node's name.
     pub node: String,
-    /// How many there were.
+    /// The number of invalid lines.
     pub count: u64,
-    /// The first few of them.
+    /// The first few invalid lines.
     pub first: Vec<InvalidLine>,
 }
 
-/// The invalid lines by node, in the order of the nodes, without nodes that have none.
+/// The invalid lines of each node, in node order. Nodes without any are omitted.
 pub type InvalidOutput = Vec<InvalidOutputOf>;
 
-/// Counts the lines of each node, and keeps the first few. (A node may also pose as a client.)
+/// Counts each sender's invalid lines, and keeps the first few. A node may pose as a client.
 #[derive(Debug, Default)]
 pub struct InvalidOutputLog(BTreeMap<Endpoint, (u64, Vec<Kept>)>);
 
@@ -58,13 +58,13 @@ impl InvalidOutputLog {
         *count == 1
     }
 
-    /// The first line of `node`: what is wrong with it, and the line.
+    /// The first invalid line of `node`, as a pair of the reason and the line.
     pub fn first(&self, node: Endpoint) -> Option<(&str, &str)> {
         let (_, kept) = self.0.get(&node)?;
         kept.first().map(|kept| (kept.reason.as_str(), kept.line.as_str()))
     }
 
-    /// The lines by node, for a run whose main phase began at `origin`.
+    /// Groups the lines by node, with times relative to `origin`, the start of the main phase.
     pub fn by_node(self, nodes: &NodeNames, origin: Instant) -> InvalidOutput {
         let invalid_line = |Kept { at, reason, line }| InvalidLine {
             time: Time::between(origin, at),

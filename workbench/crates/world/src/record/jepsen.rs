@@ -23,8 +23,8 @@ pub fn operation(event: &Event, value: Edn) -> Edn {
     Edn::Tagged("jepsen.history.Op", Box::new(fields))
 }
 
-/// An event's value in EDN. As in Jepsen, the nemesis uses keywords, and blocked senders are a set:
-/// `[:isolated {"n1" #{"n2"}}]`.
+/// An event's value in EDN. As in Jepsen, the nemesis's events use keywords, and list blocked
+/// senders as a set: `[:isolated {"n1" #{"n2"}}]`.
 pub fn value(event: &Event) -> Edn {
     match &event.value {
         Value::None => Edn::Nil,

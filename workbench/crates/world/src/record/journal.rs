@@ -16,9 +16,9 @@ use crate::time::Time;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(tag = "fate", rename_all = "kebab-case")]
 pub enum Fate<T = Time> {
-    /// It arrived.
+    /// The message arrived.
     Delivered {
-        /// When.
+        /// When it arrived.
         at: T,
     },
     /// A partition dropped it.
@@ -67,9 +67,9 @@ pub struct TrafficByKind {
 /// Writes a [`JournalLine`] for each message as soon as its fate is known, so that a long run needs no
 /// more memory than a short one, and counts the messages.
 pub struct Journal {
-    /// Where it is written, and the names of the nodes; none if messages are only counted.
+    /// The output and the nodes' names, or `None` if messages are only counted.
     out: Option<(Box<dyn Write + Send>, NodeNames)>,
-    /// When the main phase began. Entries are held back until then, because their times count from it.
+    /// When the main phase started. Entries need this for their times, so they wait in `held`.
     origin: Option<Instant>,
     held: Vec<(Envelope, Fate<Instant>)>,
     held_bytes: usize,
@@ -107,7 +107,7 @@ pub struct JournalLine<'a> {
     /// When it would have arrived, had it not been lost (`--loss`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lost: Option<Time>,
-    /// When it found its receiver down.
+    /// When it would have arrived, had its receiver not been down.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub missed: Option<Time>,
     /// Whether this is the second copy (`--duplicate`).
@@ -145,7 +145,7 @@ pub fn count_messages(journal: impl BufRead) -> io::Result<MessageCounts> {
 }
 
 impl<T> Fate<T> {
-    /// When it was delivered, dropped, missed or found lost.
+    /// When the message arrived or would have arrived. `None` if it was still in flight.
     pub fn time(self) -> Option<T> {
         match self {
             Fate::Delivered { at }
@@ -173,10 +173,10 @@ impl JournalLine<'_> {
 }
 
 impl Journal {
-    /// How many bytes of messages are held back at most.
+    /// The maximum size of the messages that are buffered before the main phase starts.
     const MAX_HELD_BYTES: usize = 64 * 1024 * 1024;
 
-    /// A journal of messages among `nodes` and clients that is written to `out`.
+    /// Creates a journal that writes to `out`.
     pub fn new(out: impl Write + Send + 'static, nodes: &NodeNames) -> Journal {
         Journal { out: Some((Box::new(out), nodes.clone())), ..Journal::counting() }
     }
@@ -249,7 +249,7 @@ impl Journal {
         self.failure.take()
     }
 
-    /// Writes what is still held back, with times counted from `now` if the main phase never began.
+    /// Flushes the journal. If the main phase never started, times are relative to `now`.
     pub fn finish(&mut self, now: Instant) -> io::Result<()> {
         if self.origin.is_none() {
             self.begin(now);

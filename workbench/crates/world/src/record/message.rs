@@ -1,4 +1,4 @@
-//! The messages of a finished run, as explanations and pictures read them.
+//! The messages of a finished run, read from the journal for explanations and pictures.
 
 use std::io::{self, BufRead};
 
@@ -25,17 +25,17 @@ pub struct Message<Body = Box<RawValue>> {
     pub fate: Fate,
     /// Whether this is the second copy (`--duplicate`).
     pub duplicate: bool,
-    /// What it says, exactly as its sender wrote it.
+    /// The body, exactly as its sender wrote it.
     pub body: Body,
 }
 
 /// A message that borrows its body from a line of the journal.
 pub type MessageRef<'a> = Message<&'a RawValue>;
 
-/// Calls `take` with each message of a journal, in the order in which their fates were decided.
-/// Skips messages with an unknown sender or receiver.
+/// Calls `take` with each message of a journal, in the order in which they were delivered or
+/// dropped. Skips messages with an unknown sender or receiver.
 ///
-/// Fails if it cannot be read, or is not a journal.
+/// Fails if `journal` cannot be read, or is not a journal.
 pub fn read_messages(
     nodes: &NodeNames,
     journal: &mut dyn BufRead,

@@ -1,4 +1,4 @@
-//! What a run leaves behind: operations, messages, partitions, outages, claims, and the nodes' activity and state.
+//! The record of a run: operations, messages, faults, claims, and the nodes' activity and state.
 
 pub mod activity;
 pub mod bytes;

@@ -1,4 +1,4 @@
-//! Outages: the times in which a node was down or paused. The history is their only record.
+//! Outages: periods during which a node was down or paused. They are recorded in the history.
 
 use std::collections::BTreeMap;
 
@@ -13,21 +13,21 @@ use crate::time::Time;
 /// What the nemesis can do to a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Verb {
-    /// Ends it, running or paused. It loses its memory.
+    /// Kills a running or paused node. The node loses its memory.
     Kill,
-    /// Starts it again, if it was killed.
+    /// Restarts a node that was killed.
     Start,
-    /// Stops it, if it is running.
+    /// Pauses a running node.
     Pause,
-    /// Lets it continue, if it is paused.
+    /// Resumes a paused node.
     Resume,
 }
 
 impl Verb {
-    /// All of them.
+    /// All verbs.
     pub const ALL: [Verb; 4] = [Verb::Kill, Verb::Start, Verb::Pause, Verb::Resume];
 
-    /// Its name in histories and scenarios.
+    /// The verb's name in histories and scenarios.
     pub fn name(self) -> &'static str {
         match self {
             Verb::Kill => "kill",
@@ -47,7 +47,7 @@ impl Verb {
         }
     }
 
-    /// The kind of outage that it starts, if any.
+    /// The kind of outage that the verb starts, if any.
     pub fn begins(self) -> Option<OutageKind> {
         match self {
             Verb::Kill => Some(OutageKind::Killed),
@@ -57,7 +57,7 @@ impl Verb {
     }
 }
 
-/// Why a node was out.
+/// Why a node was unavailable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum OutageKind {
@@ -77,18 +77,18 @@ impl OutageKind {
     }
 }
 
-/// A time in which a node was down or paused.
+/// A period during which a node was down or paused.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outage {
     /// The node's name.
     pub node: String,
-    /// Why it was out.
+    /// Whether the node was killed or paused.
     pub kind: OutageKind,
     /// When it began.
     pub from: Time,
-    /// When the node was restarted or resumed, or killed in its pause; none if the run ended first.
+    /// When the node was restarted, resumed, or killed while paused. `None` if the run ended first.
     pub until: Option<Time>,
-    /// What a simulated kill did to its disk, if anything: `lost a write that was not synced`.
+    /// What a simulated kill did to the disk, if anything: `lost a write that was not synced`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub disk: Option<String>,
 }
@@ -99,7 +99,7 @@ impl Outage {
         self.from <= to && self.until.is_none_or(|until| until >= from)
     }
 
-    /// `n1 was killed at 3.100 s and restarted at 5.000 s`
+    /// Describes the outage: `n1 was killed at 3.100 s and restarted at 5.000 s`.
     pub fn in_words(&self) -> String {
         let Outage { node, kind, from, until, disk } = self;
         let words = match (kind, until) {
@@ -115,8 +115,8 @@ impl Outage {
     }
 }
 
-/// Records a node fault as two events, as Jepsen does: the nodes that it was `meant` for, and the
-/// nodes that it `hit`, with any damage to their disks.
+/// Records a node fault as two events, as Jepsen does. The first lists the targeted nodes
+/// (`meant`). The second lists the affected nodes (`hit`), with any damage to their disks.
 pub fn record(
     history: &mut History,
     time: Time,
@@ -170,7 +170,8 @@ pub fn kill_between<'a>(
     kills.find(|kill| kill.node == node && (from..=to).contains(&kill.from))
 }
 
-/// Groups outages that differ only in their node. Yields one from each group, with the names: `n0 and n2`.
+/// Groups outages that differ only in their node. Yields the first outage of each group, and the
+/// names of the group's nodes: `n0 and n2`.
 pub fn grouped(outages: &[Outage]) -> impl Iterator<Item = (&Outage, String)> {
     let span = |outage: &Outage| (outage.kind, outage.from, outage.until);
     let groups = outages.chunk_by(move |one, other| span(one) == span(other));
@@ -180,7 +181,7 @@ pub fn grouped(outages: &[Outage]) -> impl Iterator<Item = (&Outage, String)> {
     })
 }
 
-/// Each of the names once, in natural order.
+/// Sorts the names in natural order, and removes duplicates.
 fn distinct<'a>(nodes: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
     let mut nodes: Vec<&str> = nodes.collect();
     nodes.sort_compact_by_key(|node| natural_order(node));
@@ -188,7 +189,7 @@ fn distinct<'a>(nodes: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
     nodes
 }
 
-/// When outages began and ended, in order, a sentence each: `n0 and n2 are killed`.
+/// Describes the start and the end of each outage, in time order: `n0 and n2 are killed`.
 pub fn changes(outages: &[Outage]) -> Vec<(Time, String)> {
     let mut changes: Vec<(Time, Verb, &str)> = vec![];
     for Outage { node, kind, from, until, .. } in outages {

@@ -10,18 +10,18 @@ use crate::time::Time;
 /// A partition, and the interval in which it was in force.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PartitionSpan {
-    /// Who could not reach whom.
+    /// Which nodes could not reach which other nodes.
     pub partition: Partition,
     /// When it began.
     pub from: Time,
-    /// When it was healed, or replaced by the next one; none if the run ended first.
+    /// When it was healed or replaced by the next partition. `None` if the run ended first.
     pub until: Option<Time>,
 }
 
-/// A [`PartitionSpan`] as it is stored, with nodes by name.
+/// The stored form of a [`PartitionSpan`], which identifies nodes by name.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PartitionRecord {
-    /// The first of a run is 0.
+    /// The partition's position in the run, counted from 0.
     pub number: usize,
     /// Maelstrom's name for its shape: `one`, `majority`, …
     pub shape: String,
@@ -29,7 +29,7 @@ pub struct PartitionRecord {
     pub sides: String,
     /// When it began.
     pub from: Time,
-    /// When it was healed, or replaced by the next one; none if the run ended first.
+    /// When it was healed or replaced by the next partition. `None` if the run ended first.
     pub until: Option<Time>,
     /// Maps each node to the nodes that could not reach it, if there were any.
     pub blocked: BTreeMap<String, Vec<String>>,

@@ -1,4 +1,4 @@
-//! How broadcast values spread: when each reached every node, and which partitions dropped copies.
+//! Tracks how broadcast values spread, and which partitions dropped messages that carried them.
 
 use std::time::Duration;
 
@@ -10,14 +10,14 @@ use crate::time::Time;
 
 /// When each node first had each broadcast value.
 ///
-/// A node has a value from the moment at which a message that carries it is delivered to the node: a
-/// broadcast from a client, or whatever another node or a service sends.
+/// A node has a value once it receives a message that carries the value, whether from a client,
+/// another node or a service.
 #[derive(Debug, Clone, Default)]
 pub struct Propagation {
     values: Vec<Coverage>,
     /// How many of the values each node has.
     known: Vec<usize>,
-    /// For each partition, the values of which it dropped a copy.
+    /// For each partition, the values in the messages that it dropped.
     dropped: Vec<FixedBitSet>,
     /// A reusable buffer for the values of one message.
     carried: Vec<usize>,
@@ -26,26 +26,25 @@ pub struct Propagation {
 /// The nodes that a value has reached.
 #[derive(Debug, Clone)]
 struct Coverage {
-    /// When it was broadcast.
     started: Time,
     nodes: FixedBitSet,
-    /// When the last of the nodes got it.
+    /// When the value reached the last node.
     complete: Option<Time>,
 }
 
 impl Propagation {
-    /// No values yet, on that many nodes.
+    /// Creates an empty record for a cluster of `nodes` nodes.
     pub fn new(nodes: usize) -> Propagation {
         Propagation { known: vec![0; nodes], ..Propagation::default() }
     }
 
-    /// A client's broadcast of value number `value` is delivered to a node.
+    /// Records that a client's broadcast of `value` was delivered to `node`.
     pub fn broadcast(&mut self, value: usize, node: usize, time: Time) {
         self.issue(value, time);
         self.reached(value, node, time);
     }
 
-    /// A client broadcasts value number `value`, whether or not that arrives.
+    /// Records that a client broadcast `value`. The request may never arrive.
     pub fn issue(&mut self, value: usize, time: Time) {
         // Values are issued in order, so this adds at most one.
         while self.values.len() <= value {
@@ -54,7 +53,7 @@ impl Propagation {
         }
     }
 
-    /// A message from another node or from a service is delivered to `node`.
+    /// Records that a message from another node or from a service was delivered to `node`.
     pub fn delivered(&mut self, body: &RawValue, node: usize, time: Time) {
         find_values(body, &mut self.carried);
         for index in 0..self.carried.len() {
@@ -62,12 +61,12 @@ impl Propagation {
         }
     }
 
-    /// Whether a message could bring `node` a new value. Most can't, and need not be searched.
+    /// Whether `node` is missing a value. If not, its messages need not be searched for values.
     pub fn lacks_any(&self, node: usize) -> bool {
         self.known[node] < self.values.len()
     }
 
-    /// A message between nodes is dropped by that partition.
+    /// Records that the partition with the number `partition` dropped a message.
     pub fn dropped(&mut self, body: &RawValue, partition: usize) {
         let count = self.values.len();
         if count == 0 {
@@ -98,7 +97,7 @@ impl Propagation {
         self.values.len()
     }
 
-    /// When the value was broadcast; none if it never was.
+    /// When the value was broadcast, if it was.
     pub fn started(&self, value: usize) -> Option<Time> {
         self.values.get(value).map(|reach| reach.started)
     }
@@ -108,13 +107,13 @@ impl Propagation {
         self.values.get(value).map_or(0, |reach| reach.nodes.count_ones(..))
     }
 
-    /// When the last node got the value; none if a node never did.
+    /// When the value reached the last node, or `None` if some node never received it.
     pub fn complete(&self, value: usize) -> Option<Time> {
         self.values.get(value)?.complete
     }
 
-    /// The longest time that a value took to get to the last node, counted from `heal` or, if that
-    /// is later, from its broadcast. `None` if a node is still missing a value.
+    /// The longest time that any value took to reach all nodes, measured from `heal` or from the
+    /// value's broadcast, whichever is later. `None` if a node is still missing a value.
     pub fn converged_after(&self, heal: Time) -> Option<Duration> {
         self.values.iter().all(|reach| reach.complete.is_some()).then(|| self.slowest_after(heal))
     }
@@ -125,8 +124,8 @@ impl Propagation {
         self.values.iter().filter_map(took).max().unwrap_or_default()
     }
 
-    /// How many values that partition dropped a copy of, and how many of these reached every node before
-    /// the heal.
+    /// Returns two counts: the values in the messages that `partition` dropped, and how many of
+    /// those values still reached every node before the heal.
     pub fn dropped_by(&self, partition: usize, healed: Option<Time>) -> (usize, usize) {
         let Some(dropped) = self.dropped.get(partition) else { return (0, 0) };
         let is_delivered_before_heal = |&value: &usize| {

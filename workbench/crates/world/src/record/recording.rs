@@ -1,4 +1,4 @@
-//! The record of a run, for the checks.
+//! Everything that was recorded during a run. This is the input of the checks.
 
 use std::sync::OnceLock;
 
@@ -18,26 +18,26 @@ pub struct Recording {
     pub history: History,
     /// How many messages there were.
     pub traffic: TrafficByKind,
-    /// How many compare-and-sets at services failed their comparison.
+    /// How many `cas` requests to services failed because the key had a different value.
     pub failed_comparisons: usize,
     /// The partitions, by number.
     pub partitions: Vec<PartitionSpan>,
     /// The messages that the network lost or duplicated.
     pub faults: MessageFaults,
-    /// The latencies of single messages, if the plan asks for them.
+    /// The latencies of individual messages, if the plan tracks them.
     pub delays: Vec<Delay>,
     /// How broadcast values spread over the nodes.
     pub propagation: Propagation,
     /// Lines on the nodes' stdout that are not valid messages.
     pub invalid_output: InvalidOutput,
-    /// Replies that no request was waiting for, except late ones.
+    /// Replies that match no request. Late replies don't count.
     pub unexpected_replies: InvalidOutput,
-    /// The fields of earlier versions, computed on first use.
+    /// The fields under their names from earlier releases, computed on first use.
     pub earlier: OnceLock<EarlierFields>,
 }
 
 impl Recording {
-    /// The partitions as the run's files have them, by number.
+    /// The partitions in their stored form, ordered by number.
     pub fn partition_records(&self) -> Vec<PartitionRecord> {
         self.partitions.iter().map(PartitionRecord::from).collect()
     }

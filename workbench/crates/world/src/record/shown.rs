@@ -1,4 +1,4 @@
-//! Turns what a server shows into what a replay draws.
+//! Abridges the state that a server reports through `show`, so that a replay can draw it.
 
 use serde_json::value::RawValue;
 
@@ -7,24 +7,21 @@ use crate::json::abridge::{abridge, field, is_exact, object, quoted};
 use crate::json::fields::{Fields, string};
 use crate::text::cut;
 
-/// How much of a shown object is kept.
 struct ShownLimits {
     fields: usize,
     /// A value up to this size is kept whole.
     value_bytes: usize,
-    /// The length of a log entry's label.
     label_chars: usize,
 }
 
-/// How many characters are kept of the reason why `show` has failed.
 const MAX_ERROR_CHARS: usize = 120;
 
-/// Abridges a shown object. Its `role` is put in lower case, and each command of its `log` becomes a label.
+/// Abridges a server's state, lowercases its `role`, and shortens the commands in its `log`.
 pub fn abridge_shown(json: &str) -> String {
     convert(json, &ShownLimits { fields: 12, value_bytes: 0, label_chars: 20 })
 }
 
-/// Like [`abridge_shown`], but abridges only what is too large to read.
+/// Like [`abridge_shown`], but with much higher limits.
 pub fn shown_in_detail(json: &str) -> String {
     convert(json, &ShownLimits { fields: 100, value_bytes: 4_000, label_chars: 200 })
 }
@@ -50,7 +47,8 @@ fn convert(json: &str, limits: &ShownLimits) -> String {
     object(kept.iter().map(String::as_str), fields.iter().count().saturating_sub(limits.fields))
 }
 
-/// A log of terms and commands, with a label for each command; none if it is something else.
+/// Replaces each command in a list of `[term, command]` pairs with its label. Returns `None` if
+/// `log` has another shape.
 fn log(log: &RawValue, label_chars: usize) -> Option<String> {
     let entries: Vec<(u64, &RawValue)> = serde_json::from_str(log.get()).ok()?;
     let entry = |(term, command): &(u64, &RawValue)| {
@@ -59,7 +57,8 @@ fn log(log: &RawValue, label_chars: usize) -> Option<String> {
     Some(format!("[{}]", entries.iter().map(entry).collect::<Vec<_>>().join(",")))
 }
 
-/// A command without JSON's punctuation, as a JSON string: `[["append",1,2],["r",1,null]]` is `append 1 2, r 1`.
+/// Strips JSON's punctuation from a command, and returns a JSON string. For example,
+/// `[["append",1,2],["r",1,null]]` becomes `append 1 2, r 1`.
 fn label(command: &str, max_chars: usize) -> String {
     let words = |part: &str| {
         let words = part.split(['[', ']', '{', '}', ',', ':', '"']);

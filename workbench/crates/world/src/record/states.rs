@@ -1,17 +1,19 @@
-//! The state of simulated nodes over time, which replays draw.
+//! The state of simulated nodes over time, for display in replays.
 //!
-//! A [`Track`] is one JSON value that changes. Here is the disk of a node that saves, and is killed too early:
+//! A [`Track`] is a JSON value that changes over time. This track shows the disk of a node that is
+//! killed before its save is synced:
 //!
 //! ```text
 //! 0.100 s  {"text":"[17]","synced":false,"torn":false}
 //! 0.102 s  null
 //! ```
 //!
-//! The save also planned a change to `"synced":true` for 0.105 s. The kill cancelled it, because a change replaces
-//! everything from its time on. `null` means nothing, or unknown.
+//! The save had also scheduled `"synced":true` for 0.105 s. The kill cancelled that, because a
+//! change replaces all changes at the same or a later time. `null` means empty or unknown.
 //!
-//! A node can read many messages in one instant. So each of its changes also names the message that it read last, and
-//! only changes after the same message replace each other. That lets a replay step from one delivery to the next.
+//! A node can read many messages in one instant. So each change also names the last message that
+//! the node read, and changes in the same instant replace each other only if they follow the same
+//! message. That lets a replay step from one delivery to the next.
 //!
 //! Like [activity](super::activity), state is recorded only in runs that keep a journal.
 
@@ -41,7 +43,8 @@ impl<T> Default for Track<T> {
 }
 
 impl<T: Ord> Track<T> {
-    /// From `time` on, the value is `json`. Text that is not JSON counts as [`UNKNOWN`]. Returns whether that is a change.
+    /// Sets the value to `json` from `time` on, and returns whether the value changed. Invalid JSON
+    /// counts as [`UNKNOWN`].
     pub fn set(&mut self, time: T, json: &str) -> bool {
         while self.changes.pop_if(|(since, _)| *since >= time).is_some() {}
         let is_change = self.last() != json;
@@ -57,34 +60,34 @@ impl<T: Ord> Track<T> {
         self.changes.last().map_or(UNKNOWN, |(_, value)| value.text())
     }
 
-    /// Each value with the time from which it holds, in order.
+    /// Each value with the time at which it was set, in order.
     pub fn changes(&self) -> &[(T, JsonValue)] {
         &self.changes
     }
 
-    /// Forgets the values that no longer hold at `time`.
+    /// Discards the values that had already been replaced by `time`.
     pub fn forget_before(&mut self, time: T) {
         let past = self.changes.partition_point(|(since, _)| *since <= time);
         self.changes.drain(..past.saturating_sub(1));
     }
 }
 
-/// What a track of a node is about.
+/// Which part of a node's state a track records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum StateKind {
-    /// The object that its server shows.
+    /// The object that the server returns from `show`.
     Shown,
-    /// Its disk: an excerpt as `text`, and whether that is `synced` or `torn`.
+    /// The node's disk: an excerpt as `text`, and the flags `synced` and `torn`.
     Disk,
-    /// An array with its reply to each probe. Only a run with probes has this.
+    /// An array of the node's replies, one per probe. Only runs with probes have this track.
     Replies,
-    /// Its log. Each change is one more line, as a string. `null` means that later lines are omitted.
+    /// The node's log. Each change is a new line. `null` means that later lines are omitted.
     Logged,
 }
 
-/// One copy of a message.
+/// Identifies a message, and tells the two copies of a duplicated message apart.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct MessageCopy {
@@ -96,29 +99,29 @@ pub struct MessageCopy {
 }
 
 impl MessageCopy {
-    /// The first or second copy of the message with that ID.
+    /// Identifies the first or the second copy of the message `id`.
     pub fn new(id: u64, is_duplicate: bool) -> MessageCopy {
         MessageCopy { id, is_duplicate }
     }
 }
 
-/// One track of one node.
+/// One part of a node's state over time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct NodeTrack {
     /// The node's index.
     pub node: usize,
-    /// What the track is about.
+    /// Which part of the state this is.
     pub kind: StateKind,
     /// The values.
     pub changes: Track,
-    /// For each change, the last message that the node had read in that instant, if any. Empty if the node's reads
-    /// were not observed: the track then has only the last value of each instant.
+    /// For each change, the last message that the node had read in that instant, if any. Empty if
+    /// the node's reads were not observed. In that case, the track has one value per instant.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub after: Vec<Option<MessageCopy>>,
 }
 
-/// A time, and how far a node had got through the messages of that instant.
+/// An instant, and how many messages a node had read so far in that instant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct ReadPosition {
     time: Instant,
@@ -130,24 +133,24 @@ struct ReadPosition {
 #[derive(Debug, Default)]
 pub struct StateLog {
     tracks: BTreeMap<(usize, StateKind), Track<ReadPosition>>,
-    /// By node: its position after the last message that it read.
+    /// Each node's position after the last message that it read.
     positions: BTreeMap<usize, ReadPosition>,
     bytes: usize,
     is_closed: bool,
 }
 
 impl StateLog {
-    /// The log closes at this size: a long run must not fill the memory.
+    /// Recording stops at this size, so that a long run can't exhaust memory.
     const MAX_BYTES: usize = 16 * 1024 * 1024;
 
-    /// Until the log has this size, it has room for long values.
+    /// Long values are kept in full until the log reaches this size.
     const DETAILED_BYTES: usize = 512 * 1024;
 
     /// How many lines of each node's log are kept, and how many characters of each line.
     const MAX_LINES: usize = 2_000;
     const MAX_LINE_CHARS: usize = 500;
 
-    /// Notes that a node reads a message now. Its later changes in this instant come after that message.
+    /// Records that a node reads a message now, so that its next changes follow that message.
     pub fn note_read(&mut self, node: usize, message: MessageCopy) {
         let before = self.position(node, Instant::now());
         let position = ReadPosition { count: before.count + 1, last: Some(message), ..before };
@@ -178,7 +181,7 @@ impl StateLog {
         self.bytes < StateLog::DETAILED_BYTES
     }
 
-    /// Records a node's state from `time` on, which is now or later. Returns whether that is a change.
+    /// Sets a node's state from `time` (now or later) on. Returns whether the state changed.
     pub fn set(&mut self, node: usize, kind: StateKind, time: Instant, json: &str) -> bool {
         let position = self.position(node, time);
         if self.is_closed || !self.tracks.entry((node, kind)).or_default().set(position, json) {
@@ -207,12 +210,12 @@ impl StateLog {
         self.close();
     }
 
-    /// Whether it has stopped recording.
+    /// Whether recording has stopped.
     pub fn is_closed(&self) -> bool {
         self.is_closed
     }
 
-    /// Takes the tracks that have a value, for a run whose main phase started at `origin`.
+    /// Takes the non-empty tracks, with times relative to `origin`, the start of the main phase.
     pub fn take(&mut self, origin: Instant) -> Vec<NodeTrack> {
         let mut tracks = vec![];
         for ((node, kind), Track { changes }) in std::mem::take(&mut self.tracks) {

@@ -7,8 +7,8 @@ use serde_json::value::RawValue;
 use crate::json::tokens::number_and_comma;
 use crate::json::value::JsonValue;
 
-/// A set of values. Clients submit 0, 1, 2, …, so these are stored as bits: a read of ten thousand
-/// values takes 1.2 KB. Anything else that a node returned is kept separately.
+/// A set of values. Clients issue the values 0, 1, 2, …, which are stored as bits, so a read of ten
+/// thousand values takes 1.2 KB. Anything else that a node returned is kept separately.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct ValueSet {
     issued: FixedBitSet,
@@ -17,7 +17,7 @@ pub struct ValueSet {
 }
 
 impl ValueSet {
-    /// The set of `values`, of which those below `issued` are values that the workbench has issued.
+    /// Creates a set from `values`. Clients have so far issued the values `0..issued`.
     pub fn new(values: impl IntoIterator<Item = Json>, issued: usize) -> ValueSet {
         let mut values_read = ValueSet::none(issued);
         for value in values {
@@ -29,7 +29,7 @@ impl ValueSet {
         values_read
     }
 
-    /// The set of the values that the workbench had `issued`, and `others`.
+    /// Creates a set from the `issued` values and the `others`, which no client issued.
     pub fn of(issued: impl IntoIterator<Item = usize>, others: Vec<JsonValue>) -> ValueSet {
         let mut values_read = ValueSet { others, ..ValueSet::none(0) };
         issued.into_iter().for_each(|value| values_read.insert(value));
@@ -72,28 +72,27 @@ impl ValueSet {
         }
     }
 
-    /// The values in the set that the workbench had issued.
+    /// The values in the set that clients had issued.
     pub fn issued(&self) -> &FixedBitSet {
         &self.issued
     }
 
-    /// Whether value number `value` is in the set.
+    /// Whether the set contains the issued value `value`.
     pub fn contains(&self, value: usize) -> bool {
         self.issued.contains(value)
     }
 
-    /// Every occurrence of a value after its first, in the order returned.
+    /// The duplicates: every occurrence of a value after the first, in the order returned.
     pub fn repeated(&self) -> &[usize] {
         &self.repeated
     }
 
-    /// What was returned and never issued, in the order returned, with repetitions.
+    /// The returned values that no client had issued, in order and including duplicates.
     pub fn others(&self) -> &[JsonValue] {
         &self.others
     }
 
-    /// All returned values: the issued ones in ascending order, then their repeats, then the
-    /// others.
+    /// All returned values: the issued values in ascending order, then duplicates, then the rest.
     pub fn iter(&self) -> impl Iterator<Item = JsonValue> {
         let issued = self.issued.ones().chain(self.repeated.iter().copied());
         issued.map(|value| JsonValue::of(&value)).chain(self.others.iter().cloned())

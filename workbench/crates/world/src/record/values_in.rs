@@ -6,11 +6,10 @@ use crate::json::tokens::{number_and_comma, token_length};
 
 /// The non-negative whole numbers in `body`, each as often as it occurs.
 ///
-/// The workbench does not know what messages between nodes mean. So a message carries the value V if its
-/// body contains the number V, at any depth, also as the name of a field (JSON maps have no other keys).
-/// The protocol's own numbers do not count: the body's `msg_id` and `in_reply_to`, and anything in an
-/// `error`. A node that packs its values in strings carries none by this rule, and one that counts or
-/// dates its messages may seem to carry some.
+/// The workbench doesn't understand the nodes' protocol, so it guesses: a message carries the value
+/// V if the number V appears anywhere in its body, even as a field name (JSON keys are strings).
+/// The `msg_id`, the `in_reply_to` and everything in an `error` are ignored. This rule misses
+/// values that are packed into strings, and can mistake sequence numbers or timestamps for values.
 ///
 /// A `RawValue` is valid JSON, so tokenising is enough: a string followed by a colon is a name, and
 /// a token that starts with a digit is a number. Escapes in names are not decoded.
@@ -24,11 +23,11 @@ pub fn values_in(body: &RawValue) -> Vec<usize> {
 pub(super) fn find_values(body: &RawValue, found: &mut Vec<usize>) {
     found.clear();
     let mut depth = 0;
-    // The field of the body that is being read.
+    // The name of the top-level field that is being read.
     let mut field: &[u8] = b"";
     let mut rest = body.get().as_bytes();
     while let Some(&first) = rest.first() {
-        // Lists of numbers are most of what nodes send.
+        // A fast path, because most of what nodes send is lists of numbers.
         if depth > 1
             && let Some((number, after)) = number_and_comma(rest)
         {

@@ -1,4 +1,4 @@
-//! What the key-value services have in common: requests about one key, and what they do to it.
+//! The requests that all key-value services accept, and their effect on a key.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::json::value::JsonValue;
 /// A request to a key-value service.
 #[derive(Debug, Clone)]
 pub struct KeyRequest {
-    /// The key that it is about.
+    /// The key to read or change.
     pub key: JsonValue,
     operation: StoreOperation,
 }
@@ -31,8 +31,8 @@ enum StoreOperation {
 }
 
 impl KeyRequest {
-    /// Reads a request; none if its `type` is unknown. Keys and values may be any JSON, and a missing
-    /// one is null. Fails with error 12 (malformed request) if one of them cannot be read.
+    /// Parses a request, or returns `None` if its `type` is unknown. Keys and values may be any
+    /// JSON, and default to null. Fails with error 12 (malformed request) if one can't be parsed.
     pub fn read(fields: &Fields) -> Option<Result<KeyRequest, Reply>> {
         let kind = string(fields.text("type")?)
             .filter(|kind| matches!(&**kind, "read" | "write" | "cas"))?;
@@ -95,7 +95,7 @@ impl KeyRequest {
     }
 }
 
-/// What each key holds.
+/// The current value of each key.
 #[derive(Debug, Default)]
 pub struct KeyStore(BTreeMap<JsonValue, JsonValue>);
 
@@ -270,7 +270,7 @@ mod tests {
         assert_eq!(text(&cas("4", "6"), Some(json!([5]))), "the value is [5], and not 4");
     }
 
-    /// An equal value is not a change: seq-kv may answer such a request from the past.
+    /// Writing an equal value is not a change, so seq-kv may answer the request from an old state.
     #[test]
     fn a_write_or_cas_to_an_equal_value_changes_nothing() {
         let held = JsonValue::of(&json!({"a": 1.0, "b": 2}));

@@ -4,7 +4,7 @@ use super::{Reply, StateMachine};
 use crate::json::fields::Fields;
 use crate::json::value::JsonValue;
 
-/// The next timestamp.
+/// The timestamp oracle. Its only state is the next timestamp.
 #[derive(Debug, Default)]
 pub struct LinTso(u64);
 

@@ -23,7 +23,7 @@ use crate::error_code::ErrorCode;
 use crate::json::fields::Fields;
 use crate::json::value::JsonValue;
 
-/// A service, which a node reaches under its name.
+/// A service that nodes can send requests to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Service {
     /// A sequentially consistent store. Reads may be stale, but no sender sees time go backwards.
@@ -37,10 +37,10 @@ pub enum Service {
 }
 
 impl Service {
-    /// All of them.
+    /// All services.
     pub const ALL: [Service; 4] = [Service::SeqKv, Service::LinKv, Service::LwwKv, Service::LinTso];
 
-    /// Maelstrom's name for it, which is the `dest` of a request.
+    /// Maelstrom's name for the service, which nodes use as the `dest` of a request.
     pub fn name(self) -> &'static str {
         match self {
             Service::SeqKv => "seq-kv",
@@ -50,12 +50,12 @@ impl Service {
         }
     }
 
-    /// The service of that name, if there is one.
+    /// The service called `name`, if there is one.
     pub fn of_name(name: &str) -> Option<Service> {
         Service::ALL.into_iter().find(|service| service.name() == name)
     }
 
-    /// Its initial state.
+    /// Creates the service's state machine.
     fn start(self, seed: u64) -> Box<dyn StateMachine> {
         match self {
             Service::SeqKv => Box::new(SeqKv::new(seed)),
@@ -66,19 +66,19 @@ impl Service {
     }
 }
 
-/// What a service does with a request.
+/// The state and the request handling of a service.
 trait StateMachine: fmt::Debug + Send + Sync + UnwindSafe + RefUnwindSafe {
     /// Applies a request from `src`, and returns the reply. Returns `None` for an unknown `type`.
     fn answer(&mut self, src: &str, request: &Fields) -> Option<Reply>;
 
-    /// How many keys it holds.
+    /// How many keys the service holds.
     fn keys(&self) -> usize;
 
     /// The newest value of a key on each replica.
     fn values(&self, key: &JsonValue) -> Vec<Option<&JsonValue>>;
 }
 
-/// What a service replies, without `in_reply_to`.
+/// A service's reply, without `in_reply_to`.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 enum Reply {
@@ -103,7 +103,7 @@ struct ReplyBody<'a> {
 pub struct Services {
     states: BTreeMap<Service, Box<dyn StateMachine>>,
     keys: usize,
-    /// How many compare-and-sets failed their comparison.
+    /// How many `cas` requests failed because the key had a different value.
     pub failed_comparisons: usize,
 }
 
@@ -114,12 +114,13 @@ impl Services {
         Services { states: states.collect_compact(), keys: 0, failed_comparisons: 0 }
     }
 
-    /// How many keys they hold.
+    /// How many keys the services hold in total.
     pub fn keys(&self) -> usize {
         self.keys
     }
 
-    /// The newest value of a key on each replica of a service. Only `lww-kv` has two, and `lin-tso` has none.
+    /// The newest value of a key on each replica of a service. `lww-kv` has two replicas, the other
+    /// stores have one, and `lin-tso` has none.
     pub fn values(&self, service: Service, key: &JsonValue) -> Vec<Option<&JsonValue>> {
         self.states.get(&service).map_or(vec![], |state| state.values(key))
     }

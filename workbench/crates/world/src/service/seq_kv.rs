@@ -1,10 +1,11 @@
 //! `seq-kv`: a sequentially consistent store. It returns stale reads whenever it may, to expose
 //! nodes that rely on fresh ones.
 //!
-//! Its states are numbered: 0 is empty, and each change makes the next one. A request is tried in a state
-//! picked at random, from the last one that its sender has seen to the newest. A request that changes
-//! nothing there is answered from there. Any other is applied again to the newest state. So each
-//! sender sees time move forward, and a sender that writes something new has seen the newest state.
+//! The store keeps its recent states, numbered from 0 (empty). For each request, it picks a random
+//! state between the last state that the sender saw and the newest. If the request changes nothing
+//! in that state, the reply comes from that state. Otherwise, the request is applied to the newest
+//! state instead, which creates a new state. So no sender sees time go backwards, and a sender that
+//! writes a new value catches up with the newest state.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -17,15 +18,14 @@ use crate::json::fields::Fields;
 use crate::json::value::JsonValue;
 use crate::random;
 
-/// How many states are kept. A sender that is further behind gets one of these. Maelstrom wraps
-/// around instead, so that the sender may read older values again, but no node can rely on that.
+/// How many states are kept. A sender that is further behind skips ahead to a kept state. Maelstrom
+/// wraps around instead, so the sender may read older values again, but no node can rely on that.
 const STATES: u64 = 32;
 
 #[derive(Debug)]
 pub struct SeqKv {
     /// The values of each key, oldest first, each with the state in which it was written.
     values: BTreeMap<JsonValue, VecDeque<(u64, JsonValue)>>,
-    /// The number of the newest state.
     newest: u64,
     /// The last state that each sender has seen.
     last_seen: BTreeMap<String, u64>,
@@ -48,7 +48,6 @@ impl SeqKv {
         self.newest.saturating_sub(STATES - 1)
     }
 
-    /// Picks a state for a request from `src`.
     fn pick(&mut self, src: &str) -> u64 {
         let last_seen = self.last_seen.get(src).copied().unwrap_or_default();
         self.rng.random_range(last_seen.max(self.oldest())..=self.newest)
@@ -61,7 +60,7 @@ impl SeqKv {
         }
     }
 
-    /// What the key holds in that state.
+    /// The value of `key` in the given state.
     fn held(&self, key: &JsonValue, state: u64) -> Option<&JsonValue> {
         let values = self.values.get(key)?;
         values.iter().rev().find(|(since, _)| *since <= state).map(|(_, value)| value)
@@ -72,7 +71,7 @@ impl SeqKv {
         let oldest = self.oldest();
         let values = self.values.entry(key).or_default();
         values.push_back((self.newest, value));
-        // The first value is needed until the second one is as old as the oldest state.
+        // Drop a value once no kept state needs it, because its successor is in the oldest state.
         while values.get(1).is_some_and(|(since, _)| *since <= oldest) {
             values.pop_front();
         }
@@ -86,7 +85,7 @@ impl SeqKv {
             return reply;
         }
         let (reply, change) = request.apply(self.held(&request.key, self.newest));
-        // A new state, even if this time nothing has changed.
+        // Add a state even if the request turns out not to change the newest state.
         let change = change.cloned();
         self.newest += 1;
         self.mark_seen(src, self.newest);
@@ -136,7 +135,7 @@ mod tests {
             self.request(src, &format!(r#"{{"type":"cas","key":"k","from":{from},"to":{to}}}"#))
         }
 
-        /// The value that `src` reads; none if it reads that there is no such key.
+        /// The value that `src` reads, or `None` if the reply says that the key does not exist.
         fn read(&mut self, src: &str) -> Option<u64> {
             match self.request(src, READ) {
                 Reply::ReadOk { value } => value.to_string().parse().ok(),
@@ -203,7 +202,7 @@ mod tests {
         }
     }
 
-    /// A `cas` from a value to the same value succeeds in the past.
+    /// A `cas` that keeps the value can succeed in an old state, so the sender doesn't catch up.
     #[test]
     fn a_cas_to_the_same_value_is_not_a_barrier() {
         let mut reads = BTreeSet::new();
@@ -217,7 +216,7 @@ mod tests {
         assert_eq!(reads, [Some(1), Some(2), Some(3)].into());
     }
 
-    /// n0 writes 1 and then 2. If n1's write of 1 is applied in the past, everyone still reads 2.
+    /// n0 writes 1 and then 2. If n1's write of 1 hits an old state, everyone still reads 2.
     #[test]
     fn a_write_of_an_old_value_may_vanish() {
         let vanished = (0..300).filter(|&seed| {
@@ -227,7 +226,7 @@ mod tests {
             assert!(!vanished || store.read("n0") == Some(2), "seed {seed}");
             vanished
         });
-        // It does if the pick is the middle one of three states.
+        // The write vanishes if the store picks the state that holds 1, which is one of three.
         let vanished = vanished.count();
         assert!((75..125).contains(&vanished), "{vanished} of 300");
     }

@@ -21,7 +21,7 @@ pub trait Client {
     /// Continues after a reply that is not an error. Fails if the reply is malformed.
     fn reply(&mut self, request: &Request, reply: Fields) -> Result<ClientStep, MalformedReply>;
 
-    /// The result of an operation for which this error is an answer rather than a failure.
+    /// Converts an error that is a valid answer, such as a read of a missing key, to a result.
     fn result_of_error(&self, _request: &Request, _error: &Failure) -> Option<Value> {
         None
     }
@@ -37,7 +37,8 @@ pub trait Client {
 pub enum ClientStep {
     /// Send this body to the node, with a `msg_id` added, and wait for the reply.
     Send(Json),
-    /// The operation succeeded with this result. For [`Value::None`], the history repeats the argument.
+    /// The operation succeeded with this result. If the result is [`Value::None`], the history
+    /// records the argument instead.
     Done(Value),
     /// The client crashes: the outcome is unknown.
     Crash,
@@ -79,7 +80,7 @@ pub struct MalformedReply {
 }
 
 impl MalformedReply {
-    /// `kind` says what was expected, and `found` continues that sentence with what was received.
+    /// The message is `kind`, which says what was expected, followed by `found`, what was received.
     pub(super) fn new(kind: impl Into<String>, found: impl Into<String>) -> MalformedReply {
         MalformedReply { kind: kind.into(), found: found.into() }
     }
@@ -170,7 +171,7 @@ pub(super) fn read_as<'a, T: Deserialize<'a>>(
 ) -> Result<T, MalformedReply> {
     serde_json::from_str(value).map_err(|error| {
         let found = match value.as_bytes().first() {
-            // The mistake is inside a value that may be large, so report only that part.
+            // The mistake is somewhere inside a value that may be large, so don't print the value.
             Some(b'[' | b'{') if error.column() > 0 => format!(": {}", value_in_words(&error)),
             Some(b'[') => " and is an array".to_owned(),
             Some(b'{') => " and is an object".to_owned(),
@@ -298,7 +299,7 @@ mod tests {
         }
     }
 
-    /// The node's author may not know Rust.
+    /// Errors avoid Rust's type names, because the node's author may not know Rust.
     #[test]
     fn type_errors_are_described_in_json_terms() {
         let txn = "\"txn\" should be an array like [[\"r\", 1, null], [\"w\", 2, 5]]";

@@ -14,7 +14,7 @@ use crate::record::history::{History, Value};
 /// The largest set that is shown whole.
 const MAX_WHOLE_SET: usize = 16;
 
-/// How many elements of a larger set are shown. Its size says more than they do.
+/// How many elements of a larger set are shown. Few, because the set's size matters more.
 const SAMPLE_ELEMENTS: usize = 3;
 
 /// The most keys that [`read_requests`] reads.
@@ -50,12 +50,13 @@ pub fn read_requests(workload: WorkloadKind, history: &History) -> Vec<Json> {
     vec![json!({"type": "txn", "txn": reads, "msg_id": 1})]
 }
 
-/// What one node has revealed so far.
+/// The keys and values that one node's replies have revealed so far.
 #[derive(Debug, Default)]
 pub struct Contents(KeyTable);
 
 impl Contents {
-    /// Learns from the reply to a request. Returns the contents as abridged JSON, unless the reply reveals nothing.
+    /// Updates the contents from a request and its reply, and returns them as abridged JSON.
+    /// Returns `None` if the reply reveals nothing.
     pub fn learn(
         &mut self,
         workload: WorkloadKind,

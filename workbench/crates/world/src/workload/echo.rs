@@ -104,7 +104,7 @@ impl Exchange for EchoClient {
 /// The results of the echo checker.
 #[derive(Debug, Clone, PartialEq)]
 pub struct EchoResults {
-    /// Invalid if there is an error.
+    /// Invalid if `errors` is not empty.
     pub verdict: Verdict,
     /// The echoes that failed or returned the wrong payload, in order of invocation.
     pub errors: Vec<EchoError>,
@@ -115,9 +115,9 @@ pub struct EchoResults {
 pub struct EchoError {
     /// The node that received the request.
     pub node: String,
-    /// What was sent.
+    /// The invocation, with the payload that was sent.
     pub invocation: Event,
-    /// What came back: another payload, or a definite error.
+    /// The completion, with a different payload or a definite error.
     pub completion: Event,
 }
 
@@ -219,11 +219,11 @@ impl EchoError {
 pub struct WrongEcho {
     /// The node that received the request.
     pub node: String,
-    /// What it was sent.
+    /// The payload that the client sent.
     pub asked: JsonValue,
     /// When the request was sent.
     pub at: Time,
-    /// What it returned, or `None` if it replied with an error.
+    /// The payload that the node returned, or `None` if it replied with an error.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub answered: Option<JsonValue>,
     /// A description of the error, if there was one.
@@ -251,7 +251,6 @@ fn payload(event: &Event) -> JsonValue {
     event.value.json().unwrap_or_else(|| JsonValue::of(&()))
 }
 
-/// How much of an error is shown.
 const MAX_ERROR_CHARS: usize = 100;
 
 impl Reason for WrongEcho {

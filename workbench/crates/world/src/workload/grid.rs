@@ -42,7 +42,7 @@ impl GridCell {
     }
 }
 
-/// One aligned line per row, with as many columns as fit in a terminal. A wrong cell has a `!`.
+/// Writes one aligned line per row, with as many columns as fit. A `!` marks a wrong cell.
 impl fmt::Display for Grid {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let header =

@@ -1,4 +1,4 @@
-//! The workloads: their clients, checks and explanations. A small one is a file, a large one a folder.
+//! The workloads, each with its clients, checks and explanations.
 
 pub mod broadcast;
 mod causes;
@@ -95,7 +95,7 @@ workloads! {
 
 /// Defines a workload: its operations, its clients and its checker.
 pub trait Workload: Sync {
-    /// Maelstrom's name for it, as `--workload` takes it.
+    /// Maelstrom's name for the workload, which is the value of `--workload`.
     fn name(&self) -> &'static str;
 
     /// The names of its operations in the history.
@@ -111,7 +111,7 @@ pub trait Workload: Sync {
         false
     }
 
-    /// Its workload-specific flags, without dashes: any of [`WorkloadOptions`], and `strict`.
+    /// The workload's own flags, without dashes. Each is in [`WorkloadOptions`] or is `strict`.
     fn flags(&self) -> &'static [&'static str] {
         &[]
     }
@@ -141,12 +141,12 @@ pub trait Workload: Sync {
         value.to_string()
     }
 
-    /// Maps a finding to the phrase that completes `3 runs with …`, where its plural would read badly.
+    /// Phrases that complete `3 runs with …`, for findings whose names have no natural plural.
     fn findings_in_words(&self) -> &'static [(&'static str, &'static str)] {
         &[]
     }
 
-    /// Whether the result of an operation is its argument, with what was read filled in.
+    /// Whether an operation's result repeats its argument, with the values of reads filled in.
     fn results_repeat_requests(&self) -> bool {
         false
     }
@@ -157,8 +157,8 @@ pub trait Workload: Sync {
         JsonValue::read(value).ok().map(Value::from)
     }
 
-    /// The part of a client message that a picture shows. `None` if the message's type or values
-    /// say enough.
+    /// The part of a client's message to show in a picture. `None` if the message's type or its
+    /// broadcast values are enough.
     fn content(&self, _body: &Fields) -> Option<JsonValue> {
         None
     }
@@ -168,7 +168,7 @@ pub trait Workload: Sync {
         None
     }
 
-    /// How many workers share a key in a cluster of that size. Maelstrom requires the number of
+    /// How many workers share a key, for a given number of nodes. Maelstrom requires the number of
     /// workers to be a multiple of this.
     fn worker_group(&self, _nodes: usize) -> usize {
         1
@@ -185,7 +185,7 @@ pub trait Workload: Sync {
     /// The workload's own check.
     fn check(&self, input: &Input) -> Arc<dyn WorkloadResults>;
 
-    /// The check for a scenario, which is valid even if it has too few operations to show much.
+    /// Like `check`, for a scenario. Having too few operations doesn't make a scenario invalid.
     fn check_scenario(&self, input: &Input) -> Arc<dyn WorkloadResults> {
         self.check(input)
     }

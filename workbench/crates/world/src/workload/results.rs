@@ -39,7 +39,7 @@ pub struct Input<'a> {
     pub traffic: &'a TrafficByKind,
     /// Lines of the nodes' stdout that are not valid messages.
     pub invalid_output: &'a InvalidOutput,
-    /// Replies to clients that no request was waiting for, except late ones.
+    /// Replies to clients that match no request. Late replies don't count.
     pub unexpected_replies: &'a InvalidOutput,
     /// The fraction of operations that must succeed, if any.
     pub availability: Option<Availability>,
@@ -54,13 +54,13 @@ pub struct Input<'a> {
 
 /// What a workload's own check found.
 pub trait WorkloadResults: Any + fmt::Debug + Send + Sync {
-    /// Whether the workload's own rule held.
+    /// The verdict of the workload's own check.
     fn verdict(&self) -> Verdict;
 
-    /// The problems that it found, whether or not they make the run invalid.
+    /// The problems that the check found, whether or not they make the run invalid.
     fn findings(&self) -> Vec<Finding>;
 
-    /// What happened to the values, if the workload has values.
+    /// The results of the set checks, if the workload adds values to a set.
     fn values(&self) -> Option<&ValuesResults> {
         None
     }
@@ -70,7 +70,7 @@ pub trait WorkloadResults: Any + fmt::Debug + Send + Sync {
         None
     }
 
-    /// How many logs there are.
+    /// How many logs the run used, in a workload that has logs.
     fn logs(&self) -> usize {
         0
     }
@@ -86,7 +86,7 @@ pub trait WorkloadResults: Any + fmt::Debug + Send + Sync {
     /// A one-line description of a valid run.
     fn success(&self, stats: &StatsResults) -> String;
 
-    /// What the check found wrong, in a line.
+    /// A one-line description of the violation, if there was one.
     fn failure(&self) -> Option<String>;
 
     /// The workload's headline numbers.
@@ -94,7 +94,7 @@ pub trait WorkloadResults: Any + fmt::Debug + Send + Sync {
         vec![]
     }
 
-    /// Its rows in the summary, as label and text. An empty label continues the row above.
+    /// The workload's summary rows, as label and text. An empty label continues the row above.
     fn rows(&self, stats: &StatsResults) -> Vec<(&'static str, String)>;
 
     /// Explains the violations. `journal` must be at its start, and is read only as far as needed.
@@ -116,7 +116,7 @@ impl dyn WorkloadResults {
     }
 }
 
-/// A shared handle to a workload's results. Two handles are equal if their EDN output is.
+/// A shared handle to a workload's results. Handles are compared by their EDN output.
 #[derive(Debug, Clone)]
 pub struct SharedResults(pub Arc<dyn WorkloadResults>);
 
@@ -137,7 +137,7 @@ impl PartialEq for SharedResults {
 /// What all checks found.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Results {
-    /// Operations by how they ended.
+    /// The number of operations with each outcome.
     pub stats: StatsResults,
     /// The fraction of operations that succeeded.
     pub availability: AvailabilityResults,
@@ -151,7 +151,7 @@ pub struct Results {
     pub targets: Vec<Target>,
     /// Lines of the nodes' stdout that are not valid messages. They don't affect the verdict.
     pub invalid_output: InvalidOutput,
-    /// Replies to clients that no request was waiting for. They don't affect the verdict.
+    /// Replies to clients that match no request. They don't affect the verdict.
     pub unexpected_replies: InvalidOutput,
     /// The worst verdict of all checks.
     pub verdict: Verdict,
@@ -162,8 +162,8 @@ pub fn check(input: &Input) -> Results {
     check_with(input.workload.check(input), input)
 }
 
-/// Like [`check`], for a scenario, which may be too small for statistics. The rules on success and
-/// availability apply only if an operation failed that a correct server would have completed.
+/// Like [`check`], for a scenario, which may be too small for statistics. The success and
+/// availability checks count only failures that a correct server would have avoided.
 pub fn check_scenario(input: &Input) -> Results {
     let mut results = check_with(input.workload.check_scenario(input), input);
     let Results { stats, availability, workload, targets, .. } = &mut results;
@@ -249,7 +249,7 @@ impl Results {
         }
         let has_too_many_failures =
             self.availability.verdict == Verdict::Invalid || missed(targets::FAILURES).is_some();
-        // After a violation, failures are probably its consequence.
+        // If a guarantee was violated, the failures are probably just a consequence.
         if has_too_many_failures && self.workload.verdict() != Verdict::Invalid {
             journal.rewind()?;
             let excuses_outages = self.stats.unreachable.is_excused;

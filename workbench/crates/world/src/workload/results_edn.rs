@@ -1,4 +1,4 @@
-//! `results.edn`: what the checks found, with Maelstrom's keys in Maelstrom's order.
+//! Formats the results of the checks as `results.edn`, with Maelstrom's keys in the same order.
 //!
 //! Maelstrom's `:perf` and `:timeline` are omitted. Our own keys appear only when they have
 //! content: the workload's extra keys, `:targets`, `:invalid-output` and `:unexpected-replies`.

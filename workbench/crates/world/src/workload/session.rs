@@ -13,14 +13,13 @@ use crate::time::Time;
 /// An operation for a client to invoke.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Request {
-    /// Its name in the history, such as `broadcast`.
+    /// The operation's name in the history, such as `broadcast`.
     pub f: &'static str,
-    /// Its argument, as the history shows it, if it takes one.
+    /// The operation's argument, if it takes one, in the form that the history shows.
     pub value: Option<Json>,
 }
 
 impl Request {
-    /// A read without an argument.
     pub(super) const READ: Request = Request { f: "read", value: None };
 }
 
@@ -32,7 +31,8 @@ pub(super) fn without_value(f: &str, value: Option<&Json>) -> Result<(), String>
     }
 }
 
-/// Whether the next operation is made read-only. Without a `fraction`, `rng` is not used, so other runs don't change.
+/// Decides at random whether to make the next operation read-only. Without a `fraction`, `rng` is
+/// not used, so that the option doesn't change the runs that don't set it.
 pub(super) fn is_made_read_only(fraction: Option<f64>, rng: &mut StdRng) -> bool {
     fraction.is_some_and(|fraction| rng.random::<f64>() < fraction)
 }
@@ -49,40 +49,42 @@ pub(super) fn possible_effects(history: &History) -> impl Iterator<Item = (&'sta
 
 /// Generates the operations of one run.
 pub trait Session {
-    /// The next operation, due `at` that time. It depends on `rng`, and never on a reply. If it needs another operation
-    /// first, this call returns that one, and the next call returns the operation itself.
+    /// The next operation, which is due at time `at`. It may depend on `rng`, but never on a reply.
+    /// If an operation has a prerequisite, such as an `assign`, this call returns the prerequisite
+    /// and the next call returns the operation.
     fn next(&mut self, at: Time, rng: &mut StdRng) -> Request;
 
-    /// The request for a scenario's operation `f` with that argument. Scenarios can't contain null,
-    /// so they omit it from the end of a list.
+    /// Builds the request for a scenario's operation `f` with the argument `value`. TOML has no
+    /// null, so trailing nulls may be missing from a list.
     ///
     /// Fails with a message if the argument is invalid.
     fn request(&mut self, f: &str, value: Option<&Json>) -> Result<Request, String>;
 
-    /// Simpler arguments for shrinking to try, the smallest first. Each must be valid for
+    /// Simpler arguments for the shrinker to try, smallest first. Each must be valid for
     /// [`Session::request`].
     fn smaller(&self, _request: &Request) -> Vec<Json> {
         vec![]
     }
 
-    /// Probe `number` of a liveness check: an operation that succeeds whenever the cluster works. Successive `turn`s
-    /// cycle through the kinds of operation. `None` if the workload has no liveness check.
+    /// The request for probe `number` of a liveness check. It must succeed whenever the cluster
+    /// works. `turn` selects the kind of operation. `None` if the workload has no liveness check.
     fn probe(&self, _main_phase: &History, _number: usize, _turn: usize) -> Option<Request> {
         None
     }
 
-    /// A probe that only reads what `history` has written. `None` if the workload has no such probe.
+    /// A read-only probe of the data written in `history`, if the workload has such a probe.
     fn read_probe(&self, _history: &History) -> Option<Request> {
         None
     }
 
-    /// The most bytes that the data written in `history` takes as JSON. Only for workloads with a read probe.
+    /// An upper bound on the JSON size of the data written in `history`. Only workloads with a read
+    /// probe implement this.
     fn data_bytes(&self, _history: &History) -> u64 {
         0
     }
 
-    /// Makes that `fraction` of the operations read-only, and leaves the others as they are. Returns whether the workload
-    /// supports this.
+    /// Makes `fraction` of the operations read-only, and leaves the rest unchanged. Returns whether
+    /// the workload supports this.
     fn set_read_fraction(&mut self, _fraction: f64) -> bool {
         false
     }
@@ -90,7 +92,7 @@ pub trait Session {
     /// Creates a client for a new process.
     fn client(&self) -> Box<dyn Client>;
 
-    /// The operations of the final phase, after the faults, if the workload has one.
+    /// The operations of the final phase, which follows the faults, if the workload has that phase.
     fn final_operations(&self) -> Option<Box<dyn FinalOperations>> {
         None
     }
@@ -117,7 +119,7 @@ pub trait FinalOperations {
     }
 }
 
-/// Every worker reads once.
+/// A final phase in which every worker reads once.
 pub(super) struct FinalRead;
 
 impl FinalOperations for FinalRead {

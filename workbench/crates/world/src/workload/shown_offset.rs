@@ -19,9 +19,9 @@ pub struct ShownOffset {
 /// What a reply says about an offset.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum OffsetContent {
-    /// The node acknowledged storing this message there.
+    /// The node acknowledged storing this message at the offset.
     Acknowledged(String),
-    /// A poll returned this message there.
+    /// A poll returned this message at the offset.
     Returned(String),
     /// The offset was committed.
     Committed,

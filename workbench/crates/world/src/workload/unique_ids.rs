@@ -288,15 +288,15 @@ pub struct Issued {
     pub node: String,
     /// The client process that requested it.
     pub process: u64,
-    /// The node's last kill since the ID was previously returned or, if there was none, its last pause.
+    /// The node's last kill since the ID was previously returned or, failing that, its last pause.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outage: Option<Outage>,
-    /// The node's first ID, as JSON, if it was also the first ID that the node issued after that kill.
+    /// The node's very first ID, as JSON, if the node started over with that ID after the kill.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub began_again: Option<String>,
 }
 
-/// Finds the replies that returned the first [`MAX_EXPLAINED`] `duplicated` IDs, which must be sorted.
+/// Finds the replies for the first [`MAX_EXPLAINED`] IDs in `duplicated`, which must be sorted.
 fn explain(
     nodes: &NodeNames,
     history: &History,
@@ -339,7 +339,7 @@ fn explain(
     first.iter().zip(issues).map(explain).collect()
 }
 
-/// The node's first ID, if it was also the first ID that the node issued after that kill.
+/// The node's very first ID, if the node started over with that ID after being killed.
 fn began_again(given: &[&Event], outage: &Outage) -> Option<String> {
     let (before, after) = given.split_at(given.partition_point(|event| event.time <= outage.from));
     let first = &before.first()?.value;
@@ -360,7 +360,7 @@ impl Reason for DuplicatedId {
         let first = issues.first().map_or(Time::ZERO, |issue| issue.at);
         let heading = format!("ID {} was returned {count} times", shown(id));
         let mut paragraph = Paragraph::new(heading, first);
-        // An outage takes up to two more lines, so many outages leave space for fewer replies.
+        // Each outage adds up to two lines, so show fewer replies if there are many outages.
         let outages = issues.iter().filter(|issue| issue.outage.is_some()).count();
         let ends = if outages > 2 { ENDS / 2 } else { ENDS };
         let (start, rest) = issues.split_at(ends.min(issues.len()));

@@ -1,4 +1,4 @@
-//! Partitions: which node cannot reach which.
+//! Network partitions, which stop some nodes from reaching others.
 
 mod sample;
 
@@ -19,16 +19,16 @@ pub enum PartitionShape {
     One,
     /// Fewer than a third of the nodes, chosen at random, are cut off. With three nodes, none is.
     MinorityThird,
-    /// A random split into halves; with an odd number, the second is larger by one.
+    /// A random split into two halves. If the count is odd, the second half has the extra node.
     Majority,
-    /// A majority can reach each node. With up to five nodes, each has a different majority.
+    /// A majority can reach each node. With five nodes or fewer, all these majorities differ.
     MajoritiesRing,
     /// Any other shape. Only scenarios have these.
     Other,
 }
 
 impl PartitionShape {
-    /// Maelstrom's name for it.
+    /// Maelstrom's name for the shape.
     pub fn name(self) -> &'static str {
         match self {
             PartitionShape::One => "one",
@@ -61,7 +61,7 @@ impl PartitionShape {
 /// A partition: for each node, the nodes that can reach it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Partition {
-    /// Its number: the first of a run is 0.
+    /// The partition's position in the run, counted from 0.
     pub number: usize,
     /// Its shape.
     pub shape: PartitionShape,
@@ -133,8 +133,8 @@ impl Partition {
     }
 }
 
-/// The sides, as in `n1 n4 | n0 n2 n3`; a ring as in `n0 hears n0 n1 n4, n1 hears …`, or, of more
-/// than five nodes, as in `each of 25 nodes hears 13 or more`.
+/// Writes the sides: `n1 n4 | n0 n2 n3`. A ring is written as `n0 hears n0 n1 n4, n1 hears …`, or,
+/// with more than five nodes, as `each of 25 nodes hears 13 or more`.
 impl fmt::Display for Partition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.words)
@@ -170,13 +170,11 @@ fn set(nodes: usize, members: &[usize]) -> FixedBitSet {
     set
 }
 
-/// `n1 n4`
 fn names(nodes: &NodeNames, members: &FixedBitSet) -> String {
     let names: Vec<&str> = members.ones().map(|node| &nodes[node]).collect();
     names.join(" ")
 }
 
-/// `n0 hears n0 n1 n4, n1 hears …`
 fn describe_senders(nodes: &NodeNames, senders: &[FixedBitSet]) -> String {
     let hears = |(node, senders): (usize, &FixedBitSet)| {
         format!("{} hears {}", &nodes[node], names(nodes, senders))

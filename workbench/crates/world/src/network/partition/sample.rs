@@ -43,7 +43,7 @@ impl Partition {
     }
 }
 
-/// The first `size` nodes in `order` on one side, the others on the other.
+/// Puts the first `size` nodes of `order` on one side, and the rest on the other.
 fn two_sides(nodes: &NodeNames, order: &[usize], size: usize) -> (Vec<FixedBitSet>, String) {
     let (left, right) = order.split_at(size.min(order.len()));
     let [left, right] = [left, right].map(|side| set(order.len(), side));
@@ -56,7 +56,8 @@ fn two_sides(nodes: &NodeNames, order: &[usize], size: usize) -> (Vec<FixedBitSe
     (senders, words.join(" | "))
 }
 
-/// Each node can be reached by the `majority` consecutive nodes of the ring that are centred on it.
+/// Builds a ring in which each node can be reached by itself and its nearest neighbours, which
+/// together form a bare majority.
 fn exact_ring(nodes: &NodeNames, ring: &[usize]) -> (Vec<FixedBitSet>, String) {
     let majority = ring.len() / 2 + 1;
     let mut senders = vec![FixedBitSet::new(); ring.len()];
@@ -116,7 +117,7 @@ mod tests {
         }
     }
 
-    /// The sizes of the sides of a partition in two, small one first.
+    /// The sizes of a partition's sides, smallest first.
     fn sizes(partition: &Partition) -> Vec<usize> {
         let mut sides: Vec<Vec<usize>> = vec![];
         for node in 0..partition.nodes() {
@@ -187,7 +188,7 @@ mod tests {
                         "n{node} hears {count}: {partition}"
                     );
                     for (other, senders_of_other) in partition.senders.iter().enumerate() {
-                        // So some third node can always reach both.
+                        // Any two majorities overlap, so some node can reach both of these nodes.
                         assert!(
                             !senders.is_disjoint(senders_of_other),
                             "n{node}, n{other}: {partition}"
@@ -201,7 +202,7 @@ mod tests {
         }
     }
 
-    /// With an even majority, the extra neighbour comes before the node.
+    /// If a node needs an odd number of neighbours, the extra one precedes it in the ring.
     #[test]
     fn a_node_in_a_ring_is_reached_by_its_nearest_neighbours() {
         for (nodes, before, after) in [(3, 1, 0), (4, 1, 1), (5, 1, 1)] {
@@ -258,7 +259,7 @@ mod tests {
                     let names = NodeNames::numbered(nodes);
                     let described = Partition::blocking(0, &names, drawn.pairs());
                     assert_eq!(described.senders, drawn.senders);
-                    // A minority third of one node is the same partition as one node cut off.
+                    // With fewer than seven nodes, a minority third is a single node.
                     let is_one = shape == PartitionShape::MinorityThird && nodes < 7;
                     let expected = if is_one { PartitionShape::One } else { shape };
                     assert_eq!(described.shape, expected, "{drawn}");

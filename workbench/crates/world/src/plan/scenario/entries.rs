@@ -16,7 +16,7 @@ use crate::time::Time;
 /// The same limit as for `--time-limit`.
 const MAX_SECONDS: i64 = 1_000_000;
 
-/// The entries of a table, which are taken out one by one.
+/// The entries of a TOML table. The reader takes them out one by one, to detect unknown keys.
 pub struct Entries<'a> {
     item: &'a Item<'a>,
     what: &'static str,
@@ -99,7 +99,7 @@ pub fn whole(key: &str, item: &Item) -> Result<u64, Mistake> {
     number.ok_or_else(|| Mistake::new(item.span(), format!("`{key}` takes a non-negative integer")))
 }
 
-/// The latency of a message.
+/// Parses the latency of a message, in milliseconds.
 pub fn millis(item: &Item) -> Result<Duration, Mistake> {
     match whole("latency", item) {
         Ok(millis @ 0..=1_000_000) => Ok(Duration::from_millis(millis)),
@@ -107,7 +107,7 @@ pub fn millis(item: &Item) -> Result<Duration, Mistake> {
     }
 }
 
-/// A time in seconds.
+/// Parses a time in seconds.
 pub fn time(item: &Item) -> Result<Time, Mistake> {
     let text = match item.get_ref() {
         DeValue::Integer(number) if number.radix() == 10 => Some(number.as_str()),
@@ -123,7 +123,8 @@ pub fn time(item: &Item) -> Result<Time, Mistake> {
     })
 }
 
-/// The number that `key` takes, from `-max` to `max`. `meaning` completes the sentence "`key` takes".
+/// Parses the value of `key` as a number from `-max` to `max`. In the error message, `meaning`
+/// follows the words "`key` takes".
 pub fn signed(key: &str, item: &Item, max: f64, meaning: &str) -> Result<f64, Mistake> {
     let number = json(item).ok().and_then(|number| number.as_f64());
     number.filter(|number| number.abs() <= max).ok_or_else(|| {
@@ -131,7 +132,7 @@ pub fn signed(key: &str, item: &Item, max: f64, meaning: &str) -> Result<f64, Mi
     })
 }
 
-/// The argument of an operation.
+/// Converts the argument of an operation from TOML to JSON.
 pub fn json(item: &Item) -> Result<Json, Mistake> {
     let unfit = |what: &str| Mistake::new(item.span(), format!("a value cannot be {what}"));
     Ok(match item.get_ref() {

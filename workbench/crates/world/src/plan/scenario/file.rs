@@ -17,10 +17,10 @@ use crate::encoding::BYTE_ORDER_MARK;
 use crate::error::Error;
 use crate::text::joined;
 
-/// The seed of a scenario that names none.
+/// The seed to use if a scenario doesn't specify one.
 pub const DEFAULT_SEED: u64 = 1;
 
-/// A scenario as it was written. Clones are cheap.
+/// The name and the unparsed text of a scenario. Clones are cheap.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ScenarioFile {
     name: Arc<str>,
@@ -31,7 +31,7 @@ impl ScenarioFile {
     /// The size of the largest file that [`open`](Self::open) accepts.
     pub const MAX_BYTES: u64 = 16_000_000;
 
-    /// A scenario with that text, without its byte-order mark if it has one. Errors call it by `name`.
+    /// Creates a scenario from `text`, minus any byte-order mark. Errors refer to it as `name`.
     pub fn new(name: impl Into<Arc<str>>, text: impl Into<Arc<str>>) -> ScenarioFile {
         let text = text.into();
         let text = text.strip_prefix(BYTE_ORDER_MARK).map(Arc::from).unwrap_or(text);
@@ -89,7 +89,7 @@ impl ScenarioFile {
         })
     }
 
-    /// What happens in the run.
+    /// Parses the steps and faults of the run.
     ///
     /// Fails, with a line number, if the file is invalid: for example, if it names an unknown node
     /// or operation, or if its steps are out of order.
@@ -103,7 +103,7 @@ impl ScenarioFile {
     }
 }
 
-/// Opens the file of that name, for clap.
+/// Opens the file at a path, so that clap can parse an argument into a `ScenarioFile`.
 impl FromStr for ScenarioFile {
     type Err = Error;
 

@@ -1,6 +1,6 @@
 //! Scenarios: runs that are spelled out step by step, by a person or by the shrinker.
 //!
-//! The file is TOML. At its top are flags of the run, then what happens in it:
+//! A scenario is a TOML file. It starts with the run's flags, followed by the steps:
 //!
 //! ```toml
 //! workload = "broadcast"
@@ -34,7 +34,7 @@ use crate::network::partition::Partition;
 use crate::time::Time;
 use crate::workload::Request;
 
-/// What happens in a run, in the order of the times.
+/// The operations and faults of a run, in time order.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 pub struct Scenario {
     /// Operations, partitions, kills and pauses. [`Scenario::timeline`] has the steps of all kinds.
@@ -42,7 +42,7 @@ pub struct Scenario {
     /// The faults of single messages. To replace them, use [`Scenario::with_message_faults`]: this
     /// field also stores clock steps and holds, so assigning to it deletes those.
     pub faults: MessageFaults,
-    /// When the main phase ends; none for the next whole second after the last step.
+    /// When the main phase ends. The default is the next whole second after the last step.
     pub time_limit: Option<Time>,
     /// When the final operations start. The default is 10 s after the main phase.
     pub final_time: Option<Time>,
@@ -50,12 +50,12 @@ pub struct Scenario {
     pub final_order: Option<Vec<usize>>,
 }
 
-/// One thing that happens.
+/// An action and its time.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Step {
-    /// When.
+    /// When the action happens.
     pub at: Time,
-    /// What.
+    /// What happens.
     pub action: Action,
 }
 

@@ -1,4 +1,4 @@
-//! Reads the nodes, links and partitions that steps name.
+//! Parses the nodes, links and partitions in a scenario's steps.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ use crate::network::partition::Partition;
 use crate::text::listed;
 
 impl Reader<'_> {
-    /// `"n1"`, `"n0 n2"`, `["n0", "n2"]` or `"all"`
+    /// Parses `"n1"`, `"n0 n2"`, `["n0", "n2"]` or `"all"`.
     pub(super) fn nodes(&self, key: &str, item: &Item) -> Result<Vec<usize>, Mistake> {
         let unfit = || {
             let what = format!("`{key}` takes nodes in quotes, as in \"n1\", \"n0 n2\" or \"all\"");
@@ -44,7 +44,7 @@ impl Reader<'_> {
         })
     }
 
-    /// [Links](Self::links) that are cut, or `"none"`.
+    /// Parses a partition: either the [links](Self::links) to cut, or `"none"`.
     pub(super) fn partition(&self, item: &Item) -> Result<Partition, Mistake> {
         // In a small cluster, the nemesis can choose an empty partition, as Maelstrom's can.
         if item.get_ref().as_str() == Some("none") {
@@ -59,8 +59,8 @@ impl Reader<'_> {
         Ok(Partition::blocking(self.partitions, self.setting.nodes, links))
     }
 
-    /// The links between the sides of `"n0 | n1 n2"`, or links such as `"n0 -> n1"` and `"n0 <-> n2"`, in a list or
-    /// with commas. A node's link to itself is omitted.
+    /// Parses links, given as sides (`"n0 | n1 n2"`) or as arrows (`"n0 -> n1"`, `"n0 <-> n2"`).
+    /// Several can be in a list or separated by commas. A node's link to itself is omitted.
     pub(super) fn links(
         &self,
         key: &str,

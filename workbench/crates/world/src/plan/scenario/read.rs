@@ -104,14 +104,14 @@ impl Reader<'_> {
         Ok(Step { at, action })
     }
 
-    /// `clock = "n0 n1", offset = -0.25, drift = 0.01`
+    /// Parses a step such as `clock = "n0 n1", offset = -0.25, drift = 0.01`.
     fn clock(
         &self,
         at: Time,
         nodes: &Item,
         mut entries: Entries,
     ) -> Result<Vec<ClockStep>, Mistake> {
-        // Thirty years.
+        // About thirty years, in seconds.
         const MAX_OFFSET: f64 = 1e9;
         const MAX_DRIFT: f64 = 0.5;
         let (nodes, [offset, drift]) =
@@ -130,7 +130,7 @@ impl Reader<'_> {
         Ok(nodes.into_iter().map(|node| ClockStep::new(at, node, error)).collect())
     }
 
-    /// `hold = "n1 -> n0", until = 2.5`
+    /// Parses a step such as `hold = "n1 -> n0", until = 2.5`.
     fn hold(&self, at: Time, item: &Item, mut entries: Entries) -> Result<Vec<Hold>, Mistake> {
         let links = self.links(HOLD, item)?;
         if links.is_empty() {
@@ -185,7 +185,7 @@ impl Reader<'_> {
         Err(Mistake::new(item.span(), what))
     }
 
-    /// Every worker once.
+    /// Parses `final-order`, which must list every worker exactly once.
     fn final_order(&self, item: &Item) -> Result<Vec<usize>, Mistake> {
         let order = array("final-order", item)?.iter().map(|worker| self.worker(worker));
         let order = order.collect::<Result<Vec<usize>, _>>()?;

@@ -7,7 +7,6 @@ use toml::de::{DeTable, DeValue};
 use crate::encoding::{convert_from, utf_16};
 use crate::text::{escape_control, truncate};
 
-/// How much of a line an error shows.
 const MAX_LINE_CHARS: usize = 100;
 
 /// A TOML value, with its position in the text.
@@ -35,7 +34,7 @@ impl Mistake {
     }
 }
 
-/// Decodes UTF-8. Fails if a file is in another encoding: names it, and says how to convert the file.
+/// Decodes UTF-8. For another encoding, the error names it and says how to convert the file.
 pub fn decode(bytes: Vec<u8>) -> Result<String, String> {
     if let Some(what) = utf_16(&bytes) {
         return Err(what);
@@ -87,7 +86,7 @@ fn typographic(text: &str, place: &Range<usize>) -> Option<String> {
     })
 }
 
-/// `a string`, `a number`, …: what a value is, for an error.
+/// Names the type of a value for an error message: `a string`, `a number`, …
 pub fn kind(value: &DeValue) -> &'static str {
     match value {
         DeValue::String(_) => "a string",

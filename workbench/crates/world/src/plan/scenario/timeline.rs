@@ -1,8 +1,8 @@
 //! A scenario's timeline: its steps of every kind, in one list.
 //!
-//! [`Scenario`] and [`Action`] were released before clock steps and holds existed, and can't grow.
-//! So those steps are stored in private fields of `Scenario::faults`, which only this module
-//! touches. Other code edits the timeline. This removes all faults, of present and future kinds:
+//! [`Scenario`] and [`Action`] were released before clock steps and holds existed, and extending
+//! them would break users. So these steps are stored in private fields of `Scenario::faults`, and
+//! other code edits the timeline instead. For example, this removes every fault step:
 //!
 //! ```
 //! # use workbench_world::plan::scenario::Scenario;
@@ -108,7 +108,7 @@ impl TimedStep {
         )
     }
 
-    /// Maps the step's times. Returns `None` if that leaves a hold without a duration.
+    /// Applies `time` to the step's times. Returns `None` if a hold would have no duration left.
     pub fn retimed(self, time: impl Fn(Time) -> Time) -> Option<TimedStep> {
         let (at, until) = (time(self.at()), time(self.until()));
         match self {
@@ -119,8 +119,8 @@ impl TimedStep {
     }
 
     /// Moves the step to the cluster `nodes`. `index` maps each old node to its new index, or to
-    /// `None` if it is gone. A step that is left without its nodes becomes `None`, except for a
-    /// partition, which still ends the previous partition.
+    /// `None` if the node was removed. Returns `None` if the step's nodes were removed. A partition
+    /// is always kept, because it still ends the previous partition.
     pub fn renumbered(
         mut self,
         nodes: &NodeNames,
@@ -182,7 +182,7 @@ impl Scenario {
         Scenario { steps, faults, ..self }.with_message_faults(self.faults.iter())
     }
 
-    /// Replaces the message faults, and keeps all steps. Assigning to `faults` would not keep them.
+    /// Replaces the message faults. Unlike assigning to `faults`, this keeps all steps.
     pub fn with_message_faults(
         mut self,
         faults: impl IntoIterator<Item = (MessagePlace, MessageFault)>,
@@ -202,12 +202,12 @@ impl Scenario {
         self
     }
 
-    /// The length of the timeline.
+    /// The number of steps in the timeline.
     pub fn step_count(&self) -> usize {
         self.steps.len() + self.hidden_steps().count()
     }
 
-    /// When the main phase ends, and with it all faults.
+    /// When the main phase ends. All faults end at the same time.
     pub fn end(&self) -> Time {
         self.time_limit.unwrap_or_else(|| {
             let ends = self.hidden_steps().map(|step| step.until());

@@ -13,8 +13,8 @@ use crate::network::partition::{Partition, describe_links};
 use crate::plan::generator::Assignment;
 use crate::time::Time;
 
-/// Renders a scenario file. `flags` come first, as names without dashes and their values. A switch
-/// has the value `true`.
+/// Renders a scenario file. It starts with `flags`, which are pairs of a name without dashes and a
+/// value. A switch has the value `true`.
 pub fn render(flags: &[(String, String)], scenario: &Scenario, nodes: &NodeNames) -> String {
     let mut file = String::new();
     for (name, value) in flags {
@@ -68,7 +68,6 @@ pub fn render(flags: &[(String, String)], scenario: &Scenario, nodes: &NodeNames
     file
 }
 
-/// `node = "n0", op = "broadcast", value = 7`
 fn action_fields(action: &Action, nodes: &NodeNames) -> String {
     match action {
         Action::Operation { assignment, f, value } => {
@@ -90,19 +89,17 @@ fn action_fields(action: &Action, nodes: &NodeNames) -> String {
     }
 }
 
-/// `clock = "n1", offset = -0.25, drift = 0.01`
 fn clock_fields(ClockStep { node, error, .. }: &ClockStep, nodes: &NodeNames) -> String {
     let fields = format!("clock = {}, offset = {}", quoted(&nodes[*node]), error.offset());
     if error.drift() == 0.0 { fields } else { format!("{fields}, drift = {}", error.drift()) }
 }
 
-/// `hold = "n1 -> n0", until = 2.5`
 fn hold_fields(Hold { until, from, to, .. }: &Hold, nodes: &NodeNames) -> String {
     let link = quoted(&format!("{} -> {}", &nodes[*from], &nodes[*to]));
     format!("hold = {link}, until = {}", seconds(*until))
 }
 
-/// `"n0 | n1 n2"`, or `["n0 -> n1", "n0 <-> n2"]` for a partition without sides.
+/// Formats a partition as sides (`"n0 | n1 n2"`) if possible, or else as a list of links.
 fn cuts(partition: &Partition, nodes: &NodeNames) -> String {
     let names =
         |side: &Vec<usize>| side.iter().map(|node| &nodes[*node]).collect::<Vec<_>>().join(" ");

@@ -48,7 +48,7 @@ impl Topology {
             .collect()
     }
 
-    /// The neighbours by name: `{"n0": ["n1", "n3"], …}`.
+    /// Each node's neighbours, by name: `{"n0": ["n1", "n3"], …}`.
     pub fn by_name(self, nodes: &NodeNames) -> BTreeMap<&str, Vec<&str>> {
         let neighbours = self.neighbours(nodes.count()).into_iter().enumerate();
         neighbours

@@ -18,7 +18,7 @@ use crate::json::value::JsonValue;
 use crate::text::{ID, cut};
 use crate::time::Time;
 
-/// A `cas` that succeeded, while its node first received the error for its duplicate.
+/// A `cas` that succeeded, but whose node received the error reply to its duplicate first.
 #[derive(Debug, Clone)]
 pub struct DuplicatedCas {
     pub node: String,
@@ -55,7 +55,7 @@ pub fn find(requests: &[ServiceRequest]) -> Vec<DuplicatedCas> {
 }
 
 impl DuplicatedCas {
-    /// What happened, in a sentence.
+    /// Describes the duplicated `cas` in a sentence.
     pub fn in_words(&self) -> String {
         let DuplicatedCas { node, key: (service, key), from, to, applied, rejected, .. } = self;
         let [key, from, to] = [key, from, to].map(|value| cut(value, ID));

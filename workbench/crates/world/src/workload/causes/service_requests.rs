@@ -13,7 +13,7 @@ use crate::record::message::{MessageRef, read_messages};
 use crate::service::Service;
 use crate::time::Time;
 
-/// The services whose state all nodes share.
+/// The key-value services that have a single replica, so that all nodes share their state.
 const WITH_ONE_STATE: [Service; 2] = [Service::SeqKv, Service::LinKv];
 
 /// A request to a service, and its outcome.
@@ -24,11 +24,11 @@ pub struct ServiceRequest {
     pub node: String,
     pub key: ServiceKey,
     pub sent: Time,
-    /// When the service executed it, or when it was sent if it never arrived.
+    /// When the service executed the request or, if it never arrived, when it was sent.
     pub at: Time,
     /// When the reply reached the node, if it did.
     pub replied: Option<Time>,
-    /// The position of its reply among all replies, in the order in which they arrived.
+    /// The position of the reply among all replies from services, in order of arrival.
     pub reply_position: usize,
     pub done: Done,
     /// The value that was read or written, if any. `None` for a read of a missing key.
@@ -37,19 +37,19 @@ pub struct ServiceRequest {
     pub expected: Option<JsonValue>,
 }
 
-/// A service, and a key of it.
+/// The name of a service, and a key in that service.
 pub type ServiceKey = (String, JsonValue);
 
 /// What a service did with a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Done {
-    /// It returned the key's value to the node.
+    /// The service returned the key's value to the node.
     Read,
-    /// It executed a `write`.
+    /// The service executed a `write`.
     Wrote,
-    /// It executed a `cas` that changed the value.
+    /// The service executed a `cas` that changed the value.
     Swapped,
-    /// It rejected a `cas`, because the key held another value.
+    /// The service rejected a `cas`, because the key held another value.
     Rejected,
     /// Nothing changed and the node learned nothing. The request may not have arrived.
     Nothing,
@@ -98,7 +98,7 @@ pub fn read(
         // Only the first copy of a duplicated reply counts.
         (Endpoint::Service(service), Endpoint::Node(node)) if replies.insert(message.id) => {
             let Ok(body) = Fields::read(message.body.get()) else { return };
-            // A service replies at once.
+            // A service replies at once, so the reply's send time is the request's arrival time.
             let pairing = (node, service, field(&body, "in_reply_to").to_string(), message.sent);
             let Some(mut copies) = open.remove(&pairing) else { return };
             let Some((index, request)) = copies.pop_front() else { return };

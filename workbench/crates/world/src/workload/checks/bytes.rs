@@ -1,4 +1,4 @@
-//! Which messages account for the bytes of a run that exceeds `--max-bytes-per-op`.
+//! Explains a run that exceeds `--max-bytes-per-op`, by breaking its bytes down by message type.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -16,7 +16,6 @@ use crate::text::{ID, counted, cut};
 use crate::time::Time;
 use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason, not_shown};
 
-/// How many types of messages are described.
 const MAX_TYPES: usize = 3;
 
 /// A run in which servers exchanged too many bytes.
@@ -34,9 +33,9 @@ pub struct TooManyBytes {
 struct Sizes {
     messages: u64,
     bytes: u64,
-    /// The size of the first one.
+    /// The size of the first message.
     first: u64,
-    /// The size of the largest one, and when it was sent.
+    /// The size of the largest message, and when it was sent.
     largest: (u64, Time),
 }
 

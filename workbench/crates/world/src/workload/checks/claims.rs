@@ -1,4 +1,4 @@
-//! The check of the nodes' claims, which applies to every workload: a conflict makes the run invalid.
+//! Checks the nodes' claims, in every workload. Two conflicting claims make the run invalid.
 
 use std::io::{self, BufRead};
 
@@ -14,7 +14,7 @@ use crate::time::Time;
 use crate::workload::explanation::{Explanation, Focus, FocusMessages, Paragraph, Reason};
 
 impl Check for Conflict {
-    /// A conflict is closer to the bug than anything that clients see.
+    /// A conflict points to the bug more directly than any anomaly that clients see.
     fn priority(&self) -> Priority {
         Priority::RootCause
     }

@@ -19,10 +19,9 @@ use crate::time::Time;
 use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason, not_shown};
 use crate::workload::{ValueOperation, WorkloadResults};
 
-/// How many types of messages are named.
 const MAX_TYPES: usize = 4;
 
-/// What messages between servers were for.
+/// Counts of the messages between servers, by what they achieved.
 #[derive(Debug, Clone, Default, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Costs {
@@ -32,18 +31,16 @@ pub struct Costs {
     known: u64,
     /// Messages that carried values to a service.
     to_services: u64,
-    /// Messages that carried no client's value.
+    /// Messages that carried none of the clients' values.
     without_value: u64,
-    /// Messages that did not arrive.
     undelivered: u64,
-    /// All messages, by type.
     by_type: BTreeMap<String, u64>,
     /// When the first message was sent.
     #[serde(skip)]
     first: Option<Time>,
 }
 
-/// A run that took too many messages.
+/// A run in which servers exchanged too many messages.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct TooManyMessages {
@@ -56,7 +53,6 @@ pub struct TooManyMessages {
     costs: Costs,
 }
 
-/// Counts the messages of a journal.
 struct CostCounter {
     operation: Option<ValueOperation>,
     /// The values that clients have sent so far.
@@ -168,7 +164,7 @@ impl Reason for TooManyMessages {
     }
 
     fn focus(&self) -> Focus {
-        // Following one value shows best what the messages are for.
+        // Following a single value is the clearest way to show what the messages do.
         let messages = match self.values {
             0 => FocusMessages::Answers(vec![]),
             _ => FocusMessages::Value(0),

@@ -1,7 +1,9 @@
-//! The check of `--max-disk-overhead`: a disk must grow with the clients' data, and not with their operations.
+//! Checks `--max-disk-overhead`: disk usage may grow with the size of the clients' data, but not
+//! with the number of operations.
 //!
-//! Disks are measured at rest, because a correct leader that is cut off collects entries that it can't compact. The
-//! data may take twice its size, so that a snapshot need not be compact JSON. Everything beyond that is overhead:
+//! Disks are measured while the cluster is idle, because a correct leader that is cut off collects
+//! log entries that it can't compact. A disk may use twice the size of the data, so that a snapshot
+//! need not be compact JSON. Everything beyond that is overhead:
 //!
 //! ```text
 //! data {"0":[1,2,3],"1":[1]}   21 bytes
@@ -24,7 +26,7 @@ use crate::text::counted;
 use crate::time::Time;
 use crate::workload::explanation::{Explanation, Focus, FocusMessages, Paragraph, Reason};
 
-/// The largest disk of the majority. Sizes are in bytes.
+/// The largest disk among the majority's nodes. Sizes are in bytes.
 #[derive(Debug, Clone, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct DiskOverhead {
@@ -33,7 +35,7 @@ pub struct DiskOverhead {
     size: u64,
     data: u64,
     limit: u64,
-    /// How many operations had succeeded by then.
+    /// How many operations had succeeded before the measurement.
     operations: usize,
     /// The node and the time of the last request before the measurement.
     #[serde(skip)]

@@ -1,8 +1,9 @@
 //! The downtime check: while a minority has faulty links, operations must succeed without a long gap.
 //!
-//! A liveness check would not do, because a cluster whose leader is deposed every second still completes some
-//! operations. Counting failures would not do either, because retries hide them. So the check measures the longest
-//! time between two successes. That doesn't depend on how long each operation takes.
+//! A liveness check is too weak here, because a cluster whose leader is deposed every second still
+//! completes some operations. Counting failures doesn't work either, because retries hide them. So
+//! the check measures the longest gap between two successes, which doesn't depend on how long each
+//! operation takes.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead};
@@ -24,7 +25,8 @@ use crate::text::{ID, counted, joined, listed};
 use crate::time::Time;
 use crate::workload::explanation::{Explanation, Focus, FocusMessages, Paragraph, Reason};
 
-/// How long before a gap its cause is looked for. Replies that were already on their way still arrive.
+/// The search for a gap's cause starts this long before the gap, because replies that are already
+/// in flight still arrive after the trouble starts.
 const LEAD_TIME: Duration = Duration::from_millis(100);
 
 /// The longest gap between successes.
@@ -43,7 +45,7 @@ impl Downtime {
         let times =
             successes.map(|event| event.time).filter(|time| (start..window.until).contains(time));
         let times: Vec<Time> = [start].into_iter().chain(times).chain([window.until]).collect();
-        // Of equal gaps, the first.
+        // `max_by_key` returns the last of equal gaps, so reverse to get the first.
         let longest = times.windows(2).rev().max_by_key(|gap| gap[1].since(gap[0]))?;
         Some(Downtime { from: longest[0], until: longest[1], window })
     }
@@ -56,7 +58,7 @@ impl Downtime {
         self.millis() <= self.window.max_millis
     }
 
-    /// `while n1 could send but not receive`
+    /// Describes the fault: `while n1 could send but not receive`.
     fn circumstances(&self) -> String {
         let minority = listed(self.window.minority.iter());
         match (self.window.links, &self.window.bridge) {
@@ -142,7 +144,7 @@ struct LongGap {
     outcomes: BTreeMap<String, u64>,
     /// How many messages of each type the majority received from the minority.
     from_minority: BTreeMap<String, u64>,
-    /// How many it received from its own nodes.
+    /// How many messages of each type the majority's nodes received from each other.
     within_majority: BTreeMap<String, u64>,
     #[serde(skip)]
     requests: Vec<(String, Time)>,

@@ -1,8 +1,9 @@
 //! Decides which failures in a scenario could also have happened to a correct server.
 //!
-//! Maelstrom requires that each kind of operation succeeds at least once. Among hundreds of random operations, some
-//! always get the chance. A scenario may have a single `cas`, which must fail, or a single read, sent to a node that is
-//! down. There, the rule applies only to operations that a correct server would have completed.
+//! Maelstrom requires that each kind of operation succeeds at least once. That is fair for hundreds
+//! of random operations. But a scenario may have only one `cas`, which must fail, or only one read,
+//! sent to a node that is down. So in a scenario, the rule applies only to operations that a
+//! correct server would have completed.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -38,7 +39,7 @@ pub fn unexcused(input: &Input) -> BTreeSet<&'static str> {
             first_success[operation.node] = first_success[operation.node].min(ok.index);
         }
     }
-    // A node that waits for its first election timeout sends nothing either, but it says that it is unavailable.
+    // Before its first election timeout, a node sends no messages but replies "unavailable".
     let may_have_no_leader = |failure: &Failure, from: Time| {
         let is_waiting = failure.code() == Some(ErrorCode::TemporarilyUnavailable);
         workload.may_elect_leader() && from < Time::ZERO && (depends_on_others || is_waiting)

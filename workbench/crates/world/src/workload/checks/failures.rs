@@ -1,5 +1,5 @@
-//! Explains a run with too many failed requests. Excused failures can outnumber the others a hundred to one, so this
-//! finds the first that counts, and says what its node did while the client waited.
+//! Explains a run with too many failed requests. Excused failures can be a hundred times as common
+//! as the rest, so this finds the first unexcused failure, and what its node did meanwhile.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead};
@@ -22,7 +22,6 @@ use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason, not_
 /// How much of a request, or of its error, is shown.
 const MAX_CHARS: usize = 100;
 
-/// How many outages are described.
 const MAX_OUTAGES: usize = 3;
 
 /// The first request whose failure is not excused.
@@ -34,11 +33,11 @@ pub struct FailedRequest {
     invoked: Time,
     failed: Time,
     failure: String,
-    /// The messages that its node sent to nodes and services meanwhile, by type.
+    /// The messages that the node sent to other servers while the client waited, by type.
     sent: BTreeMap<String, u64>,
-    /// Those of them that didn't arrive.
+    /// The messages in `sent` that didn't arrive.
     undelivered: BTreeMap<String, u64>,
-    /// The outages that it may have been waiting for.
+    /// The outages that may have kept the node from answering.
     #[serde(skip)]
     outages: Vec<Outage>,
     /// How many more requests failed without an excuse.
@@ -71,7 +70,7 @@ pub fn explain(
         }
     })?;
 
-    // A node that sends nothing can't be waiting for another.
+    // Another node's outage matters only if this node sent a message, and so may be waiting.
     let mut outages = outages(history);
     outages.retain(|outage| match outage.node == node {
         true => outage.meets(invoked, failed),

@@ -6,13 +6,11 @@ use std::collections::BTreeMap;
 use crate::compact::SortCompact;
 use crate::text::cut;
 
-/// How many names are shown.
 const MAX_SHOWN: usize = 3;
 
-/// How much of a probe's outcome is shown.
 pub(super) const MAX_OUTCOME_CHARS: usize = 60;
 
-/// `vote (12), append (3)`, with names cut to `max_chars`.
+/// Lists the most frequent names, each cut to `max_chars`: `vote (12), append (3)`.
 pub(super) fn most_frequent(counts: &BTreeMap<String, u64>, max_chars: usize) -> String {
     let mut counts: Vec<(&String, &u64)> = counts.iter().collect();
     counts.sort_compact_by_key(|(_, count)| Reverse(**count));

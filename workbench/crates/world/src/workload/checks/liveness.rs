@@ -11,7 +11,7 @@
 //! 4.4 s  probe at n0: ok          the majority has answered after 0.4 s
 //! ```
 //!
-//! The idea is the liveness mode of TigerBeetle's simulator.
+//! The idea comes from the liveness mode of TigerBeetle's simulator.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead};
@@ -49,9 +49,9 @@ pub fn has_passed_liveness_check(history: &History) -> bool {
 #[derive(Debug)]
 pub struct Liveness {
     start: LivenessStart,
-    /// For each kind of probe, how long after the start it first succeeded, if it ever did.
+    /// For each kind of operation, the time from the start of the check to its first success.
     successes: BTreeMap<&'static str, Option<Duration>>,
-    /// If only one node was probed, that result decides instead of `successes`.
+    /// The results of a check that probed one node alone. If present, they override `successes`.
     one_node: Option<OneNode>,
 }
 
@@ -89,7 +89,7 @@ impl Liveness {
             .try_fold(Duration::ZERO, |latest, first| Some(latest.max((*first)?)))
     }
 
-    /// `the majority n0, n2 answered after 0.412 s, at most 5 s`
+    /// Summarises the results: `the majority n0, n2 answered after 0.412 s, at most 5 s`.
     fn summary(&self) -> String {
         if let Some(one_node) = &self.one_node {
             return one_node.summary();
@@ -204,11 +204,11 @@ struct NoProgress {
 /// What a node of the majority did during the check.
 #[derive(Debug, Default, Serialize)]
 struct NodeActivity {
-    /// How often each outcome occurred, among its probes of the kinds that never succeeded in time.
+    /// How often the node's probes had each outcome. Only the `missing` kinds of operation count.
     outcomes: BTreeMap<String, u64>,
-    /// How many messages of each type it sent within the majority.
+    /// How many messages of each type the node sent within the majority.
     sent: BTreeMap<String, u64>,
-    /// How many it sent to services.
+    /// How many messages of each type the node sent to services.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     calls: BTreeMap<String, u64>,
     #[serde(skip)]

@@ -1,4 +1,4 @@
-//! The checks that workloads share, and how a check's results join a workload's results.
+//! The checks that all workloads share, and the wrapper that adds them to a workload's results.
 //!
 //! `Results` is a released struct, so it can't gain a field. A new check implements [`Check`]
 //! instead, and [`CombinedResults`] merges it into the verdict, the summary and the explanation.
@@ -26,7 +26,7 @@ use crate::edn::Edn;
 use crate::names::NodeNames;
 use crate::record::history::History;
 
-/// The row of a check that found nothing on any disk. A process may keep its files elsewhere.
+/// The summary text if every disk is empty. A real process may keep its files elsewhere.
 const EMPTY_DISKS: &str = "not checked, because the nodes' disks are empty";
 
 /// The entry in `results.edn` of a check that compares a number with a limit.
@@ -58,7 +58,7 @@ pub trait Check: fmt::Debug + Send + Sync + 'static {
         false
     }
 
-    /// Explains the problem. Called only if there is one.
+    /// Explains the problem. Called only if the check found one.
     fn explain(
         &self,
         nodes: &NodeNames,
@@ -74,11 +74,11 @@ pub enum Priority {
     RootCause,
     /// Makes the run invalid, and is reported first unless the workload found a violation.
     AfterSafety,
-    /// Doesn't change the verdict, and is explained only if nothing else is.
+    /// Doesn't change the verdict, and is explained only if there is nothing else to explain.
     Warning,
 }
 
-/// A workload's results plus one check. Further checks nest; there is no other wrapper.
+/// A workload's results plus one check. To add more checks, nest this wrapper.
 #[derive(Debug)]
 pub struct CombinedResults {
     pub workload: Arc<dyn WorkloadResults>,
@@ -108,7 +108,6 @@ impl CombinedResults {
     }
 }
 
-/// Adds `items` at the front or at the back of `list`.
 fn merged<T>(mut list: Vec<T>, items: impl IntoIterator<Item = T>, at_front: bool) -> Vec<T> {
     let index = if at_front { 0 } else { list.len() };
     list.splice(index..index, items);

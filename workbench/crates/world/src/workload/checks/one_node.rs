@@ -1,7 +1,7 @@
-//! The liveness check of one node: in a healthy cluster, no node may fail every request.
+//! The liveness check that probes one node alone: in a healthy cluster, every node must answer.
 //!
-//! From the outside, a follower that doesn't forward requests looks just like a node that is stuck. The other nodes
-//! tell them apart: if only the leader accepts requests, at most one of them succeeds.
+//! To a client, a follower that doesn't forward requests looks like a stuck node. Probing the other
+//! nodes tells the two apart: if only the leader accepts requests, at most one node succeeds.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,7 +17,7 @@ use crate::text::{counted, listed};
 use crate::time::Time;
 use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
 
-/// How the node that was probed alone answered, and how its peers did afterwards.
+/// The results of probing one node alone, and then its peers.
 #[derive(Debug, Clone, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) struct OneNode {
@@ -25,11 +25,11 @@ pub(super) struct OneNode {
     /// When the faults ended.
     from: Time,
     limit_seconds: f64,
-    /// How often each kind of failure occurred among its probes.
+    /// How often the node's probes failed in each way.
     outcomes: BTreeMap<String, u64>,
     /// The peers that completed every probe.
     serving: Vec<String>,
-    /// How long after the start it first succeeded, if it ever did.
+    /// The time from the start of the check to the node's first success, if it had one.
     #[serde(skip)]
     pub first_success: Option<Duration>,
     #[serde(skip)]
@@ -74,7 +74,7 @@ impl OneNode {
         self.first_success.is_some() || (self.has_peer_succeeded && self.serving.len() < 2)
     }
 
-    /// `n2 answered after 0.412 s, at most 10 s`
+    /// Summarises the results: `n2 answered after 0.412 s, at most 10 s`.
     pub fn summary(&self) -> String {
         let OneNode { node, limit_seconds: limit, .. } = self;
         match self.first_success.map(|time| time.as_secs_f64()) {

@@ -1,8 +1,9 @@
-//! The check of `--write-free-reads`: a read must not make nodes write to their disks.
+//! Checks `--write-free-reads`: a read must not make nodes write to their disks.
 //!
-//! Writes per operation would be a poor measure: elections raise it, and batching lowers it. So an idle cluster gets
-//! one read at a time. If reads go through a durable log, every one of them causes a write. Half of them may, so that
-//! an election or a periodic save is not held against a server.
+//! Writes per operation would be a poor measure: elections raise it, and batching lowers it. So an
+//! idle cluster gets one read at a time. If reads go through a durable log, every read causes a
+//! write. The check allows writes during half of the reads, so that an election or a periodic save
+//! doesn't fail a correct server.
 
 use std::io::{self, BufRead};
 
@@ -20,7 +21,7 @@ use crate::text::{counted, joined};
 use crate::time::Time;
 use crate::workload::explanation::{Explanation, Focus, FocusMessages, Paragraph, Reason};
 
-/// The reads of the check.
+/// The results of the check: each read, and the disk writes that followed it.
 #[derive(Debug, Clone, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct WriteFreeReads {
@@ -60,7 +61,7 @@ impl WriteFreeReads {
         self.reads.iter().filter(|read| read.is_ok).count()
     }
 
-    /// The successful reads that came with a write.
+    /// The successful reads that were followed by a disk write.
     fn with_writes(&self) -> impl Iterator<Item = &ProbedRead> {
         self.reads.iter().filter(|read| read.is_ok && !read.writers.is_empty())
     }
@@ -69,7 +70,7 @@ impl WriteFreeReads {
         self.successes() > 0 && 2 * self.with_writes().count() <= self.successes()
     }
 
-    /// `12 of 12 reads came with a disk write`
+    /// Summarises the results: `12 of 12 reads came with a disk write`.
     fn summary(&self) -> String {
         match self.successes() {
             0 => format!("0 of {} succeeded in an idle cluster", counted(self.reads.len(), "read")),

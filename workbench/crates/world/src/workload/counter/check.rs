@@ -56,11 +56,11 @@ pub struct CounterResults {
 pub struct WrongSum {
     /// The node that was read.
     pub node: String,
-    /// The start of the read.
+    /// The read's invocation event.
     pub invocation: Event,
-    /// What it returned, and when.
+    /// The read's completion event.
     pub completion: Event,
-    /// The sum that it returned.
+    /// The sum that the read returned.
     pub value: i64,
 }
 
@@ -79,7 +79,7 @@ impl Range {
     }
 }
 
-/// `7`, or `3 to 7`.
+/// Writes `7` or `3 to 7`.
 impl fmt::Display for Range {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -100,7 +100,7 @@ pub fn check(history: &History, nodes: &NodeNames) -> CounterResults {
                 sum = delta.saturating_add(sum);
                 acknowledged += 1;
             }
-            // In this workload, no failure is definite.
+            // This workload treats every failure as indeterminate.
             _ => in_doubt.push(delta),
         }
     }
@@ -145,9 +145,8 @@ pub fn whole(event: &Event) -> i64 {
 /// How many ranges are kept before neighbouring ones are joined.
 const MAX_RANGES: usize = 10_000;
 
-/// All values of `sum` plus a subset of `in_doubt`, as disjoint ranges in ascending order. Deltas
-/// are small, so ranges usually merge. If too many remain, neighbours are joined and the flag is
-/// true.
+/// Returns every sum of `sum` and a subset of `in_doubt`, as disjoint ranges in ascending order. If
+/// there are too many ranges, neighbouring ranges are joined and the returned flag is true.
 pub fn acceptable(sum: i64, in_doubt: &[i64]) -> (Vec<Range>, bool) {
     let mut ranges = vec![Range { low: sum, high: sum }];
     let mut is_lenient = false;
@@ -207,7 +206,7 @@ pub fn off_by(value: i64, ranges: &[Range]) -> i128 {
     off_by.min_by_key(|off| off.abs()).unwrap_or(0)
 }
 
-/// `118`, `111 to 142`.
+/// Formats ranges as text: `118`, `111 to 142`.
 pub fn in_words(ranges: &[Range]) -> String {
     match ranges {
         [least, .., greatest] if ranges.len() > MAX_LISTED => {

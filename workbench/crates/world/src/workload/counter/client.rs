@@ -61,7 +61,7 @@ impl Session for Counter {
         Ok(add(delta))
     }
 
-    /// Adds of 1 are the easiest to follow.
+    /// Shrinks a delta to 1 or -1, which is the easiest to follow.
     fn smaller(&self, request: &Request) -> Vec<Json> {
         match request.value.as_ref().and_then(Json::as_i64) {
             Some(delta) if delta.abs() > 1 => vec![json!(delta.signum())],

@@ -6,7 +6,6 @@ use crate::record::clocks::{ClockChange, clock_changes, were_unread};
 use crate::record::history::History;
 use crate::time::Time;
 
-/// How many nodes' clocks one paragraph describes.
 const MAX_NODES: usize = 3;
 
 /// Adds notes about the clocks of the nodes involved in each reason, if the run had clock faults.

@@ -26,12 +26,12 @@ pub const ENDS: usize = 4;
 /// How many violations are explained in the summary.
 const MAX_SHOWN: usize = 3;
 
-/// The maximum number of sentences in a paragraph. A longer one loses its middle.
+/// The maximum number of sentences in a paragraph. Sentences are omitted from the middle to fit.
 const MAX_LINES: usize = 30;
 
 /// The explanation of one violation: what happened to a value, an ID, an echo, …
 pub trait Reason: Any + fmt::Debug + Send + Sync {
-    /// What is wrong, in the singular: `lost value`.
+    /// The kind of violation, as a singular noun: `lost value`.
     fn noun(&self) -> &'static str;
 
     /// The facts, for `results.json`. Times are nanoseconds since the start of the main phase.
@@ -49,16 +49,16 @@ pub trait Reason: Any + fmt::Debug + Send + Sync {
         self.focus().operations()
     }
 
-    /// Whether the last sentence says that no cause was found. A note replaces that sentence.
+    /// Whether the last sentence says that no cause was found. If so, any notes replace it.
     fn reports_no_cause(&self) -> bool {
         false
     }
 }
 
-/// A reason with extra sentences, such as causes that its released type has no field for.
+/// A reason with extra sentences, for causes that its released struct has no field for.
 ///
-/// This is the only wrapper around a reason, and [`Explanation::of`] looks through it. The notes
-/// appear in the paragraph, but not in the JSON.
+/// [`Explanation::of`] unwraps this type, so it must remain the only wrapper around a reason. The
+/// notes appear in the paragraph, but not in the JSON.
 #[derive(Debug)]
 pub(crate) struct Annotated {
     reason: Box<dyn Reason>,
@@ -112,7 +112,7 @@ pub struct Focus {
 }
 
 impl Focus {
-    /// The node and the time of each operation that it shows, if it names them.
+    /// The node and the time of each operation in the picture. Empty if the focus names no nodes.
     fn operations(self) -> Vec<(String, Time)> {
         match self.messages {
             FocusMessages::AskedAt(nodes)
@@ -160,7 +160,7 @@ pub struct Paragraph {
     pub grid: Option<Grid>,
     /// The moment to look at first.
     pub at: Time,
-    /// The value to follow from then on.
+    /// The broadcast value that a replay should follow, starting at `at`.
     pub value: Option<usize>,
     /// A timeline of the operations involved, if there is one.
     pub bars: Option<Bars>,
@@ -180,13 +180,13 @@ pub struct Bars {
 /// An operation in a picture.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Bar {
-    /// Its label.
+    /// The bar's label.
     pub words: String,
-    /// When it started.
+    /// When the operation started.
     pub from: Time,
-    /// When it ended, if it did.
+    /// When the operation ended, if it did.
     pub to: Option<Time>,
-    /// When it took effect. A bar without this time is highlighted.
+    /// When the operation took effect. If this is `None`, the bar is highlighted.
     pub moment: Option<Time>,
 }
 
@@ -202,8 +202,8 @@ pub struct TextBox {
 }
 
 impl Explanation {
-    /// Keeps the first [`MAX_EXPLAINED`] `reasons`. `counts` has the total for each noun, in the
-    /// same order as the reasons.
+    /// Keeps the first [`MAX_EXPLAINED`] `reasons`. `counts` gives the total number of violations
+    /// for each noun, in the same order as the reasons.
     pub fn new<R: Reason>(
         reasons: impl IntoIterator<Item = R>,
         counts: impl IntoIterator<Item = (&'static str, usize)>,
@@ -287,8 +287,9 @@ impl Explanation {
         (!counts.is_empty()).then(|| format!("Not shown: {counts}; {hint}"))
     }
 
-    /// Counts the violations at those positions by noun: `13 lost values and 89 incomplete values`.
-    /// The unexplained violations follow the explained ones.
+    /// Counts the violations in the range `positions` by noun:
+    /// `13 lost values and 89 incomplete values`. The unexplained violations come after the
+    /// explained violations.
     pub fn counts(&self, positions: Range<usize>) -> String {
         let explained = self.reasons.iter().map(|reason| (reason.noun(), 1));
         let unexplained = self.unexplained.iter().copied();
@@ -329,7 +330,7 @@ impl Paragraph {
     }
 }
 
-/// The sentence that marks an omission, if there is one: `not shown: 2 more nodes`.
+/// Notes an omission, unless `count` is zero: `not shown: 2 more nodes`.
 pub(crate) fn not_shown(count: usize, noun: &str) -> Option<String> {
     (count > 0).then(|| format!("not shown: {}", counted(count, noun)))
 }

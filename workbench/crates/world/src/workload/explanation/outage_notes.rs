@@ -11,11 +11,12 @@ use crate::time::Time;
 /// How many outages a paragraph describes. The others are only counted.
 const MAX_DESCRIBED: usize = 3;
 
-/// How long after its end a pause may still be a cause. Unlike a kill, it loses no state.
+/// A pause loses no state, so it counts as a possible cause only this long after it ends.
 const PAUSE_MATTERS_FOR: Duration = Duration::from_secs(5);
 
-/// Describes the `outages` that may explain a violation. Each of the `suspects` is a node and the latest time that
-/// matters for it. The violation starts `at` the given time, or at the earliest suspect's time if that is sooner.
+/// Describes the `outages` that may explain a violation. Each suspect is a node, paired with the
+/// latest time at which its outages matter. The violation starts at `at` or at the earliest
+/// suspect's time, whichever comes first.
 pub(super) fn describe(outages: &[Outage], suspects: &[(String, Time)], at: Time) -> Vec<String> {
     let times = || suspects.iter().map(|(_, time)| *time);
     let Some(end) = times().max() else { return vec![] };
@@ -32,8 +33,8 @@ pub(super) fn describe(outages: &[Outage], suspects: &[(String, Time)], at: Time
     described.into_iter().map(Outage::in_words).chain(omitted).collect()
 }
 
-/// The outages of `suspects`, the most relevant first. For each node, takes its kills since `start`. If there are none,
-/// takes its last earlier kill or, failing that, the recent pause nearest to `start`.
+/// The outages of `suspects`, most relevant first. For each node, takes its kills since `start`. If
+/// it has none, takes its last earlier kill, or else the recent pause nearest to `start`.
 fn by_relevance<'a>(
     outages: &'a [Outage],
     suspects: &[(String, Time)],
@@ -56,7 +57,7 @@ fn by_relevance<'a>(
             let recent = all.filter(|pause| pause.meets(start - PAUSE_MATTERS_FOR, Time::MAX));
             chosen.extend(kills.next_back().or_else(|| recent.min_by_key(distance)));
         }
-        // Nodes take turns, so that none crowds out the others. The node of the last operation goes first.
+        // Alternate between nodes, so that all appear. Prefer the node of the last operation.
         let rank = |turn, outage| (turn, !is_kill(&outage), *until < end, distance(&outage));
         ranked.extend((0..).zip(chosen).map(|(turn, outage)| (rank(turn, outage), outage)));
     }
@@ -68,7 +69,7 @@ fn by_relevance<'a>(
     ranked.into_iter().map(|(_, outage)| outage).collect()
 }
 
-/// `not shown: 8 kills from 3.100 s to 9.000 s, of n0 (3), n2 (5)`
+/// Summarises the omitted outages: `not shown: 8 kills from 3.100 s to 9.000 s, of n0 (3), n2 (5)`.
 fn count(omitted: &[&Outage]) -> Option<String> {
     let (first, last) = (omitted.first()?.from, omitted.last()?.from);
     let mut by_node = BTreeMap::new();

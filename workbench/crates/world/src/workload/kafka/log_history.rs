@@ -30,9 +30,9 @@ pub struct LogOperation<'a> {
 /// What an operation did to the logs.
 #[derive(Debug)]
 pub enum LogAction {
-    /// It sent a message, whose offset is known if it ended ok.
+    /// The client sent a message. The offset is known only if the send succeeded.
     Send { key: usize, message: LogMessage, offset: Option<i64> },
-    /// It returned these messages, by key. Empty unless the poll succeeded.
+    /// The poll returned these messages, by key. Empty unless it succeeded.
     Poll(Vec<(usize, Entries)>),
     /// The process now polls these keys. `committed` has the offsets that the node listed, if the
     /// client resumes from them.
@@ -50,7 +50,7 @@ impl LogOperation<'_> {
         }
     }
 
-    /// The messages that it returned at an offset, if it was a poll.
+    /// The messages that the operation returned at `offset`. Empty unless it was a poll.
     pub fn returned(&self, key: usize, offset: i64) -> impl Iterator<Item = &LogMessage> {
         let polled = if let LogAction::Poll(polled) = &self.action { &**polled } else { &[] };
         let entries =
@@ -79,7 +79,6 @@ impl<'a> LogHistory<'a> {
     }
 }
 
-/// Assigns an index to each key name.
 #[derive(Default)]
 struct KeyNames {
     names: Vec<String>,
@@ -88,7 +87,7 @@ struct KeyNames {
 
 impl KeyNames {
     fn index(&mut self, name: String) -> usize {
-        // Clients use a few keys at a time, and then move on to new ones.
+        // Clients use only a few keys at a time, so search the newest keys first.
         const RECENT: usize = 8;
         let mut recent = self.names.iter().enumerate().rev().take(RECENT);
         if let Some((index, _)) = recent.find(|(_, other)| **other == name) {

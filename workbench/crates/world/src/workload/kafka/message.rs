@@ -17,9 +17,9 @@ use crate::record::history::Value;
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(untagged)]
 pub enum LogMessage {
-    /// What clients send.
+    /// A non-negative integer, which is the only kind of message that clients send.
     Number(u64),
-    /// Anything else.
+    /// Any other JSON value.
     Other(JsonValue),
 }
 
@@ -51,7 +51,7 @@ pub fn read_offset(value: &Value) -> Option<i64> {
     Some(offset)
 }
 
-/// What a `poll` returned.
+/// The entries that a `poll` returned, by key.
 pub fn read_polled(value: &Value) -> Option<Vec<(String, Entries)>> {
     if let Some([_, Json::Object(polled)]) = only_step(value) {
         return polled

@@ -16,14 +16,14 @@ use crate::workload::causes::service_requests;
 use crate::workload::{Explanation, Tile, WorkloadResults};
 
 impl KafkaResults {
-    /// How many anomalies there are of each type, causes before their consequences.
+    /// The number of anomalies of each type, with root causes first.
     fn ranked(&self) -> impl Iterator<Item = (&'static str, usize)> {
         let mut counts: Vec<_> = self.counts.iter().map(|(name, count)| (*name, *count)).collect();
         counts.sort_compact_by_key(|(name, _)| !is_root(name));
         counts.into_iter()
     }
 
-    /// `1 aborted read (G1a), 12 poll-skip, 2 unseen`
+    /// Counts the anomalies by type: `1 aborted read (G1a), 12 poll-skip, 2 unseen`.
     fn describe_anomalies(&self) -> String {
         let counts = self.ranked().map(|(name, count)| match name.starts_with('G') {
             true => format!("{} ({name})", counted(count, noun(name))),
@@ -32,7 +32,7 @@ impl KafkaResults {
         listed(counts)
     }
 
-    /// `10 messages in 3 logs`
+    /// Counts the acknowledged messages: `10 messages in 3 logs`.
     fn describe_messages(&self) -> String {
         format!("{} in {}", counted(self.acknowledged, "message"), counted(self.keys, "log"))
     }

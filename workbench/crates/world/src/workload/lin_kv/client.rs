@@ -13,9 +13,9 @@ use crate::workload::client::{fields, read, unreadable};
 use crate::workload::session::{is_made_read_only, possible_effects};
 use crate::workload::{Client, ClientStep, MalformedReply, Request, Session};
 
-/// How many operations a key gets before it is replaced. An indeterminate operation may take effect
-/// at any later time, so each one makes the search harder. Maelstrom replaces a key after 20
-/// processes, or about ten such operations.
+/// How many operations a key gets before it is replaced. Keys are replaced because every
+/// indeterminate operation makes the search harder. Maelstrom replaces a key after 20 processes
+/// have used it, which takes about ten indeterminate operations.
 const OPERATIONS_PER_KEY: u32 = 100;
 
 /// The largest value that clients write. The smallest is 0.
@@ -23,7 +23,7 @@ const MAX_VALUE: i64 = 4;
 
 const KEY_DOES_NOT_EXIST: u32 = 20;
 
-/// Clients read, write, and compare and set a few keys at a time.
+/// Generates reads, writes and compare-and-sets on a few keys at a time.
 pub struct KeySession {
     /// The keys in use, each with its number of remaining operations.
     keys: Vec<(i64, u32)>,
@@ -119,8 +119,8 @@ impl Session for KeySession {
         }
     }
 
-    /// Reads the key of the last acknowledged write, writes 0 to it, and replaces 0 by 0. Once the write has
-    /// succeeded, the others can't be rejected. If nothing was written, the write comes first.
+    /// Cycles through a read, a write of 0 and a `cas` from 0 to 0, on the last written key. Once
+    /// that write succeeds, no probe can be rejected. Without such a key, the write comes first.
     fn probe(&self, main_phase: &History, _number: usize, turn: usize) -> Option<Request> {
         let written = last_written_key(main_phase);
         let kinds = if self.has_cas { 3 } else { 2 };
@@ -156,7 +156,6 @@ impl Session for KeySession {
     }
 }
 
-/// The key of the last acknowledged write.
 fn last_written_key(history: &History) -> Option<i64> {
     history.events().iter().rev().find_map(|event| match (event.kind, event.f, &event.value) {
         (Kind::Ok, "write", Value::Json(value)) => value[0].as_i64(),
@@ -164,7 +163,6 @@ fn last_written_key(history: &History) -> Option<i64> {
     })
 }
 
-/// Whether a value can be read as a `T`.
 fn is<'a, T: Deserialize<'a>>(value: &'a Json) -> bool {
     T::deserialize(value).is_ok()
 }
@@ -175,7 +173,7 @@ struct KeyClient {
 }
 
 impl KeyClient {
-    /// The result of a read that found no value, if that counts: the key alone, as in `[7]`.
+    /// With `reads_nothing`, a read that finds no value returns just the key, as in `[7]`.
     fn nothing(&self, request: &Request) -> Option<Value> {
         let operands =
             request.value.as_ref().filter(|_| self.reads_nothing && request.f == "read")?;
@@ -251,7 +249,7 @@ mod tests {
         assert!(keys.values().all(|count| *count <= 100) && unfinished <= 2, "{keys:?}");
     }
 
-    /// The request of an operation, and its outcome after that reply.
+    /// Returns the request body for an operation, and the operation's outcome after `reply`.
     fn exchange(f: &str, value: Json, reply: &str) -> (Json, String) {
         let request = KeySession::new(1).request(f, Some(&value)).unwrap();
         let ClientStep::Send(body) = KeySession::new(1).client().ask(&request) else {

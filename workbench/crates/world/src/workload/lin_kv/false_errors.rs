@@ -1,4 +1,4 @@
-//! Warns of errors that contradict the history. Maelstrom accepts them, so they don't change the verdict.
+//! Warns about error replies that contradict the history. As in Maelstrom, the run stays valid.
 
 use std::io::{self, BufRead};
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use crate::workload::checks::{Check, CombinedResults, Priority};
 use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
 use crate::workload::{Explanation, WorkloadResults};
 
-/// Adds the false errors, if there are any, to the `results` for those `keys`.
+/// Checks `keys` for false errors, and adds any that it finds to `results`.
 pub(super) fn add(
     results: LinKvResults,
     keys: &KeyHistories,

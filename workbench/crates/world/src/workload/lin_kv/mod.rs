@@ -65,12 +65,12 @@ impl Workload for LinKvWorkload {
         true
     }
 
-    /// What is written or read.
+    /// The value that the message writes or returns.
     fn content(&self, body: &Fields) -> Option<JsonValue> {
         JsonValue::read(body.get("value").or_else(|| body.get("to"))?).ok()
     }
 
-    /// A second, or ten times the latency if that is more.
+    /// One second or ten times the latency, whichever is longer.
     fn timeout(&self, latency: Duration) -> Duration {
         Duration::from_secs(1).max(latency * 10)
     }

@@ -19,11 +19,11 @@ use crate::workload::{Client, Exchange, FinalOperations, MalformedReply, Request
 /// The operation by which clients add the values 0, 1, 2, … in order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ValueOperation {
-    /// The operation, which is the request's type as well: `broadcast`.
+    /// The operation's name, which is also the request's type: `broadcast`.
     pub f: &'static str,
     /// The field of the request that holds the value.
     pub field: &'static str,
-    /// The past participle for messages: `broadcast` or `added`.
+    /// The verb's past participle, for use in sentences: `broadcast` or `added`.
     pub done: &'static str,
 }
 
@@ -39,7 +39,7 @@ impl ValueOperation {
 /// A workload whose clients add values to a set and read them back.
 #[derive(Debug, Clone, Copy)]
 pub struct ValuesWorkload {
-    /// Maelstrom's name for it.
+    /// Maelstrom's name for the workload.
     pub name: &'static str,
     /// The names of its operations in the history.
     pub operations: &'static [&'static str],
@@ -47,7 +47,7 @@ pub struct ValuesWorkload {
     pub has_topology: bool,
     /// Whether Maelstrom treats every error as indeterminate.
     pub is_always_in_doubt: bool,
-    /// The field of the reply to a read that holds the list of values.
+    /// The field of `read_ok` that holds the list of values.
     pub list: &'static str,
     /// The operation that adds a value.
     pub values: ValueOperation,
@@ -135,8 +135,8 @@ impl Exchange for ValueClient {
     }
 }
 
-/// Parses the list that a read returned in `field`, after `issued` values were added. As in
-/// Maelstrom, null counts as an empty list, because that is how Go writes one.
+/// Parses the `list` that a read returned in `field`, once `issued` values have been added. As in
+/// Maelstrom, null counts as an empty list, because Go serialises a nil slice as null.
 fn read_list(field: &str, list: &str, issued: usize) -> Result<Value, MalformedReply> {
     if let Some(values) = ValueSet::read_plain(list, issued) {
         return Ok(Value::Set(values));

@@ -18,14 +18,14 @@ use crate::record::jepsen::{operation, value};
 use crate::text::{ID, counted, cut, listed};
 use crate::workload::{Explanation, Tile, WorkloadResults};
 
-/// Keys of quantile maps, as Maelstrom writes [`crate::checker::QUANTILE_POINTS`].
+/// The keys of a quantile map: [`crate::checker::QUANTILE_POINTS`] as Maelstrom writes them.
 const QUANTILE_KEYS: [Edn; 5] =
     [Edn::Int(0), Edn::Float(0.5), Edn::Float(0.95), Edn::Float(0.99), Edn::Int(1)];
 
-/// The remark under a finding that Maelstrom would accept.
+/// The remark under a finding that makes the run invalid only because of `--strict`.
 const IS_INVALID: &str = "and that makes the run invalid (--strict)";
 
-/// The remark for a run with outages.
+/// The remark under a finding that makes the run invalid only because the run had outages.
 const HAS_NOT_RECOVERED: &str = "and after a kill or a pause, that makes the run invalid";
 
 /// The results of the set checks, and the operation that added the values.
@@ -156,7 +156,8 @@ fn set_full_rows(results: &SetFullResults) -> Vec<(&'static str, String)> {
 }
 
 impl CheckedValues {
-    /// Whether a read returned a value as another type. The value then counts as missing, so this cause comes first.
+    /// Whether a read returned a value with the wrong type. Such a value also counts as missing, so
+    /// the wrong type is reported first, as the cause.
     fn has_mistyped_values(&self) -> bool {
         self.values.odd_reads.iter().any(|(_, odd)| !odd.mistyped.is_empty())
     }
@@ -179,7 +180,7 @@ impl CheckedValues {
         labelled("Incomplete", rows.into_iter())
     }
 
-    /// Explains the difference, if some values are lost and others are only missing from some nodes.
+    /// If more values are missing than lost, returns a sentence that explains the difference.
     fn why_fewer_are_lost(&self) -> Option<String> {
         let lost = self.values.set_full.with(Outcome::Lost);
         let missing = self.values.incomplete.iter().flat_map(|(_, values)| values);
@@ -218,7 +219,7 @@ impl CheckedValues {
     }
 }
 
-/// Rows with the label on the first one only.
+/// Puts `label` on the first of the `rows`, and an empty label on the rest.
 fn labelled(
     label: &'static str,
     rows: impl Iterator<Item = String>,
@@ -226,7 +227,7 @@ fn labelled(
     rows.enumerate().map(|(index, words)| (if index == 0 { label } else { "" }, words)).collect()
 }
 
-/// The keys are in the order in which Maelstrom happens to print them.
+/// Formats the set-full results, with the keys in the order in which Maelstrom prints them.
 fn set_full(results: &SetFullResults) -> Edn {
     let stable = results.with(Outcome::Stable);
     let lost = results.with(Outcome::Lost);
@@ -264,7 +265,7 @@ fn quantiles(latencies: &Quantiles) -> Edn {
     Edn::Map(QUANTILE_KEYS.into_iter().zip(latencies).collect())
 }
 
-/// Jepsen's set-full calls the operation `:add`, whatever the workload calls it.
+/// Formats an event for set-full, which calls every adding operation `:add`.
 fn set_full_operation(event: &Event) -> Edn {
     let f = if event.f == "read" { "read" } else { "add" };
     operation(&Event { f, ..event.clone() }, value(event))
@@ -281,7 +282,7 @@ fn stale_element(stale: &StaleElement) -> Edn {
     ])
 }
 
-/// Omits the kinds of odd read that the node doesn't have.
+/// Formats a node's odd reads by kind. Kinds without any values are omitted.
 fn odd_edn(odd: &OddReads) -> Edn {
     let repeated: Vec<Edn> = odd.repeated.iter().map(|value| Edn::from(*value)).collect();
     let entries = [

@@ -25,11 +25,9 @@ pub struct Transactional {
     objects: Objects,
 }
 
-/// `txn-rw-register`
 pub const REGISTERS: Transactional =
     Transactional { name: "txn-rw-register", objects: Objects::Registers };
 
-/// `txn-list-append`
 pub const LISTS: Transactional = Transactional { name: "txn-list-append", objects: Objects::Lists };
 
 impl Workload for Transactional {

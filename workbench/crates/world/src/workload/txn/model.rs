@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 /// Defines [`Model`] from a list of models, each with Adya's name and the models that it implies.
 macro_rules! models {
     ($($(#[$meta:meta])* $model:ident => [$($implied:ident),*],)*) => {
-        /// A consistency model (`--consistency-models`), by the names that Maelstrom takes. See
+        /// A consistency model (`--consistency-models`), named as in Maelstrom. See
         /// <https://jepsen.io/consistency>.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum, Serialize, Deserialize)]
         #[serde(rename_all = "kebab-case")]
@@ -15,7 +15,7 @@ macro_rules! models {
         }
 
         impl Model {
-            /// For each model, the models that it directly implies. Those always come earlier in the list.
+            /// For each model, the models that it directly implies, which must be listed before it.
             const IMPLIED: &[&[Model]] = &[$(&[$(Model::$implied),*],)*];
         }
     };
@@ -90,7 +90,7 @@ impl Model {
         })
     }
 
-    /// Its name: `read-committed`.
+    /// The model's name, such as `read-committed`.
     pub fn name(self) -> String {
         self.to_possible_value().map_or_else(String::new, |value| value.get_name().to_owned())
     }
@@ -100,7 +100,7 @@ impl Model {
         Model::IMPLIED[self as usize]
     }
 
-    /// Whether it is a model of single objects, for which the checker knows no anomaly at all.
+    /// Whether this is a single-object model. The checker knows no anomalies for such models.
     pub(super) fn is_unchecked(self) -> bool {
         self >= Model::Causal
     }

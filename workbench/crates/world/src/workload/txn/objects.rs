@@ -5,12 +5,12 @@
 pub enum Objects {
     /// Values that are overwritten.
     Registers,
-    /// Lists to which elements are appended.
+    /// Lists that grow by appending.
     Lists,
 }
 
 impl Objects {
-    /// The name of a write in a transaction.
+    /// The name of the writing micro-operation: `w` or `append`.
     pub fn write(self) -> &'static str {
         match self {
             Objects::Registers => "w",

@@ -28,7 +28,7 @@ impl TransactionResults {
             .filter(|wrong| self.analysis.anomalies.contains_key(wrong))
     }
 
-    /// The wrong replies, and then the anomalies that decided the verdict.
+    /// The anomalies to report: first wrong replies, then the anomalies that decided the verdict.
     fn ranked(&self) -> Vec<Anomaly> {
         let mut ranked: Vec<Anomaly> = self.wrong_replies().collect();
         let reported = &self.judgement.reported;
@@ -39,7 +39,7 @@ impl TransactionResults {
         ranked
     }
 
-    /// `3 aborted reads (G1a), 1 lost update`
+    /// Counts the examples of each anomaly: `3 aborted reads (G1a), 1 lost update`.
     fn count(&self, anomalies: impl Iterator<Item = Anomaly>) -> String {
         listed(anomalies.map(|anomaly| {
             let count = self.analysis.anomalies[&anomaly].len();
@@ -47,7 +47,7 @@ impl TransactionResults {
         }))
     }
 
-    /// Counts the anomalies that decided the verdict: those forbidden by a model, and those
+    /// Counts the anomalies that decided the verdict, in two groups: forbidden by a model, and
     /// forbidden only by flags.
     fn reported(&self) -> [String; 2] {
         let mut reported = self.ranked();
@@ -63,13 +63,14 @@ impl TransactionResults {
         [false, true].map(of_flags)
     }
 
-    /// Describes what the required models forbid but the checker could not verify, if anything.
+    /// Describes the parts of the required models that the checker could not verify, if any.
     fn unchecked(&self) -> Option<String> {
         let gap = |model: &Model| {
             if model.is_unchecked() {
                 return Some(format!("{} is not checked at all for transactions", model.name()));
             }
-            // The search for a serial order covers the strongest models, and the others need no order of writes.
+            // The search for a serial order verifies serializable models. Of the rest, only models
+            // that are stronger than cursor stability depend on the order of writes.
             let needs_write_order = self.objects == Objects::Registers
                 && model.implies(Model::CursorStability)
                 && *model != Model::CursorStability
@@ -92,7 +93,7 @@ impl TransactionResults {
         self.levels.get_or_init(|| Levels::of(&self.analysis, self.objects, &self.models))
     }
 
-    /// The summary for the models, if no anomaly that they forbid was found.
+    /// The summary text for a run in which no forbidden anomaly was found.
     fn kept(&self) -> String {
         if self.models.iter().any(|model| self.levels().is_unexplained(*model)) {
             return "no order of the transactions explains what they read, which Maelstrom does not detect".into();
@@ -103,7 +104,7 @@ impl TransactionResults {
         }
     }
 
-    /// Why there is no verdict.
+    /// Describes the contradiction that prevents a verdict, if there is one.
     fn contradiction(&self) -> Option<String> {
         let known = &self.analysis.transactions.known;
         let value = |value: usize| cut(&known.values[value].name, ID);
@@ -281,7 +282,7 @@ impl WorkloadResults for TransactionResults {
         let TransactionResults { analysis, objects, .. } = self;
         let transactions = &analysis.transactions;
         let has_altered = analysis.anomalies.contains_key(&Anomaly::AlteredReply);
-        // The checker believes replies, so an anomaly that rests on an altered one may never have happened.
+        // The checker trusts replies, so an anomaly that involves an altered reply may not be real.
         let is_artefact = |evidence: &Evidence| {
             let mut involved =
                 transactions.involved(evidence).into_iter().map(|index| &transactions.all[index]);

@@ -7,10 +7,10 @@ use crate::record::history::{History, Kind};
 use crate::time::Time;
 use crate::workload::counter::check::{self, Range, whole};
 
-/// An add, as its node saw it.
+/// An add that a client sent to a node.
 #[derive(Debug, Clone, Copy)]
 pub struct Add {
-    /// Even an add of zero can overwrite another add.
+    /// May be zero. Such adds are kept, because they can still overwrite another add.
     pub delta: i64,
     pub invoked: Time,
     /// When the node acknowledged it, if it did.
@@ -21,7 +21,8 @@ pub struct Add {
 pub type Adds<'a> = BTreeMap<&'a str, Vec<Add>>;
 
 impl Add {
-    /// Whether the add was invoked by `invoked_by`, and not acknowledged before `not_before`.
+    /// Whether the add was invoked by the time `invoked_by`, and was still unacknowledged just
+    /// before the time `not_before`.
     pub fn is_open(&self, invoked_by: Time, not_before: Time) -> bool {
         let is_over = self.acknowledged.is_some_and(|acknowledged| acknowledged < not_before);
         self.invoked <= invoked_by && !is_over

@@ -6,7 +6,7 @@ use crate::record::journal::Fate;
 use crate::time::Time;
 use crate::workload::counter::check::CounterResults;
 
-/// A possible cause of a wrong sum. Every field comes from the journal, or is a sum of such values.
+/// A possible cause of a wrong sum. Every field is taken or summed from the journal.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "clue", rename_all = "kebab-case")]
 pub enum Clue {
@@ -14,20 +14,20 @@ pub enum Clue {
     Altered {
         /// The service.
         service: String,
-        /// The value that it read, or the sum if it read several keys.
+        /// The value that the reader read, or the sum if it read several keys.
         read: i64,
         /// When the last reply from the service arrived.
         at: Time,
-        /// What it returned.
+        /// The sum that the reader returned.
         returned: i64,
     },
     /// The reader's result doesn't match the adds that it received from clients and other nodes.
     Disregarded {
         /// The total that clients added at the reader.
         asked: String,
-        /// The total that other nodes sent it.
+        /// The total that other nodes sent to the reader.
         told: i64,
-        /// What it returned.
+        /// The sum that the reader returned.
         returned: i64,
         /// How far off the result is.
         off: i64,
@@ -36,18 +36,18 @@ pub enum Clue {
     Overwritten {
         /// The node that wrote.
         node: String,
-        /// The service that it wrote to.
+        /// The service that the node wrote to.
         service: String,
-        /// What it had read.
+        /// The value that the node had read.
         read: i64,
-        /// When it read that value.
+        /// When the node read that value.
         #[serde(rename = "read-at")]
         read_at: Time,
-        /// What it wrote.
+        /// The value that the node wrote.
         wrote: i64,
-        /// When it wrote that value.
+        /// When the node wrote that value.
         at: Time,
-        /// The value that it replaced.
+        /// The value that the write replaced.
         value: i64,
         /// The node that had written the replaced value.
         by: String,
@@ -96,7 +96,7 @@ pub enum Clue {
         #[serde(flatten)]
         fate: Fate,
     },
-    /// A node acknowledged an add, and no later add reached the reader.
+    /// A node acknowledged an add after the last add that reached the reader was sent.
     Untold {
         /// The node.
         node: String,
@@ -104,7 +104,7 @@ pub enum Clue {
         to: String,
         /// The delta.
         delta: i64,
-        /// When it was acknowledged.
+        /// When the add was acknowledged.
         at: Time,
     },
     /// A node sent the reader an add twice, which took the total above what clients had added.
@@ -156,23 +156,23 @@ pub enum Clue {
         /// When the reader returned it.
         at: Time,
     },
-    /// A node's messages stopped reaching the reader, which is missing the adds that the node
-    /// acknowledged since.
+    /// A node's messages stopped reaching the reader, so the reader is missing that node's later
+    /// adds.
     CutOff {
         /// The node.
         node: String,
         /// When the node sent the last message that arrived, if any did.
         #[serde(skip_serializing_if = "Option::is_none")]
         last: Option<Time>,
-        /// The total of the adds that it acknowledged after that.
+        /// The total of the adds that the node acknowledged after that message.
         sum: i64,
-        /// When it acknowledged the first of those adds.
+        /// When the node acknowledged the first of those adds.
         at: Time,
     },
 }
 
 impl Clue {
-    /// When it happened, or `None` if the clue is about the whole run.
+    /// When the clue's event happened, or `None` if the clue is about the whole run.
     pub fn at(&self) -> Option<Time> {
         match self {
             Clue::Altered { at, .. }
@@ -188,7 +188,8 @@ impl Clue {
         }
     }
 
-    /// The shortfall that this clue explains: negative if it makes the sum too high, zero if unknown.
+    /// How much of the sum is missing because of this clue. Negative if the clue makes the sum too
+    /// high, and zero if the amount is unknown.
     pub fn lacking(&self) -> i128 {
         let difference = |one: &i64, other: &i64| i128::from(*one) - i128::from(*other);
         match self {

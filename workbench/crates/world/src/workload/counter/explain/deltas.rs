@@ -21,13 +21,12 @@ use crate::workload::counter::check::{in_words, off_by};
 pub struct Deltas {
     /// The messages with a `delta` field, by receiver and sender.
     sent: BTreeMap<(String, String), Vec<SentDelta>>,
-    /// The nodes that received other messages, which may carry adds in another form.
+    /// The nodes that received messages without a `delta`, which may carry adds in another form.
     got_other_messages: BTreeSet<String>,
     /// The send time of the last delivered message, by receiver and sender.
     last: BTreeMap<(String, String), Time>,
 }
 
-/// A delta that one node sent to another.
 struct SentDelta {
     delta: i64,
     sent: Time,
@@ -60,8 +59,8 @@ impl Deltas {
         }
     }
 
-    /// Finds why the other nodes' adds had not all reached `reader` when it answered. `deduplicates` assumes that the
-    /// reader ignores duplicates. Empty if the messages don't show why.
+    /// Finds clues to why some adds of other nodes had not reached `reader` when it answered. If
+    /// `deduplicates` is true, assumes that the reader ignores duplicate messages.
     pub fn miscounted(
         &self,
         reader: &str,
@@ -106,7 +105,7 @@ impl Deltas {
         ledger::balance(reader, accounts.collect())
     }
 
-    /// A clue if `reader` received only deltas from other nodes, and its result doesn't match them.
+    /// Returns a clue if `reader` received only deltas, and its sum doesn't match them.
     pub fn disregarded(
         &self,
         reader: &str,
@@ -125,8 +124,8 @@ impl Deltas {
         is_known.then_some(Clue::Disregarded { asked, told: received, returned, off })
     }
 
-    /// Finds a node whose adds, since its last message reached `reader`, total exactly the missing
-    /// amount. Returns `None` unless there is exactly one such node.
+    /// Finds a node whose adds after its last message to reach `reader` total exactly `shortfall`.
+    /// Returns `None` unless there is exactly one such node.
     pub fn cut_off(&self, reader: &str, shortfall: i128, adds: &Adds) -> Option<Clue> {
         let others = adds.iter().filter(|(node, _)| **node != reader);
         let mut fitting = others.filter_map(|(node, adds)| {
@@ -144,7 +143,7 @@ impl Deltas {
 }
 
 impl SentDelta {
-    /// The time of arrival, if the delta had arrived by that time.
+    /// When the delta arrived, unless that was after `by`.
     fn arrived(&self, by: Time) -> Option<Time> {
         match self.fate {
             Fate::Delivered { at } if at <= by => Some(at),
@@ -153,7 +152,7 @@ impl SentDelta {
     }
 }
 
-/// The total of the deltas that had arrived `by` that time. With `deduplicates`, duplicates count once.
+/// The total of the deltas that arrived by time `by`. `deduplicates` ignores duplicates.
 fn total_received(sent: &[SentDelta], by: Time, deduplicates: bool) -> i64 {
     let mut names = BTreeSet::new();
     let arrived = sent.iter().filter(|sent| sent.arrived(by).is_some());
@@ -164,8 +163,8 @@ fn total_received(sent: &[SentDelta], by: Time, deduplicates: bool) -> i64 {
     new.fold(0, |sum: i64, sent| sum.saturating_add(sent.delta))
 }
 
-/// Finds the repeated deltas that took the total from `node` to `reader` above what clients had
-/// added.
+/// Finds the deltas that `reader` received twice from `node`, and that took the total above what
+/// clients had added.
 fn twice(node: &str, reader: &str, adds: &[Add], received: &[(&SentDelta, Time)]) -> Vec<Clue> {
     let mut received = received.to_vec();
     received.sort_compact_by_key(|(sent, at)| (sent.sent, *at));

@@ -47,7 +47,7 @@ impl Reason for WrongRead {
         self.clues.is_empty()
     }
 
-    /// The readers, and the nodes whose adds went wrong, until the final reads.
+    /// The readers and the nodes whose adds went wrong, each with the time of a final read.
     fn suspects(&self) -> Vec<(String, Time)> {
         let read = self.nodes.iter().map(|(_, at)| *at).max().unwrap_or_default();
         let adders = self.clues.iter().filter_map(|clue| match clue {
@@ -72,7 +72,7 @@ impl Reason for WrongRead {
 }
 
 impl WrongRead {
-    /// `n0 and n2`. A node with several clients has several final reads.
+    /// Names each reader once, although a node may have several final reads: `n0 and n2`.
     fn readers(&self) -> String {
         let nodes = self.nodes.chunk_by(|(one, _), (other, _)| one == other);
         joined(nodes.map(|reads| &reads[0].0), "and")

@@ -26,7 +26,7 @@ pub struct Keys {
     rejections: BTreeMap<String, Vec<(String, Time)>>,
 }
 
-/// A key's value from some time on.
+/// A value that a key held, with its writer and the time of the write.
 #[derive(Debug, Clone)]
 struct HeldNumber {
     /// `None` if the value was not a number, or if the messages don't show it.
@@ -50,7 +50,7 @@ struct KnownNumber {
     sent: Time,
     at: Time,
     replied: Time,
-    /// Whether the node had written it.
+    /// Whether the node wrote the value, rather than read it.
     wrote: bool,
 }
 
@@ -103,8 +103,9 @@ impl Keys {
         keys
     }
 
-    /// The values that `reader` based its result on: those it read since the read was `invoked` or, if there are none,
-    /// the last value it read or wrote for each key. `None` if there are no values, or if one is not a number.
+    /// The values that `reader` based its sum on. These are the values that it read after `invoked`
+    /// or, if it read none, the last value that it read or wrote for each key. Returns `None` if
+    /// there are no such values, or if one is not a number.
     pub fn view(&self, reader: &str, invoked: Time, answered: Time) -> Option<ReaderView<'_>> {
         let known = self.known.get(reader)?.iter().filter_map(|(key, known)| {
             let known = known.iter().filter(|known| known.replied <= answered);
@@ -153,8 +154,7 @@ impl Keys {
         held.collect()
     }
 
-    /// Finds why the keys in `view` don't hold the total that clients added. Empty if the messages
-    /// don't show why.
+    /// Finds clues to why the keys in `view` don't hold the total that clients added.
     pub fn miscounted(&self, view: &ReaderView, adds: &Adds) -> Vec<Clue> {
         let keys: BTreeSet<&ServiceKey> = view.keys.iter().map(|(key, ..)| *key).collect_compact();
         let services: BTreeSet<&str> = keys.iter().map(|key| &*key.0).collect_compact();
@@ -164,14 +164,14 @@ impl Keys {
         let accounts = names.into_iter().map(|node| {
             let changes = self.changes.get(node).map_or(&[][..], Vec::as_slice);
             let adds = adds.get(node).map_or(&[][..], Vec::as_slice);
-            // We can't tell what a node counts in a key that the reader never read.
+            // If the reader never read a key, we can't tell whether the key is part of the sum.
             let is_seen =
                 |change: &KeyChange| keys.contains(&change.key) || change.key.0 != *service;
             let mut added =
                 changes.iter().map(|change| change.difference().filter(|_| is_seen(change)));
             let added = added.try_fold(0_i64, |sum, change| sum.checked_add(change?));
             let of_keys = changes.iter().filter(|change| keys.contains(&change.key));
-            // Changes and adds are both sorted by time, so only a few adds are open at each change.
+            // Changes and adds are both sorted by time, so one pass finds the adds in progress.
             let (mut later, mut open) = (adds.iter().copied().peekable(), vec![]);
             let overwritten = of_keys.filter_map(|change| {
                 open.extend(iter::from_fn(|| later.next_if(|add| add.invoked <= change.at)));
@@ -197,7 +197,7 @@ impl Keys {
         })
     }
 
-    /// A clue if this write by `node` was based on a stale read, and so overwrote a newer value.
+    /// Returns a clue if `node` based this write on a stale read, and overwrote a newer value.
     fn overwritten(&self, node: &str, change: &KeyChange, adds: &[Add]) -> Option<Clue> {
         let KeyChange { key, sent, at, wrote, before, is_blind: true } = change else {
             return None;
@@ -221,8 +221,8 @@ impl Keys {
                 |add: &Add| add.invoked <= known.sent && read.checked_add(add.delta) == Some(wrote);
             open().any(is_based_on_it).then_some((read, known.sent))
         })?;
-        // An add that produced the overwritten value can't also explain this write. Concurrent adds of 1 and 2 both
-        // read 0, and write 1 and 2: the second write only looks like 1 + 1.
+        // The rival add can't have produced both the overwritten value and this write. If adds of 1
+        // and 2 both read 0, and write 1 and 2, then the second write only looks like 1 + 1.
         if rival.is_some_and(|add| read.checked_add(add.delta) != Some(value)) {
             return None;
         }
@@ -284,7 +284,7 @@ impl CountedKey {
     ) -> Option<HeldNumber> {
         let before = self.held.last().cloned();
         let is_same = before.as_ref().is_some_and(|held| wrote.is_some() && held.value == wrote);
-        // seq-kv may order a write of an earlier value in the past, where it has no effect.
+        // If a write repeats an old value, seq-kv may apply it to an old state, with no effect.
         let is_past = wrote.is_some_and(|wrote| !self.past.insert(wrote));
         let is_in_doubt = is_blind && is_past && !is_same && service == "seq-kv";
         if !is_same {
@@ -294,7 +294,7 @@ impl CountedKey {
         before
     }
 
-    /// The key's value at that time, or `None` if the key did not exist.
+    /// The key's value at `time`, or `None` if the key did not exist.
     fn at(&self, time: Time) -> Option<&HeldNumber> {
         self.held[..self.held.partition_point(|held| held.since <= time)].last()
     }
@@ -309,7 +309,7 @@ impl KeyChange {
 }
 
 impl ReaderView<'_> {
-    /// Whether the reader's answer is based on that key.
+    /// Whether the reader's answer is based on `key`.
     pub fn contains(&self, key: &ServiceKey) -> bool {
         self.keys.iter().any(|(other, ..)| *other == key)
     }

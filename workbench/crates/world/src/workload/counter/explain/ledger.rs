@@ -7,18 +7,17 @@ use crate::workload::counter::check::{in_words, off_by};
 /// The total that a node forwarded, and the clues that could explain a mismatch.
 pub struct Account<'a> {
     pub node: &'a str,
-    /// The adds that clients sent it.
     pub adds: &'a [Add],
-    /// The total that it forwarded, or `None` if the messages don't show it.
+    /// The total that the node forwarded, or `None` if the messages don't show it.
     pub added: Option<i64>,
-    /// The updates that it overwrote.
+    /// The updates that the node overwrote.
     pub losses: Vec<Clue>,
     /// Other possible explanations, the most likely first.
     pub reasons: Vec<Vec<Clue>>,
 }
 
-/// Explains why nodes passed the wrong totals `to` a service or a node. A set of clues is accepted
-/// only if it accounts for exactly the difference.
+/// Explains why nodes forwarded wrong totals to the service or node named `to`. A set of clues is
+/// accepted only if it accounts for exactly the difference.
 pub fn balance(to: &str, accounts: Vec<Account>) -> Vec<Clue> {
     let shortfall = |clues: &[Clue]| clues.iter().map(Clue::lacking).sum::<i128>();
     let mut differences = vec![];

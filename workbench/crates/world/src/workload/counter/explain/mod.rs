@@ -33,7 +33,7 @@ const MAX_CLUES: usize = 3;
 pub struct WrongRead {
     /// The nodes that returned this sum for the same reasons, each with the time of its reply.
     pub nodes: Vec<(String, Time)>,
-    /// What they returned.
+    /// The sum that the nodes returned.
     pub value: i64,
     /// The valid sums, as text.
     pub acceptable: String,
@@ -118,9 +118,9 @@ struct Trail<'a> {
 }
 
 impl Trail<'_> {
-    /// Traces a wrong read back to where the sum went wrong: in the reader, in a stale value that
-    /// it read, or in the stored value. A node may count in some other way than we assume, so clues
-    /// must account for exactly the error.
+    /// Traces a wrong sum to its source: the reader, a stale read, or the stored value. A node may
+    /// count differently than we assume, so clues are accepted only if they explain the error
+    /// exactly.
     fn clues(&self, wrong: &WrongSum, results: &CounterResults) -> Vec<Clue> {
         let WrongSum { node: reader, invocation, completion, value } = wrong;
         let accounts = |clues: &Vec<Clue>| results.is_accounted_for(*value, clues);

@@ -16,12 +16,12 @@ pub struct LogAnomaly<'a> {
 /// What is wrong with a log.
 #[derive(Debug)]
 pub enum LogFault<'a> {
-    /// Different messages are at one offset.
+    /// One offset holds different messages.
     InconsistentOffsets {
         /// The offset's index in [`KnownLog::offsets`].
         index: usize,
     },
-    /// One message is at several offsets.
+    /// One message appears at several offsets.
     Duplicate(&'a LogMessage),
     /// A message was acknowledged, and no poll returned it.
     Unseen { message: &'a LogMessage, writer: &'a LogOperation<'a> },
@@ -38,7 +38,7 @@ pub enum LogFault<'a> {
         writer: &'a LogOperation<'a>,
         /// The highest index that was read.
         max_read_index: usize,
-        /// A poll that read it.
+        /// A poll that read the highest index.
         max_read: &'a LogOperation<'a>,
     },
     /// A poll returned a message that can't have been in the log.
@@ -68,22 +68,22 @@ pub type Entry<'a> = (Option<i64>, &'a LogMessage);
 /// Why a message cannot have been in a log.
 #[derive(Debug, Clone, Copy)]
 pub enum Impossible<'a> {
-    /// Its `send` failed.
+    /// The message's `send` failed.
     Failed(&'a LogOperation<'a>),
-    /// Its `send` had not started.
+    /// The message's `send` had not started when the poll ended.
     NotYetSent(&'a LogOperation<'a>),
-    /// No client ever sent it to this key.
+    /// No client ever sent the message to this key.
     NeverSent,
 }
 
-/// The sense in which one message follows another.
+/// Why two messages are expected to follow each other.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Succession {
-    /// Neighbours in the reply to one poll.
+    /// They are adjacent in the reply to one poll.
     WithinPoll,
-    /// The last message of a poll, and the first of the next poll of the same process.
+    /// One ends a poll, and the other starts the same process's next poll.
     BetweenPolls,
-    /// Two messages that the same process sent.
+    /// The same process sent one after the other.
     BetweenSends,
 }
 
@@ -169,7 +169,7 @@ impl LogAnomaly<'_> {
                 let mut ops = operations.map(operation);
                 let skipped = log.between(from.1, to.1).iter().map(|(_, messages)| messages[0]);
                 let mut fields = vec![];
-                // Jepsen omits these for a skip between two polls.
+                // Jepsen omits `values` for a skip between two polls.
                 if *step != Succession::BetweenPolls || *delta <= 1 {
                     fields.push(("values", Edn::Vector(vec![Edn::from(from.1), Edn::from(to.1)])));
                 }
@@ -218,17 +218,17 @@ pub struct WrongCommit<'a> {
     pub assign: &'a LogOperation<'a>,
     /// The offset that the node listed, or `None` if it omitted the key.
     pub listed: Option<i64>,
-    /// The last commit acknowledged before the `assign` or, if the listed offset is too high, the
-    /// highest commit. `None` if there was no commit.
+    /// The commit that contradicts `listed`, if any. That is the last commit acknowledged before
+    /// the `assign` or, if `listed` is too high, the highest commit.
     pub commit: Option<Commit<'a>>,
 }
 
 /// A poll that returned messages, and then committed the highest of their offsets.
 #[derive(Debug, Clone, Copy)]
 pub struct Commit<'a> {
-    /// The poll. It ended ok when the commit was acknowledged.
+    /// The poll. It completes as `ok` only once the commit is acknowledged.
     pub poll: &'a LogOperation<'a>,
-    /// The offset. If the poll's outcome is unknown, this is the lowest that it can have committed.
+    /// The committed offset or, if the poll's outcome is unknown, the lowest possible offset.
     pub offset: i64,
 }
 
@@ -238,7 +238,7 @@ impl WrongCommit<'_> {
         self.commit.is_some_and(|commit| self.listed.is_none_or(|listed| listed < commit.offset))
     }
 
-    /// Its fields in `results.edn`.
+    /// The anomaly's fields in `results.edn`.
     pub fn to_edn(self) -> Vec<(&'static str, Edn)> {
         let offset = |offset: Option<i64>| offset.map_or(Edn::Nil, Edn::Int);
         let committed = self.commit.map(|commit| commit.offset);

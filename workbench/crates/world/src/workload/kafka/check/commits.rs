@@ -8,8 +8,8 @@ use crate::compact::CollectCompact;
 use crate::record::history::{Kind, Process};
 use crate::workload::kafka::log_history::{LogAction, LogHistory, LogOperation};
 
-/// Finds listed offsets that are lower than any possible last commit, or higher than every commit.
-/// A node may therefore keep either the last commit or the highest one.
+/// Finds listed offsets that are lower than every commit that could be the last, or higher than
+/// every commit. This allows a node to keep either the last commit or the highest.
 pub fn find<'a>(history: &'a LogHistory<'a>) -> Vec<LogAnomaly<'a>> {
     let listings = history.operations.iter().filter_map(|assign| match &assign.action {
         LogAction::Assign { keys, committed: Some(listed) } => Some((assign, keys, listed)),
@@ -50,7 +50,7 @@ fn judge<'a>(
         return Some(WrongCommit { assign, listed, commit: Some(*commit) });
     }
     if in_progress().any(|commit| commit.poll.ending() != Kind::Ok) {
-        // It may have committed any offset.
+        // A poll with an unknown outcome may have committed any offset.
         return None;
     }
     // Listing 0 for a key without commits is harmless.

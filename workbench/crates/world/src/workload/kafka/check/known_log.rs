@@ -6,7 +6,7 @@ use crate::record::history::Kind;
 use crate::workload::kafka::log_history::{LogAction, LogHistory, LogOperation};
 use crate::workload::kafka::message::LogMessage;
 
-/// What is known of one log.
+/// Everything that sends and polls revealed about one log.
 ///
 /// Offsets may start anywhere and have gaps. The offsets that are known to hold a message are
 /// numbered 0, 1, 2, …, which gives each message an *index*.
@@ -16,7 +16,7 @@ pub struct KnownLog<'a> {
     pub sends: BTreeMap<&'a LogMessage, &'a LogOperation<'a>>,
     /// The first poll that returned each message.
     pub reads: BTreeMap<&'a LogMessage, &'a LogOperation<'a>>,
-    /// The messages at each offset, by index. Each offset should have one.
+    /// Each occupied offset with its messages, by index. A correct log has one message per offset.
     pub offsets: Vec<(i64, Vec<&'a LogMessage>)>,
     /// The operation that first showed a message at an offset.
     pub sightings: BTreeMap<(i64, &'a LogMessage), &'a LogOperation<'a>>,
@@ -51,7 +51,6 @@ impl<'a> KnownLog<'a> {
         logs
     }
 
-    /// Assigns an index to each offset that holds a message.
     fn number(&mut self) {
         for &(offset, message) in self.sightings.keys() {
             match self.offsets.last_mut() {
@@ -62,7 +61,8 @@ impl<'a> KnownLog<'a> {
         }
     }
 
-    /// The index of a message. If it has several, the last one at which it is listed first.
+    /// The index of a message. Considers only the offsets at which the message is listed first, and
+    /// returns the highest of their indices.
     pub fn index(&self, message: &LogMessage) -> Option<usize> {
         let indices = self.indices.get(message)?;
         indices.iter().rev().copied().find(|index| self.offsets[*index].1[0] == message)
@@ -74,7 +74,7 @@ impl<'a> KnownLog<'a> {
         Some(to? - from?)
     }
 
-    /// The messages between these two, if the second comes later.
+    /// The offsets and messages between `from` and `to`. Empty unless `to` comes later.
     pub fn between(&self, from: &LogMessage, to: &LogMessage) -> &[(i64, Vec<&'a LogMessage>)] {
         let indices = self.index(from).zip(self.index(to));
         let inner = indices.and_then(|(from, to)| self.offsets.get(from + 1..to));

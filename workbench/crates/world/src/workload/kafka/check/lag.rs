@@ -12,13 +12,13 @@ use crate::workload::kafka::log_history::{LogAction, LogHistory};
 /// The poll that was most out of date.
 #[derive(Debug, Clone, PartialEq)]
 pub struct PollLag {
-    /// When it started.
+    /// When the poll started.
     pub time: Time,
     /// The process that polled.
     pub process: Process,
     /// The key.
     pub key: String,
-    /// For how long a newer offset had been known than any that this process had polled.
+    /// How long before the poll any client saw an offset that this process has yet to poll.
     pub lag: Duration,
 }
 

@@ -51,7 +51,7 @@ pub fn incomplete<'a>(
     shown: &ShownLogs<'a>,
 ) -> Vec<LogAnomaly<'a>> {
     let mut incomplete = vec![];
-    // A message returned at the wrong offset violates a different rule, so it counts as present here.
+    // Ignore offsets here: a message at the wrong offset violates a different rule.
     let anywhere = LazyCell::new(|| shown.anywhere());
     for writer in &history.operations {
         if let LogAction::Send { key, message, offset: Some(offset) } = &writer.action
@@ -66,8 +66,8 @@ pub fn incomplete<'a>(
     incomplete
 }
 
-/// If a message was read, all earlier messages were read too. When a message has several offsets,
-/// this uses the highest for an unread message, and the lowest for one that was read.
+/// If a message was read, all earlier messages were read too. If a message has several offsets, the
+/// rule uses the highest for an unread message, and the lowest for a read message.
 fn lost<'a>(log: &KnownLog<'a>) -> Vec<LogFault<'a>> {
     let first = |message: &LogMessage| log.indices.get(message)?.first().copied();
     let last = |message: &LogMessage| log.indices.get(message)?.last().copied();
@@ -81,7 +81,7 @@ fn lost<'a>(log: &KnownLog<'a>) -> Vec<LogFault<'a>> {
     lost.map(fault).collect()
 }
 
-/// Every message that is read was sent earlier, and not rejected. A message can break both rules.
+/// Each polled message was sent before the poll ended, and its send didn't fail.
 fn impossible<'a>(
     history: &'a LogHistory<'a>,
     logs: &[KnownLog<'a>],
@@ -107,7 +107,7 @@ fn impossible<'a>(
     })
 }
 
-/// Every poll that ended ok, with each key that it listed.
+/// Yields each poll once for each key in its reply, with that key's entries.
 fn polls<'a>(
     history: &'a LogHistory<'a>,
 ) -> impl Iterator<Item = (&'a LogOperation<'a>, usize, &'a Entries)> {
@@ -117,12 +117,12 @@ fn polls<'a>(
     })
 }
 
-/// Where a process is in the logs that it was assigned, by key.
+/// How far a process has got in each of its assigned logs, by key.
 #[derive(Default)]
 struct ProcessProgress<'a> {
-    /// The last poll that listed the key, and its last message, if it had one.
+    /// The last poll that listed the key, with that poll's last message, if any.
     polled: BTreeMap<usize, (Option<Entry<'a>>, &'a LogOperation<'a>)>,
-    /// The last message that it sent to the key.
+    /// The last message that the process sent to the key.
     sent: BTreeMap<usize, (Entry<'a>, &'a LogOperation<'a>)>,
 }
 

@@ -1,5 +1,5 @@
-//! The messages that each node returned. Jepsen is satisfied by one reader anywhere, so it passes a
-//! node that never returns the messages that other nodes received.
+//! The messages that each node returned. Jepsen only requires that some node returns a message, so
+//! it accepts a node that never returns the messages sent to other nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,5 +1,5 @@
-//! The final phase: every worker, as a new process, polls all logs from the start up to the highest
-//! known offsets.
+//! The final phase: every worker restarts as a new process, and polls all logs from the start up to
+//! the highest known offsets.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -21,10 +21,9 @@ use crate::workload::{FinalOperations, Request};
 /// How long a worker keeps polling.
 const LIMIT: Duration = Duration::from_secs(10);
 
-/// The maximum delay between a worker's polls.
 const LONGEST_GAP: Duration = Duration::from_millis(400);
 
-/// What the workers have yet to read.
+/// The state of the final phase: the logs that each worker still has to read.
 #[derive(Debug)]
 pub struct FinalPolls {
     /// Shared with the session, which creates different clients in the final phase.

@@ -17,15 +17,15 @@ pub struct LogClient {
     /// The next offset to poll for each assigned key.
     positions: BTreeMap<String, i64>,
     read_from: ReadFrom,
-    /// What its poll returned, while it waits for the commit to be acknowledged.
+    /// The result of the current poll, kept until the node acknowledges the commit.
     polled: Option<Value>,
 }
 
 /// Where a client starts reading a key that it has not polled before.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum ReadFrom {
-    /// At the start of the log, whatever is committed. Maelstrom's client requests the committed
-    /// offsets, but ignores them because of a wrong lookup.
+    /// At the start of the log, even if an offset is committed. This matches Maelstrom's client,
+    /// which requests the committed offsets but ignores them because of a bug in its lookup.
     #[default]
     Start,
     /// After the committed offset.

@@ -32,17 +32,15 @@ pub struct LogSession {
     max_writes_per_key: u32,
     /// An operation and its key, held back while an `assign` goes first.
     pending: Option<(u32, Request)>,
-    /// The keys that were sent messages and not assigned since.
+    /// The keys that received messages since an `assign` last took all such keys.
     unassigned: BTreeSet<u32>,
     /// The maximum time between crashes, across all clients.
     crash_interval: Duration,
-    /// When the next client is due to crash.
     next_crash: Time,
     /// The keys and messages that a scenario has sent.
     sent: BTreeSet<(String, u64)>,
     /// Whether clients resume from committed offsets.
     resumes: bool,
-    /// Whether the final phase has started.
     is_final: Rc<Cell<bool>>,
 }
 
@@ -80,8 +78,8 @@ impl LogSession {
         }
     }
 
-    /// Assigns `key` to a client, sometimes along with keys that nobody may be polling. Maelstrom tracks those keys;
-    /// our plan can't see replies, so it uses the keys that were sent messages since the last time.
+    /// Assigns `key` to a client, sometimes along with keys that nobody may be polling. Maelstrom
+    /// finds those keys from replies. Our plan can't depend on replies, so it uses `unassigned`.
     fn assign(&mut self, key: u32, rng: &mut StdRng) -> Request {
         let takes_all = rng.random_ratio(1, 3);
         let mut keys =
@@ -96,7 +94,6 @@ fn send(key: &str, message: u64) -> Request {
     Request { f: "send", value: Some(json!([["send", key, message]])) }
 }
 
-/// The key and the message of a `send`.
 fn sent(value: &Json) -> Option<(&str, u64)> {
     let [send] = value.as_array()?.as_slice() else { return None };
     let [_, key, message] = send.as_array()?.as_slice() else { return None };
@@ -173,7 +170,7 @@ mod tests {
     use super::*;
     use crate::random;
 
-    /// One minute of requests for that many workers, at 1,000 operations per second.
+    /// Generates one minute of requests, at 1,000 operations per second.
     fn generate(workers: usize) -> Vec<Request> {
         let mut session = LogSession::new(&SessionOptions { workers, ..SessionOptions::default() });
         let mut rng = random::generator(1, "test");

@@ -9,10 +9,10 @@ use crate::workload::kafka::check::anomaly::{LogAnomaly, LogFault};
 use crate::workload::kafka::check::known_log::KnownLog;
 use crate::workload::kafka::message::LogMessage;
 
-/// How many offsets are checked for rounding, starting at the inconsistent one.
+/// How many offsets are checked for rounding, starting at the inconsistent offset.
 const SAMPLE: usize = 32;
 
-/// Describes the cause of an anomaly in the `log` of `key`, if it is a known one.
+/// Describes the cause of an anomaly in the `log` of `key`, if we recognise the cause.
 pub fn find(
     anomaly: &LogAnomaly,
     key: &str,
@@ -32,7 +32,7 @@ pub fn find(
             let mut all = duplicated.iter().filter(|cas| during_send.contains(&cas.sent));
             all.find(|cas| stores(cas, key, message)).map(DuplicatedCas::in_words)
         }
-        // Without this note, a poll from offset 8 to offset 9 could be reported as a skip for no visible reason.
+        // A duplicated message can make a poll from offset 8 to offset 9 count as a skip.
         LogFault::Jump { from, to, .. } => {
             let is_duplicated =
                 |message: &&LogMessage| log.indices.get(*message).is_some_and(|all| all.len() > 1);

@@ -20,13 +20,14 @@ pub struct BrokenCommit {
     pub key: String,
     /// The node that listed the committed offsets.
     pub node: String,
-    /// When it answered.
+    /// When the node answered.
     pub at: Time,
-    /// The offset that it listed, or `None` if it omitted the key.
+    /// The offset that the node listed, or `None` if it omitted the key.
     pub listed: Option<i64>,
     /// The offset committed earlier, if any, with the node that acknowledged it and the time.
     pub committed: Option<(i64, String, Time)>,
-    /// The offsets to show: the listed one, the committed one, and any messages between them if they are close.
+    /// The offsets to show: the listed offset, the committed offset and, if those two are close,
+    /// the offsets between them.
     pub offsets: Vec<i64>,
 }
 

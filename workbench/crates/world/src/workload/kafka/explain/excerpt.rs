@@ -12,10 +12,9 @@ use crate::workload::kafka::check::shown::ShownLogs;
 use crate::workload::kafka::log_history::{LogAction, LogOperation};
 use crate::workload::kafka::message::LogMessage;
 
-/// The most offsets in an excerpt.
 const OFFSETS: usize = 8;
 
-/// A run of consecutive occupied offsets in a log.
+/// A few consecutive occupied offsets of a log, with their messages.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct LogExcerpt {
@@ -70,7 +69,7 @@ impl LogExcerpt {
         }
     }
 
-    /// The excerpt as a picture.
+    /// Lays out the excerpt as a table.
     pub fn grid(&self) -> Grid {
         let text = |messages: &Vec<LogMessage>| {
             messages.iter().map(LogMessage::to_string).collect::<Vec<_>>().join(", ")

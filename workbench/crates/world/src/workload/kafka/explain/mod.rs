@@ -29,7 +29,6 @@ use crate::workload::explanation::{
     Annotated, Explanation, MAX_EXPLAINED, Reason, not_shown, one_of_each_first,
 };
 
-/// How many skipped messages are described.
 const MAX_SKIPPED: usize = 3;
 
 /// An anomaly in a log, and the replies that show it.
@@ -40,7 +39,7 @@ pub struct BrokenLog {
     pub anomaly: &'static str,
     /// The log's key.
     pub key: String,
-    /// The node that never showed the message, if others did.
+    /// The node that never returned the message, although other nodes did.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub missing_from: Option<String>,
     /// The replies, in the order in which the explanation mentions them.
@@ -60,7 +59,7 @@ pub struct LogAnswer {
     pub node: String,
     /// When the client sent the request.
     pub asked: Time,
-    /// When it answered, or the client gave up.
+    /// When the node answered, or the client gave up.
     pub at: Time,
     /// The message.
     pub message: LogMessage,
@@ -74,7 +73,7 @@ pub struct LogAnswer {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Answered {
-    /// It acknowledged that it had stored the message.
+    /// The node acknowledged that it had stored the message.
     Acknowledged,
     /// The send failed, for this reason.
     Failed(String),
@@ -186,7 +185,7 @@ fn answers<'a>(anomaly: &LogAnomaly<'a>, log: &KnownLog<'a>) -> Vec<Sighting<'a>
         }
         LogFault::WrongCommit(_) => vec![],
         LogFault::LostWrite { message, writer, max_read, .. } => {
-            // Use this poll's own entries, since other polls may have seen a different message at that offset.
+            // Use this poll's entries: other polls may have seen other messages at that offset.
             let polled =
                 if let LogAction::Poll(polled) = &max_read.action { &**polled } else { &[] };
             let entries = polled

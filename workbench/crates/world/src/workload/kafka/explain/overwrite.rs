@@ -19,9 +19,9 @@ pub struct Overwrite {
     pub service: String,
     /// The key in the service.
     pub key: JsonValue,
-    /// What it wrote.
+    /// The value that the node wrote.
     pub wrote: JsonValue,
-    /// When it wrote that value.
+    /// When the node wrote that value.
     pub at: Time,
     /// The previous value.
     pub value: JsonValue,
@@ -65,8 +65,9 @@ pub fn words(name: &str) -> impl Iterator<Item = &str> {
 }
 
 impl Overwrite {
-    /// Whether this write destroyed a message of the log `key`. The message may have been in a list
-    /// whose name contains the key, or alone under a name that also contains its offset.
+    /// Whether this write destroyed a message of the log `key`. Two layouts are recognised: a list
+    /// under a service key that contains `key`, and a single message under a service key that also
+    /// contains `offset`.
     pub fn loses(&self, key: &str, offset: i64, message: &str) -> bool {
         let name = self.key.to_string();
         let mut words = words(&name);

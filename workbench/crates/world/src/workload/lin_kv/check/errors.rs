@@ -1,13 +1,15 @@
 //! Compares the errors 20 (`key-does-not-exist`) and 22 (`precondition-failed`) with the history of their key.
 //!
-//! Maelstrom only concludes from them that the operation had no effect. But they also say what the key held. The test
-//! here needs no search: it finds only errors that are false in every order of the operations.
+//! Maelstrom takes these errors to mean only that the operation had no effect. But they also say
+//! something about the key's value. This check needs no search, because it only reports errors that
+//! would be false in every order of the operations.
 
 use super::key_history::{KeyAction, KeyOperation};
 use crate::error_code::ErrorCode;
 use crate::record::history::Kind;
 
-/// Pairs each operation that got one of these errors with an earlier operation that disproves the error, if any.
+/// Yields each operation that got error 20 or 22, with an earlier operation that disproves the
+/// error, if there is one.
 pub fn judge<'a, 'h>(
     operations: &'a [KeyOperation<'h>],
 ) -> impl Iterator<Item = (&'a KeyOperation<'h>, Option<&'a KeyOperation<'h>>)> {

@@ -23,11 +23,12 @@ pub struct KeyOperation<'a> {
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum KeyAction {
-    /// It returned this value. `None` if it failed or returned null, which matches any value, as in Knossos.
+    /// A read that returned this value. `None` means that the read failed or returned null. As in
+    /// Knossos, such a read matches any value.
     Read(Option<JsonValue>),
-    /// It found that the key has no value (`--no-cas` or `--consensus`).
+    /// A read that found the key empty (`--no-cas` or `--consensus`).
     ReadNothing,
-    /// It writes this.
+    /// A write of this value.
     Write(JsonValue),
     /// A compare-and-set, which replaces `from` with `to`.
     Cas { from: JsonValue, to: JsonValue },
@@ -39,13 +40,14 @@ impl KeyOperation<'_> {
         self.completion.map_or(Kind::Info, |event| event.kind)
     }
 
-    /// The index of its completion, or `usize::MAX` if it is indeterminate and may take effect at any time.
+    /// The index of the completion event, or `usize::MAX` if the operation is indeterminate and may
+    /// take effect at any time.
     pub fn end(&self) -> usize {
         let end = self.completion.filter(|event| event.kind != Kind::Info);
         end.map_or(usize::MAX, |event| event.index)
     }
 
-    /// Whether it had succeeded before the `other` was invoked.
+    /// Whether this operation succeeded before `other` was invoked.
     pub fn precedes(&self, other: &KeyOperation) -> bool {
         self.ending() == Kind::Ok && self.end() < other.invocation.index
     }
@@ -68,12 +70,13 @@ impl KeyAction {
         }
     }
 
-    /// What the key holds right after it took effect, if that is known.
+    /// The key's value right after this action, if it is known.
     pub fn leaves(&self) -> Option<&JsonValue> {
         self.writes().or_else(|| self.needs())
     }
 
-    /// The key's value after this action, if it was `held` before. `None` if the action is impossible.
+    /// Applies the action to a key whose value is `held`, and returns the key's new value. The
+    /// outer `None` means that the action is impossible.
     pub fn apply<'a>(&'a self, held: Option<&'a JsonValue>) -> Option<Option<&'a JsonValue>> {
         match self {
             KeyAction::Read(None) => Some(held),

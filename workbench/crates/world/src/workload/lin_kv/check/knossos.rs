@@ -83,7 +83,7 @@ fn completion(operation: Option<&KeyOperation>) -> Edn {
     })
 }
 
-/// The invocation of an operation, with the value that it returned.
+/// An operation's invocation event, with the value from its completion.
 fn invocation(operation: &KeyOperation) -> Edn {
     let value = value(operation.completion.unwrap_or(operation.invocation));
     jepsen::operation(operation.invocation, value)

@@ -40,7 +40,7 @@ const MAX_ORDERS: usize = 10;
 pub struct Order<'a> {
     /// The operations that took effect.
     pub operations: Vec<usize>,
-    /// What the key holds after them.
+    /// The key's value after these operations.
     pub held: Option<&'a JsonValue>,
     /// Running operations that have not taken effect yet.
     pub pending: BTreeSet<usize>,
@@ -58,12 +58,13 @@ struct Configuration<'a> {
     spent: BTreeSet<usize>,
     /// How many operations took effect.
     count: usize,
-    /// The last of them, as an index into [`OrderSearch::effects`].
+    /// The last operation that took effect, as an index into [`OrderSearch::effects`].
     last: Option<usize>,
 }
 
 impl Configuration<'_> {
-    /// Whether every continuation of `other` is also possible from here, which makes `other` redundant.
+    /// Whether this configuration can continue in every way that `other` can, so `other` adds
+    /// nothing.
     fn covers(&self, other: &Configuration) -> bool {
         self.held == other.held
             && self.writes == other.writes
@@ -74,7 +75,6 @@ impl Configuration<'_> {
 
 /// The start or the end of an operation.
 struct KeyMoment {
-    /// The index of the event.
     event: usize,
     operation: usize,
     is_end: bool,
@@ -97,7 +97,7 @@ pub fn search<'a>(operations: &'a [KeyOperation<'a>], max_steps: u64) -> SearchO
     let in_doubt = (0..operations.len()).filter(is_in_doubt).collect();
     let mut search = OrderSearch { operations, in_doubt, effects: vec![] };
     let moments = moments(operations);
-    // For each completion, the visited configurations in which its operation had not taken effect yet.
+    // For each completion event, the visited configurations in which that operation was pending.
     let mut seen: BTreeMap<usize, Vec<Configuration>> = BTreeMap::new();
     let mut open = vec![(0, Configuration::default())];
     let mut steps = 0;
@@ -159,8 +159,8 @@ impl<'a> OrderSearch<'a> {
         }
     }
 
-    /// The configurations after one more write takes effect before `event`, the most promising
-    /// last.
+    /// Every configuration that results from applying one more write before `event`. The most
+    /// promising comes last, so that the search pops it first.
     fn next(&mut self, configuration: &Configuration<'a>, event: usize) -> Vec<Configuration<'a>> {
         let operations = self.operations;
         let started =
@@ -189,7 +189,8 @@ impl<'a> OrderSearch<'a> {
         Some(after)
     }
 
-    /// Applies every pending read that matches the current value. Reads change nothing, so waiting can't help.
+    /// Applies every pending read that matches the current value. A read changes nothing, so there
+    /// is no reason to postpone it.
     fn settle_reads(&mut self, configuration: &mut Configuration<'a>) {
         let fits = |read: &usize| self.operations[*read].action.apply(configuration.held).is_some();
         let (fitting, others): (BTreeSet<usize>, _) =

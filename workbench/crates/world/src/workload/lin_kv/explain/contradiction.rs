@@ -8,7 +8,7 @@ use crate::record::history::Kind;
 use crate::workload::lin_kv::check::key_history::{KeyAction, KeyOperation};
 use crate::workload::lin_kv::check::search::{SearchOutcome, search};
 
-/// The step limit for testing whether a result is needed. If the limit is reached, the result stays.
+/// The step limit for testing whether a result can be removed. At the limit, the result is kept.
 const MAX_STEPS: u64 = 2_000;
 
 /// Results for a key that can't all be true. Operations are indices into the key's history.
@@ -63,7 +63,7 @@ fn is_contradiction(operations: &[KeyOperation], answers: &[usize], end: usize) 
             && operation.ending() != Kind::Fail
     });
     let open: Vec<&KeyOperation> = open.map(|(_, operation)| operation).collect();
-    // A write can be ignored unless some result depends on its value, directly or through a `cas`.
+    // Ignore a write unless a result depends on its value, directly or through a `cas`.
     loop {
         let before = useful.len();
         for operation in &open {

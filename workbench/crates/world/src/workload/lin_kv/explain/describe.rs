@@ -11,11 +11,11 @@ use crate::time::Time;
 use crate::workload::explanation::{Bar, Bars, Focus, FocusMessages, Paragraph, Reason};
 use crate::workload::lin_kv::check::key_history::KeyAction;
 
-/// How many indeterminate operations are described, and how many rejected ones.
+/// The limit on described indeterminate operations, and separately on rejected operations.
 const MAX_DOUBTS: usize = 3;
 
 impl ShownOperation {
-    /// `write 1 at n0 (0.100 s to 0.101 s)`
+    /// Describes the operation with its times: `write 1 at n0 (0.100 s to 0.101 s)`.
     pub(in crate::workload::lin_kv) fn with_times(&self) -> String {
         let asked = self.asked.to_string();
         match self.ended.map(|ended| ended.to_string()) {
@@ -25,7 +25,7 @@ impl ShownOperation {
     }
 }
 
-/// `write 1 at n0`
+/// Writes the action and the node: `write 1 at n0`.
 impl fmt::Display for ShownOperation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.action {
@@ -98,13 +98,13 @@ impl Reason for ImpossibleAnswers {
     }
 }
 
-/// `write 1 at n0 (0.100 s) and read 2 at n1 (0.200 s)`
+/// Lists operations: `write 1 at n0 (0.100 s) and read 2 at n1 (0.200 s)`.
 fn list<'a>(operations: impl Iterator<Item = &'a ShownOperation>) -> String {
     joined(operations.map(ShownOperation::with_times), "and")
 }
 
 impl ImpossibleAnswers {
-    /// The answers that the paragraph names.
+    /// The operations that the paragraph mentions.
     fn shown(&self) -> impl Iterator<Item = &ShownOperation> {
         let (answers, failing) = match &self.excerpt {
             None => (&self.answers[..], None),

@@ -1,7 +1,8 @@
 //! Chooses a few operations to represent a contradiction that is too long to read.
 //!
-//! Clients write only five values. To prove a read stale, a contradiction must therefore include every earlier write of
-//! its value, and more if the search for a smaller one gave up.
+//! Contradictions get long because clients write only five different values. To prove a read stale,
+//! a contradiction must include every earlier write of the value that was read. It includes even
+//! more if the search for a smaller contradiction gave up.
 
 use crate::compact::SortCompact;
 use crate::record::history::Kind;
@@ -10,15 +11,16 @@ use crate::workload::lin_kv::check::key_history::KeyOperation;
 /// The longest contradiction that is shown in full.
 const MAX_ANSWERS: usize = 6;
 
-/// How many of the operations that completed last are shown.
+/// How many of the most recently completed operations are shown.
 const RECENT: usize = 3;
 
 /// Part of a long contradiction.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Excerpt<T> {
-    /// The last write of the value that the failing operation found, and a later operation that left another value.
+    /// The last write of the value that the failing operation observed, and a later operation that
+    /// shows the value was replaced.
     Overwritten([T; 2]),
-    /// That write, if there is one, and the operations that completed last.
+    /// The last write of the observed value, if any, and the most recently completed operations.
     Recent(Vec<T>),
 }
 

@@ -37,7 +37,7 @@ pub struct ImpossibleAnswers {
     pub in_doubt: Vec<ShownOperation>,
     /// Rejected writes of an observed value that no other operation wrote.
     pub refused: Vec<ShownOperation>,
-    /// The end of the longest order that explains the results before `failing`.
+    /// The last few operations of the longest order that explains the results before `failing`.
     pub order: Vec<ShownOperation>,
     /// The first result that no order explains.
     #[serde(skip)]
@@ -59,10 +59,10 @@ pub struct ShownOperation {
     pub asked: Time,
     /// When the operation ended, if it did.
     pub ended: Option<Time>,
-    /// Why it failed, if it did: `error 11`.
+    /// Why the operation failed, if it did: `error 11`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,
-    /// The earliest time at which it can have taken effect in the order that is shown.
+    /// The earliest time at which the operation can have taken effect, in the order shown.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub effect: Option<Time>,
 }
@@ -93,7 +93,7 @@ impl ImpossibleAnswers {
         let last = answers.iter().map(|index| operations[*index].end()).max().unwrap_or_default();
         let needed: Vec<&JsonValue> =
             answers.iter().filter_map(|index| operations[*index].action.needs()).collect();
-        // The operations invoked before the last result that write one of these values.
+        // Finds the writes of these values that have the outcome `kind` and start before `last`.
         let writers = |value: &[&JsonValue], kind: Kind| -> Vec<usize> {
             let is_writer = |index: &usize| {
                 let operation = &operations[*index];
@@ -119,7 +119,7 @@ impl ImpossibleAnswers {
         };
         let unwritten: Vec<&JsonValue> =
             needed.iter().copied().filter(|value| !is_written(value)).collect();
-        // An operation takes effect no earlier than its invocation, or than the operation before it.
+        // An operation takes effect only after it is invoked, and after its predecessor.
         let mut now = Time::ZERO;
         let mut order: Vec<ShownOperation> = order.iter().map(show).collect();
         for operation in &mut order {
@@ -145,7 +145,6 @@ impl ImpossibleAnswers {
 }
 
 impl ShownOperation {
-    /// The node and the time of the reply.
     pub(super) fn reply(&self) -> Option<(String, Time)> {
         Some((self.node.clone(), self.ended?))
     }

@@ -19,8 +19,8 @@ pub struct ValuesResults {
     /// The acknowledged values missing from each node's final read, sorted by node and value. Nodes
     /// that miss nothing are omitted.
     pub incomplete: Vec<(String, Vec<usize>)>,
-    /// Whether a missing value, or one that no client sent, makes the run invalid (`--strict`).
-    /// Maelstrom doesn't check this.
+    /// Whether missing or made-up values make the run invalid (`--strict`). Maelstrom doesn't check
+    /// this.
     pub strict: bool,
     /// Whether any node was down or paused. If so, every node's final read must be complete, even without `--strict`.
     pub had_outages: bool,
@@ -31,8 +31,8 @@ pub struct ValuesResults {
 }
 
 impl ValuesResults {
-    /// Invalid if a value was lost. Missing values also count with `--strict` or after outages,
-    /// invented values with `--strict`, and failed final reads after outages.
+    /// Invalid if a value was lost. With `--strict`, missing and made-up values are invalid too.
+    /// After outages, so are missing values and failed final reads.
     pub fn verdict(&self) -> Verdict {
         let is_exact = self.incomplete.is_empty() && !self.has_made_up_values();
         let has_recovered = self.incomplete.is_empty() && self.unread.is_empty();
@@ -46,7 +46,7 @@ impl ValuesResults {
     }
 }
 
-/// Checks the values 0, 1, 2, … that the operations named `add` added, in that order.
+/// Runs the set checks. The operations named `add` must have added 0, 1, 2, … in that order.
 pub fn check(history: &History, nodes: &NodeNames, add: &str, strict: bool) -> ValuesResults {
     let had_outages = !outages(history).is_empty();
     ValuesResults {

@@ -62,7 +62,7 @@ pub fn find(history: &History, nodes: &NodeNames, add: &str) -> Vec<(String, Odd
     named.map(|(node, odd)| (nodes[node].to_owned(), odd)).collect()
 }
 
-/// The element of a read that represents `value` with the wrong type.
+/// Finds an element that represents `value` but has the wrong type, such as `"7"` for 7.
 pub fn mistyped(elements: &ValueSet, value: usize) -> Option<&JsonValue> {
     elements.others().iter().find(|other| meant(other) == Some(value))
 }

@@ -1,11 +1,11 @@
 //! The set-full checker: classifies each value added to a set as stable, lost or never read.
 //!
-//! A value is *known* once its add is acknowledged or a read returns it. Of the successful reads
-//! that completed after the add was invoked, only two determine the outcome: the latest with the
-//! value and the latest without it, ordered by invocation. The value is *stable* if the very last
-//! read contains it. It is *lost* if that read omits it, and started after the value was known.
-//! Otherwise it is *never read*. A stable value is also *stale* if a read omitted it a millisecond
-//! or more after it was known.
+//! A value is *known* once its add is acknowledged or a read returns it. The checker considers the
+//! successful reads that completed after the add was invoked, ordered by invocation. Only two of
+//! them matter: the last read with the value, and the last read without it. The value is *stable*
+//! if the very last read contains it, and *lost* if that read started after the value was known and
+//! omits it. Otherwise it is *never read*. A stable value is also *stale* if a read omitted it a
+//! millisecond or more after it was known.
 //!
 //! ```text
 //!   0 ms  add 0, 1 and 2: ok     value 0: stable
@@ -20,8 +20,8 @@
 //! The checker treats the cluster as one set, and ignores which node served a read. So a value can
 //! be stable although some node never received it; the `incomplete` module finds those values.
 //!
-//! To find each value's two reads, the checker walks the reads once, from the latest, and drops a
-//! value when it has found both. Bit sets let it process a machine word of values at a time.
+//! To find each value's two reads, the checker goes through the reads once, backwards. With bit
+//! sets, it processes a whole machine word of values at a time.
 //!
 //! The rules follow Jepsen's `jepsen.checker/set-full`, which Maelstrom uses for the `broadcast`
 //! and `g-set` workloads.
@@ -39,30 +39,29 @@ const WORST: usize = 8;
 /// How the checker classifies a value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Outcome {
-    /// From some moment on, every read contained it.
+    /// From some moment on, every read contained the value.
     Stable,
-    /// It was known, and from some moment on, no read contained it.
+    /// The value was known, but from some moment on, no read contained it.
     Lost,
-    /// No read can decide whether it was stable or lost.
+    /// The reads don't show whether the value was stable or lost.
     NeverRead,
 }
 
 /// A value and its outcome. Events are identified by their index in the history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Element {
-    /// The value: the values are 0, 1, 2, … in the order in which clients added them.
+    /// The value. Clients add the values 0, 1, 2, … in that order.
     pub value: usize,
     /// Its outcome.
     pub outcome: Outcome,
     /// The milliseconds from `known` to `last_absent` for a stable value, or to `last_present` for
-    /// a lost one. 0 if that read doesn't exist or started earlier. `None` if the value was never
-    /// read.
+    /// a lost value. 0 if that read doesn't exist or started earlier. `None` if never read.
     pub latency: Option<u64>,
-    /// The first event that proved it was in the set: its acknowledgement, or a read that returned it.
+    /// The first event that proved the value was in the set: an acknowledgement or a read.
     pub known: Option<usize>,
-    /// The invocation of the latest read that contained it.
+    /// The invocation of the latest read that contained the value.
     pub last_present: Option<usize>,
-    /// The invocation of the latest read that did not.
+    /// The invocation of the latest read that omitted the value.
     pub last_absent: Option<usize>,
 }
 
@@ -80,9 +79,9 @@ pub struct StaleElement {
     pub value: usize,
     /// From `known` to `last_absent`, in whole milliseconds.
     pub latency: u64,
-    /// The first event that proved it was in the set.
+    /// The first event that proved the value was in the set.
     pub known: Event,
-    /// The start of the latest read without it.
+    /// The invocation of the latest read that omitted the value.
     pub last_absent: Event,
 }
 
@@ -142,11 +141,11 @@ pub fn check(history: &History, add: &str) -> SetFullResults {
     }
 }
 
-/// A read that ended ok.
+/// A successful read.
 struct Read<'a> {
     invoked: usize,
     completed: usize,
-    /// The number of values that were added before it completed. It says nothing about later ones.
+    /// How many adds were invoked before the read completed. Later values are ignored.
     eligible: usize,
     elements: &'a ValueSet,
 }
@@ -216,8 +215,8 @@ fn all(length: usize) -> FixedBitSet {
     all
 }
 
-/// Moves values from `waiting` to `found`: the eligible values that `read` contains if `present` is
-/// true, and the ones that it misses otherwise.
+/// Removes values from `waiting`, and calls `found` with each. If `present` is true, these are the
+/// eligible values that `read` contains. Otherwise they are the eligible values that it omits.
 fn take(waiting: &mut FixedBitSet, read: &Read, present: bool, mut found: impl FnMut(usize)) {
     const BITS: usize = usize::BITS as usize;
     let contained = read.elements.issued().as_slice();

@@ -17,7 +17,7 @@ pub struct MessageContent {
     pub numbers: Vec<(usize, FieldId)>,
     /// The integers inside strings and floats.
     pub hidden: BTreeSet<usize>,
-    /// Whether it has a string that looks encoded, and so could hide values.
+    /// Whether the message has a string that looks encoded, and so could hide values.
     pub is_opaque: bool,
 }
 
@@ -25,7 +25,7 @@ pub struct MessageContent {
 /// all entries of an object that is keyed by node name or by number.
 #[derive(Debug, Default)]
 pub struct FieldIds {
-    /// By parent field, then by name.
+    /// Each field's ID, keyed by the ID of its parent field and then by its name.
     ids: BTreeMap<FieldId, BTreeMap<String, FieldId>>,
     count: usize,
 }

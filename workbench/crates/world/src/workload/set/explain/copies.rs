@@ -32,7 +32,7 @@ pub struct SentCopy {
     pub hidden: bool,
     /// When it was sent.
     pub sent: Time,
-    /// What happened to it.
+    /// What happened to the message.
     #[serde(flatten)]
     pub fate: Fate,
 }
@@ -72,8 +72,9 @@ impl Holder {
 
 /// The values that were sent to each node.
 ///
-/// The workbench doesn't know the nodes' protocol, so any number could be a value. But if a field ever holds a number
-/// before a client has sent that value, the field must hold something else, such as a sequence number.
+/// The workbench doesn't know the nodes' protocol, so any number could be a value. But if a field
+/// ever holds a number that no client has sent yet, the field must be for something else, such as a
+/// sequence number.
 pub struct SentValues<'a> {
     nodes: &'a NodeNames,
     /// When clients sent each value.
@@ -83,19 +84,20 @@ pub struct SentValues<'a> {
     others: BTreeSet<FieldId>,
     /// The time of the read that missed each value.
     misses: BTreeMap<Miss, Time>,
-    /// The copies of each missing value, by the fields that held it. Uncertain copies have no fields.
+    /// The copies of each missing value, grouped by the fields that held the value. Uncertain
+    /// copies have no fields.
     copies: BTreeMap<(Miss, BTreeSet<FieldId>), Copies>,
     /// The values that each node received in each field.
     named: BTreeMap<(usize, FieldId), FixedBitSet>,
     /// When each node was last sent a string that looks encoded.
     opaque: BTreeMap<usize, Time>,
-    /// The watched values that their holder can't have sent while it held them.
+    /// The watched values for which no message from their holder has been found so far.
     pub unsent: BTreeMap<usize, Holder>,
 }
 
 impl SentValues<'_> {
-    /// Scans the journal for copies of the values in `misses`, and for any message in which a
-    /// `watched` value left its holder. `added_at` has the time at which clients sent each value.
+    /// Scans the journal for copies of the values in `misses`, and checks whether each `watched`
+    /// value's holder may have forwarded it. `added_at` says when clients sent each value.
     pub fn read<'a>(
         nodes: &'a NodeNames,
         added_at: &'a [Time],
@@ -164,7 +166,7 @@ impl SentValues<'_> {
         }
     }
 
-    /// The copies that were sent, and whether there may be others in an encoding that we can't read.
+    /// The copies of a missing value, and whether there may be more in an unreadable encoding.
     pub fn copies(&self, miss: Miss) -> (Copies, bool) {
         let first = (miss, BTreeSet::new());
         let matching = self.copies.range(first..).take_while(|((other, _), _)| *other == miss);
@@ -184,13 +186,13 @@ impl SentValues<'_> {
         }
     }
 
-    /// Whether some field holds values, or no field holds numbers at all.
+    /// Whether we found a field that holds values. Also true if messages have no numbers at all.
     pub fn has_value_field(&self) -> bool {
         let mut fields = self.named.keys().map(|(_, field)| field);
         self.others.is_empty() || fields.any(|field| !self.others.contains(field))
     }
 
-    /// Whether every value that a node knows came from a client or from a message that we can read.
+    /// Whether every value in `known` reached `node` from a client or in a message we can read.
     pub fn has_named(&self, node: usize, known: &ValueSet, from_client: &FixedBitSet) -> bool {
         let mut named = from_client.clone();
         for ((_, field), values) in self.named.range((node, 0)..(node + 1, 0)) {

@@ -96,8 +96,8 @@ impl Reason for MissingValue {
         paragraph
     }
 
-    /// If no copy was sent, an earlier outage of either end may be why. A node that may have received an encoded
-    /// copy could have lost it at any time before its read.
+    /// If no copy was sent, an earlier outage of the sender or the receiver may be the cause. If a
+    /// node may have received an encoded copy, any outage before its read may be the cause.
     fn suspects(&self) -> Vec<(String, Time)> {
         let unsent = self
             .lacking
@@ -117,7 +117,7 @@ impl Reason for MissingValue {
 }
 
 impl MissingValue {
-    /// Ends a sentence with the kill of the node that acknowledged the value, if it was killed.
+    /// The end of a sentence that says when the acknowledging node was killed. Empty if it wasn't.
     fn and_was_killed(&self) -> String {
         let unsent = if self.unsent { ", before it had sent a copy" } else { "" };
         self.killed.map_or_else(String::new, |time| format!(" and was killed at {time}{unsent}"))
@@ -132,13 +132,13 @@ impl MissingValue {
         stopped.map(|copy| copy.sent).min().unwrap_or(self.asked.time)
     }
 
-    /// Lists the nodes that miss the value and satisfy `holds`: `n0, n1 and n4`.
+    /// Lists the nodes that are missing the value and satisfy `holds`: `n0, n1 and n4`.
     fn nodes(&self, and: &str, holds: impl Fn(&MissingOn) -> bool) -> String {
         let lacking = self.lacking.iter().filter(|lacking| holds(lacking));
         joined(lacking.map(|lacking| lacking.node.as_str()), and)
     }
 
-    /// Groups the nodes that miss the value by what happened to their copies.
+    /// Groups the nodes that are missing the value by what happened to their copies.
     fn alike(&self, partitions: &[PartitionRecord]) -> Vec<Vec<&MissingOn>> {
         let mut groups: Vec<Vec<&MissingOn>> = vec![];
         for lacking in self.lacking.iter().filter(|lacking| lacking.mistyped.is_none()) {
@@ -184,7 +184,7 @@ impl MissingOn {
         }
     }
 
-    /// Describes the copies sent to this node. `receivers` names all nodes with the same story.
+    /// Describes the copies sent to this node. `receivers` names all nodes in the same group.
     fn copies(&self, receivers: &str, partitions: &[PartitionRecord]) -> Vec<String> {
         let words = |index| self.copy(index, receivers, partitions);
         match self.copies.len() {
@@ -197,7 +197,7 @@ impl MissingOn {
         }
     }
 
-    /// `n1 -> n3 at 4.062 s, dropped at 4.062 s by the partition n0 n1 | n2 n3 n4; never sent again`
+    /// Describes one copy: `n1 -> n3 at 4.062 s, lost by the network at 4.062 s; never sent again`.
     fn copy(&self, index: usize, receivers: &str, partitions: &[PartitionRecord]) -> String {
         let SentCopy { duplicate, from, sent, fate, hidden, .. } = &self.copies[index];
         let fate = match *fate {
@@ -230,7 +230,7 @@ impl MissingOn {
         }
     }
 
-    /// A remark if this copy is known to be the sender's last attempt.
+    /// Returns a remark if this copy is known to be the sender's last attempt.
     fn again(&self, index: usize) -> &'static str {
         let copy = &self.copies[index];
         let mut since = self.copies[index..].iter();

@@ -1,4 +1,4 @@
-//! Explains missing values: which nodes miss them, and whether those nodes ever had them.
+//! Explains missing values: which nodes are missing them, and whether those nodes ever had them.
 
 mod content;
 pub mod copies;
@@ -24,7 +24,7 @@ use crate::time::Time;
 use crate::workload::Explanation;
 use crate::workload::explanation::{MAX_EXPLAINED, got, one_of_each_first};
 
-/// How many nodes without a value are described before the others are only counted.
+/// How many of the nodes that are missing a value are described. The rest are only counted.
 const DESCRIBED: usize = 10;
 
 /// A value that was lost, or that was missing from a node at the end of the run.
@@ -33,25 +33,25 @@ const DESCRIBED: usize = 10;
 pub struct MissingValue {
     /// The value.
     pub value: usize,
-    /// Whether it was lost by Maelstrom's rules, or is only incomplete.
+    /// Whether the value was lost by Maelstrom's rules, rather than only missing from some nodes.
     pub lost: bool,
     /// The node to which a client sent the value, and when.
     pub asked: NodeAt,
     /// The node that acknowledged the value, and when, if one did.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub acknowledged: Option<NodeAt>,
-    /// When that node was next killed, if it was.
+    /// When the acknowledging node was next killed, if it was.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub killed: Option<Time>,
-    /// Whether that node was killed before it sent any copy.
+    /// Whether the acknowledging node was killed before it sent any copy.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unsent: bool,
     /// The failure that the client got instead of an acknowledgement: `error 11`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,
-    /// The first ten nodes whose last reads miss the value.
+    /// The first ten nodes whose last reads omit the value.
     pub lacking: Vec<MissingOn>,
-    /// How many more nodes miss it.
+    /// How many more nodes are missing the value.
     pub more_lacking: usize,
 }
 
@@ -64,12 +64,12 @@ pub struct NodeAt {
     pub time: Time,
 }
 
-/// A node whose last read misses a value.
+/// A node whose last read omits a value.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct MissingOn {
     /// The node's name.
     pub node: String,
-    /// When its last successful read started.
+    /// When the node's last successful read started.
     pub read: Time,
     /// The value with the wrong type, if the read returned that instead.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -77,15 +77,16 @@ pub struct MissingOn {
     /// Evidence that the node had the value, or that a client sent it there.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub forgot: Option<Proof>,
-    /// Its first kill after the last sign that it had the value, if that was before the read.
+    /// The kill that may have erased the value: the node's first kill between the last evidence
+    /// that it had the value and the read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kill: Option<Outage>,
     /// How many copies were sent to the node or, if there were none, how many messages may have
     /// carried one. A duplicate (`--duplicate`) counts as another copy.
     pub sent: usize,
-    /// How many of them were delivered before that read started.
+    /// How many of these copies were delivered before the read started.
     pub delivered: usize,
-    /// How many of them were delivered later.
+    /// How many of these copies were delivered later.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub late: usize,
     /// The copies, in the order in which they were sent. Only the first and last four are kept.
@@ -104,12 +105,12 @@ pub enum Proof {
     Returned(Time),
     /// The node acknowledged the value to a client at this time.
     Acknowledged(Time),
-    /// A client sent it the value at this time, and the outcome is unknown.
+    /// A client sent the value to the node at this time, and the outcome is unknown.
     Told(Time),
 }
 
 impl MissingOn {
-    /// The last sign before its read that the node had the value.
+    /// The time of the last evidence that the node had the value before its read.
     fn last_had(&self) -> Option<Time> {
         let delivered = self.copies.iter().filter_map(|copy| match copy.fate {
             Fate::Delivered { at } if at < self.read => Some(at),
@@ -127,8 +128,8 @@ fn is_zero(count: &usize) -> bool {
     *count == 0
 }
 
-/// Explains the lost values and the incomplete ones, starting with one of each. `add` names the
-/// operation that adds a value. The journal is streamed, and only if values are missing.
+/// Explains the lost and the incomplete values, starting with one of each kind. `add` names the
+/// operation that adds a value. The journal is read only if values are missing.
 pub fn explain(
     nodes: &NodeNames,
     history: &History,
@@ -155,7 +156,6 @@ pub fn explain(
     Ok(Explanation::new(explained, missing.iter().map(|value| (noun(value), 1))))
 }
 
-/// The adds and the reads of a history.
 struct ValueReads<'a> {
     /// The operation that added each value.
     adds: Vec<(&'a Operation, &'a Event, Option<&'a Event>)>,
@@ -234,7 +234,7 @@ impl<'a> ValueReads<'a> {
         explained.collect()
     }
 
-    /// Scans the journal for the copies of each missing value that were sent to nodes that miss it.
+    /// Scans the journal for copies of each missing value, sent to the nodes that are missing it.
     fn follow_copies(
         &self,
         nodes: &NodeNames,
@@ -285,9 +285,8 @@ impl<'a> ValueReads<'a> {
 }
 
 struct OkRead<'a> {
-    /// The index of its invocation.
+    /// The index of the read's invocation.
     index: usize,
-    /// When it started.
     time: Time,
     elements: &'a ValueSet,
 }

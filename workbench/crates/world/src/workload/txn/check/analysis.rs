@@ -17,11 +17,11 @@ pub struct Analysis {
     pub transactions: Transactions,
     /// Each anomaly with its evidence.
     pub anomalies: BTreeMap<Anomaly, Vec<Evidence>>,
-    /// Why there is no verdict, if the replies contradict what the check relies on.
+    /// Set if the replies violate the checker's assumptions, which makes a verdict impossible.
     pub contradiction: Option<Contradiction>,
 }
 
-/// Finds the anomalies in `history`. If `order` is given, its edges can be part of cycles.
+/// Finds the anomalies in `history`. If `order` is given, cycles may include its edges.
 pub fn analyse(history: &History, objects: Objects, order: Option<TransactionOrder>) -> Analysis {
     let transactions = Transactions::of(history, objects == Objects::Lists);
     let findings = match objects {
@@ -42,7 +42,6 @@ pub fn analyse(history: &History, objects: Objects, order: Option<TransactionOrd
     Analysis { transactions, anomalies, contradiction }
 }
 
-/// The inputs for building the dependency graph.
 struct Dependencies<'a> {
     transactions: &'a Transactions,
     versions: Vec<Version>,
@@ -79,14 +78,14 @@ impl Dependencies<'_> {
         }
     }
 
-    /// Why each transaction of a cycle comes before the next.
+    /// The dependencies from each transaction of a cycle to the next.
     fn links(&self, cycle: &[usize]) -> Vec<Dependency> {
         let next = cycle.iter().cycle().skip(1);
         cycle.iter().zip(next).filter_map(|(before, after)| self.link(*before, *after)).collect()
     }
 
-    /// The dependency from `before` to `after`, if any. If there are several, picks the one that
-    /// Elle would.
+    /// The dependency from `before` to `after`, if any. If there are several, picks the same
+    /// dependency as Elle.
     fn link(&self, before: usize, after: usize) -> Option<Dependency> {
         let mut links = vec![];
         for (step, operation) in self.transactions.all[before].steps().iter().enumerate() {

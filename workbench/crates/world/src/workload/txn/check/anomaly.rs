@@ -16,12 +16,12 @@ pub enum Anomaly {
     Internal,
     /// A read of an element that the same transaction appends later.
     FutureRead,
-    /// A list has an element twice.
+    /// A list that contains an element twice.
     DuplicateElements,
-    /// Two lists were read from one key, and neither is a prefix of the other.
+    /// Two lists that were read from one key, neither of which is a prefix of the other.
     IncompatibleOrder,
-    /// In a list, a committed element follows an aborted one. The read that shows this is also an
-    /// aborted read.
+    /// A list in which a committed element follows an aborted element. The read that returned the
+    /// list is also an aborted read.
     DirtyUpdate,
     /// Two transactions that both read the same value of a key, and then wrote that key.
     LostUpdate,
@@ -31,7 +31,8 @@ pub enum Anomaly {
     Cycle(CycleKind, Option<TransactionOrder>),
     /// A cycle of this kind must exist, but the search found no example of it.
     CycleExists(CycleKind, Option<TransactionOrder>),
-    /// A reply whose keys or writes differ from its request. Maelstrom checks neither this nor the next two.
+    /// A reply whose keys or writes differ from its request. Maelstrom doesn't check for this, for
+    /// unwritten values or for missing writes.
     AlteredReply,
     /// A read of a value that no client wrote.
     UnwrittenValue,
@@ -39,7 +40,8 @@ pub enum Anomaly {
     MissingWrite,
     /// A key whose final reads differ between nodes. Maelstrom makes no final reads.
     Diverged,
-    /// An acknowledged write that the final reads miss, although its node had already seen the value that they return.
+    /// An acknowledged write that the final reads don't reflect. They return an older value, which
+    /// the writing node had already seen.
     LostWrite,
     /// No transaction depends on another, so there is nothing to check.
     EmptyGraph,
@@ -80,17 +82,18 @@ impl CycleKind {
         CycleKind::Overwritten,
     ];
 
-    /// Whether a cycle of this kind is one of the `other` kind as well.
+    /// Whether every cycle of this kind is also a cycle of the kind `other`.
     pub fn is_a(self, other: CycleKind) -> bool {
         self <= other && (self <= CycleKind::Flow) == (other <= CycleKind::Flow)
     }
 }
 
 impl Anomaly {
-    /// Replies that break the checker's assumptions. Other anomalies may be mere consequences, so these come first.
+    /// Replies that break the checker's assumptions. They are reported first, because they may have
+    /// caused the other anomalies.
     pub const WRONG_REPLIES: [Anomaly; 2] = [Anomaly::AlteredReply, Anomaly::UnwrittenValue];
 
-    /// The weakest models that forbid it. Every stronger model forbids it too.
+    /// The weakest models that forbid the anomaly. Every stronger model forbids it too.
     pub fn forbidden_by(self) -> &'static [Model] {
         match self {
             Anomaly::CyclicVersions | Anomaly::DuplicateElements => &[ReadUncommitted],
@@ -132,7 +135,7 @@ impl Anomaly {
         }
     }
 
-    /// Elle's name for it.
+    /// Elle's name for the anomaly.
     pub fn name(self) -> &'static str {
         match self {
             Anomaly::AbortedRead => "G1a",
@@ -187,7 +190,7 @@ impl Anomaly {
         }
     }
 
-    /// Its common name.
+    /// The anomaly's common name.
     pub fn noun(self) -> &'static str {
         match self {
             Anomaly::CyclicVersions => "circular version order",
@@ -221,14 +224,14 @@ impl Anomaly {
         }
     }
 
-    /// What follows the noun: ` (G1a)`. Empty if the name would only repeat the noun.
+    /// Elle's name in brackets, to follow the noun: ` (G1a)`. Empty if it would repeat the noun.
     pub fn name_in_brackets(self) -> String {
         let name = self.name();
         let is_redundant = self.noun().starts_with(&name.replace('-', " "));
         if is_redundant { String::new() } else { format!(" ({name})") }
     }
 
-    /// Whether only the workbench's own flags can forbid it, and no consistency model does.
+    /// Whether the anomaly is forbidden only by the workbench's flags, and by no consistency model.
     pub fn is_forbidden_only_by_flags(self) -> bool {
         let is_about_the_check = matches!(self, Anomaly::EmptyGraph | Anomaly::SearchLimit);
         self.forbidden_by().is_empty() && !is_about_the_check

@@ -11,8 +11,8 @@ use super::anomaly::{CycleKind, TransactionOrder};
 use super::graph::{Graph, Relation};
 use crate::compact::{CollectCompact, SortCompact};
 
-/// How many edges the search for a shortest cycle may follow. The limit can only hide
-/// [`OneOverwritten`] cycles: for the other kinds, a separate fast test shows whether one exists.
+/// How many edges the search for a shortest cycle may follow. Reaching the limit can only hide
+/// [`OneOverwritten`] cycles, because a separate fast test detects all other kinds.
 const MAX_EDGES: usize = 1_000_000;
 
 /// The kind of a cycle, and the process or real-time order that it needs, if any.
@@ -21,8 +21,8 @@ pub type CycleName = (CycleKind, Option<TransactionOrder>);
 /// The cycles of a graph.
 #[derive(Debug, Default)]
 pub struct Cycles {
-    /// The shortest cycle of each kind in each component, unless a more serious cycle there implies
-    /// it. Each transaction precedes the next, and the last precedes the first.
+    /// The shortest cycle of each kind in each component, as a list of transactions. A kind is
+    /// skipped if a more serious cycle in the same component implies it.
     pub found: Vec<Vec<usize>>,
     /// The kinds of cycle that are proven to exist, with or without an example.
     pub exist: BTreeSet<CycleName>,
@@ -30,8 +30,9 @@ pub struct Cycles {
     pub is_cut_short: bool,
 }
 
-/// Finds the cycles in `graph`, whose first `transactions` nodes are transactions and which includes the edges of
-/// `order`. `name` classifies a cycle, since two transactions may be linked by several kinds of edge.
+/// Finds the cycles in `graph`. Its first `transactions` nodes are transactions, and it includes
+/// the edges of `order`. `name` classifies a cycle, which is needed because two transactions may be
+/// linked by several kinds of edge.
 pub fn find(
     graph: &Graph,
     transactions: usize,
@@ -40,8 +41,8 @@ pub fn find(
 ) -> Cycles {
     let mut cycles = Cycles::default();
     let mut components = kosaraju_scc(graph);
-    // A component of several nodes has at least two transactions, because no junction leads a
-    // transaction back to itself.
+    // No path through junctions alone leads a transaction back to itself, so a component with
+    // several nodes has at least two transactions.
     components.retain(|nodes| nodes.len() > 1);
     components.iter_mut().for_each(|nodes| nodes.sort_compact());
     components.sort_compact();
@@ -58,16 +59,16 @@ pub fn find(
 
 /// A strongly connected component of the graph.
 struct Component<'a> {
-    /// Its nodes in the whole graph, in order.
+    /// The component's nodes, as sorted indices into the whole graph.
     nodes: &'a [NodeIndex],
-    /// How many of them are transactions. The others are junctions.
+    /// How many of the nodes are transactions. The rest are junctions (see [`Graph`]).
     transactions: usize,
-    /// For each node, where its edges lead.
+    /// Each node's outgoing edges, as a target and a relation.
     edges: Vec<Vec<(usize, Option<Relation>)>>,
 }
 
 impl<'a> Component<'a> {
-    /// Builds the component of these nodes, given each node's index within it.
+    /// Builds the component of `nodes`. `indices` maps graph nodes to indices in the component.
     fn new(
         graph: &Graph,
         transactions: usize,
@@ -126,7 +127,8 @@ impl<'a> Component<'a> {
         }
     }
 
-    /// The transactions to search from. Except for [`OneOverwritten`], each is known to be on a cycle.
+    /// The transactions to search from. Each is known to be on a cycle of the wanted kind, unless
+    /// that kind is [`OneOverwritten`].
     fn starts(&self, walk: &Walk) -> BTreeSet<usize> {
         let edges = self.edges.iter().enumerate();
         let edges =
@@ -156,8 +158,8 @@ impl<'a> Component<'a> {
         edges.filter(is_on_a_cycle).map(|(from, _, _)| from).collect_compact()
     }
 
-    /// The transactions on the trail that ends `at` this index, or `None` if the trail crosses
-    /// itself. In that case it contains a more serious cycle, which has already been found.
+    /// The transactions on the path that ends at `trail[at]`, or `None` if the path visits one
+    /// twice. Such a path contains a more serious cycle, which has already been found.
     fn along(&self, trail: &[Stop], mut at: usize) -> Option<Vec<usize>> {
         let mut nodes = vec![trail[0].node];
         while at > 0 {
@@ -171,8 +173,8 @@ impl<'a> Component<'a> {
     }
 }
 
-/// A search for cycles of one kind. Its state records whether the last edge was a read-write edge,
-/// since some kinds forbid two in a row.
+/// A search for cycles of one kind. At each node, the search has a state: 1 if the next edge must
+/// not be a read-write edge because the last one was, and otherwise 0.
 struct Walk {
     kind: CycleKind,
     order: Option<TransactionOrder>,
@@ -185,15 +187,15 @@ struct Walk {
 /// A node that a search has reached.
 struct Stop {
     node: usize,
-    /// The state of the search there.
+    /// The state of the search at this node.
     state: usize,
     /// The index of the previous stop in the trail.
     before: usize,
 }
 
 impl Walk {
-    /// The state after the first edge, or `None` if the cycle can't start with it. A cycle that
-    /// needs a [`Relation::ReadWrite`] edge starts with that edge.
+    /// The state after the first edge, or `None` if the cycle can't start with that edge. A cycle
+    /// that needs a [`Relation::ReadWrite`] edge must start with one.
     fn first(&self, by: Option<Relation>) -> Option<usize> {
         match by {
             Some(Relation::ReadWrite) => match self.kind {

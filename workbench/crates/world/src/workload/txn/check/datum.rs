@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 
 use crate::edn::Edn;
 
-/// A key or a value, as clients and nodes write it: nearly always a whole number.
+/// A key or a value in a transaction. It is nearly always an integer.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Datum {
     /// The value of a key that has never been written.
@@ -49,7 +49,8 @@ impl From<&Datum> for Edn {
     }
 }
 
-/// Maps each datum to its ID. Clients use small consecutive integers, so most lookups index a list.
+/// Maps each datum to its ID. Clients use small consecutive integers, so their IDs are stored in a
+/// list. All other IDs are stored in a map.
 #[derive(Debug, Default)]
 pub struct Numbering {
     counted: Vec<Option<usize>>,
@@ -57,7 +58,7 @@ pub struct Numbering {
 }
 
 impl Numbering {
-    /// How far the list may grow in one step.
+    /// How far the list may grow in one step. A datum beyond that goes into the map.
     const MAX_GAP: usize = 32;
 
     pub fn get(&self, name: &Datum) -> Option<usize> {
@@ -77,7 +78,7 @@ impl Numbering {
     }
 }
 
-/// The index of a datum in the list null, 0, 1, 2, …
+/// A datum's index in the list: 0 for null, and n + 1 for the integer n.
 fn index(name: &Datum) -> Option<usize> {
     match name {
         Datum::Null => Some(0),

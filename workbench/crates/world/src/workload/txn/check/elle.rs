@@ -92,7 +92,7 @@ impl Writer<'_> {
         }
     }
 
-    /// A transaction as Jepsen writes it: the event that ended it.
+    /// Formats a transaction as Jepsen does, which shows only its completion event.
     fn transaction(&self, transaction: usize) -> Edn {
         let transaction = &self.transactions.all[transaction];
         let event = transaction.completed.unwrap_or(transaction.invoked);
@@ -132,7 +132,7 @@ impl Writer<'_> {
         entry.with(ids.map(|(name, id)| (name, Edn::from(id.step))))
     }
 
-    /// A read as `:mop`, with its transaction as `:op`.
+    /// Formats a read as `:mop` (micro-operation), with its transaction as `:op`.
     fn read(&self, read: &StepId) -> Edn {
         let MicroOperation { key, access } = self.transactions.micro_operation(*read);
         let shown = match access {
@@ -143,7 +143,7 @@ impl Writer<'_> {
         Edn::map([("op", self.transaction(read.transaction)), ("mop", step)])
     }
 
-    /// What the last reads of a key returned, by node.
+    /// Formats the results of a key's final reads, by node.
     fn final_reads(&self, reads: &[StepId]) -> Edn {
         let returned = reads.iter().map(|read| {
             let node = &self.nodes[self.transactions.all[read.transaction].node];
@@ -154,7 +154,7 @@ impl Writer<'_> {
         Edn::Map(returned.map(|(node, shown)| (Edn::from(node), shown)).collect())
     }
 
-    /// What a read returned.
+    /// Formats the result of a read: a value, a list or nil.
     fn shown(&self, key: KeyId, shown: &[ValueId]) -> Edn {
         match self.objects {
             Objects::Lists if shown != [self.transactions.known.keys[key].initial] => {

@@ -21,7 +21,7 @@ pub enum Evidence {
     Collision { key: KeyId, value: Vec<ValueId>, transactions: Vec<usize> },
     /// Values that form a cycle in the version order.
     Versions { key: KeyId, values: Vec<ValueId> },
-    /// A read of a list with duplicates, and how often each one occurs.
+    /// A read of a list with duplicates, and how often each duplicate occurs.
     Repeated { read: StepId, elements: Vec<(ValueId, usize)> },
     /// Two lists of one key, neither of which is a prefix of the other.
     Lists { key: KeyId, lists: [Vec<ValueId>; 2] },
@@ -31,21 +31,22 @@ pub enum Evidence {
     Altered(usize),
     /// A read of a value that no client wrote.
     Unwritten(StepId),
-    /// A read of null, although `writer` had written the key. The reader's node could have known of the write `since`
-    /// its acknowledgement or, if another node acknowledged it, since the last partition or outage ended.
+    /// A read of null, although `writer` had written the key. `since` is when the reader's node
+    /// could first have known of the write. That is the time of the acknowledgement or, for a write
+    /// at another node, the end of the last partition or outage if that is later.
     Missing { read: StepId, writer: usize, since: Time },
     /// The node `reader` returned many values, but none that the node `writer` had acknowledged.
     NeverShown { writer: usize, reader: usize },
     /// Each node's final read of a key on which the nodes disagree.
     Diverged { key: KeyId, reads: Vec<StepId> },
-    /// An acknowledged write that the final `reads` miss. `known` is the step in which its node had already returned or
-    /// acknowledged the final value, or `None` if every node knows that value anyway.
+    /// An acknowledged write that the final `reads` don't reflect. `known` is the step in which the
+    /// writing node had already seen the final value. Lists and nulls need no such step.
     LostWrite { key: KeyId, lost: StepId, known: Option<StepId>, reads: Vec<StepId> },
     /// The anomaly must exist, but there is no example.
     Certain,
 }
 
-/// Why a transaction comes before another.
+/// An edge of the dependency graph: why one transaction must come before another.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Dependency {
     pub relation: Relation,
@@ -54,7 +55,7 @@ pub struct Dependency {
     /// The corresponding step of the later transaction.
     pub after: StepId,
 }
-/// What a check found without looking for cycles.
+/// The results of the checks that run before the search for cycles.
 #[derive(Debug, Default)]
 pub struct Findings {
     /// The evidence for each anomaly. An empty list means that it didn't occur.
@@ -66,9 +67,9 @@ pub struct Findings {
 /// A violation of the checker's assumptions, which makes a verdict impossible.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Contradiction {
-    /// Two transactions claim to have written the same value, and it was read.
+    /// Two transactions claim to have written the same value, and a read returned that value.
     WrittenTwice { value: ValueId, writers: [usize; 2] },
-    /// A list has an element that no transaction says it appended.
+    /// A list has an element that no transaction claims to have appended.
     NeverAppended { element: ValueId },
     /// A reply has a key that is not an integer.
     OddKey { key: KeyId },

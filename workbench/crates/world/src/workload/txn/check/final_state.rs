@@ -17,7 +17,7 @@ use crate::record::history::{History, Kind};
 use crate::text::counted;
 use crate::workload::txn::objects::Objects;
 
-/// What the final reads returned, and what is wrong with it.
+/// The results of checking the final reads.
 #[derive(Debug, Default)]
 pub struct FinalState {
     nodes: usize,
@@ -60,7 +60,7 @@ pub fn check(
     FinalState { nodes, read: counts.0, unread: counts.1, anomalies }
 }
 
-/// `12 keys, the same at every node`
+/// Summarises the final reads: `12 keys, the same at every node`.
 impl fmt::Display for FinalState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let diverged = self.anomalies.iter().find(|(anomaly, _)| *anomaly == Anomaly::Diverged);
@@ -96,20 +96,19 @@ struct Write {
     value: ValueId,
 }
 
-/// The lookup tables for checking the final reads.
 struct EndedRun<'a> {
     history: &'a History,
     transactions: &'a Transactions,
     objects: Objects,
-    /// The writes to each key; for registers, only each transaction's last write. Failed
-    /// transactions are omitted, and so are those with altered replies, whose writes are unknown.
+    /// The writes to each key. For registers, only a transaction's last write counts. Failed
+    /// transactions and transactions with altered replies are omitted.
     writes: Vec<Vec<Write>>,
-    /// The write of each value, or `None` unless there was exactly one.
+    /// The step that wrote each value, or `None` unless exactly one step did.
     writers: Vec<Option<StepId>>,
-    /// For each transaction, the completion of the first other transaction that read one of its writes.
+    /// For each transaction, the earliest completion of another transaction that read its writes.
     seen: Vec<Option<usize>>,
-    /// For each final value and each node, the step in which the node first returned or
-    /// acknowledged it.
+    /// For each final value and each node, the first step in which that node returned the value or
+    /// acknowledged its write.
     known: BTreeMap<(ValueId, usize), StepId>,
 }
 
@@ -197,8 +196,8 @@ impl<'a> EndedRun<'a> {
         }
     }
 
-    /// Whether a transaction had definitely executed before that event, because it was acknowledged
-    /// or its writes were read.
+    /// Whether `transaction` definitely took effect: it was acknowledged, or one of its writes had
+    /// been read by the time of `event`.
     fn had_happened(&self, transaction: usize, event: usize) -> bool {
         self.transactions.all[transaction].kind == Kind::Ok
             || self.seen[transaction].is_some_and(|seen| seen <= event)
@@ -209,7 +208,8 @@ impl<'a> EndedRun<'a> {
         reads.iter().filter_map(|read| self.transactions.all[read.transaction].completed)
     }
 
-    /// Whether no indeterminate transaction can have executed between these reads of a key.
+    /// Whether a difference between these reads is conclusive. It isn't if an indeterminate
+    /// transaction may have executed between them.
     fn is_certain(&self, reads: &[StepId]) -> bool {
         let first = self.ends(reads).min().unwrap_or_default();
         let mut writers = reads.iter().flat_map(|read| self.shown(*read));
@@ -226,7 +226,7 @@ impl<'a> EndedRun<'a> {
         let writes = self.writes[key].iter().rev();
         let mut writes = writes.filter(|write| all[write.id.transaction].kind == Kind::Ok);
         let (lost, known) = match (self.objects, kept) {
-            // Every write comes after null, and an appended element must never disappear.
+            // Any acknowledged write rules out null, and a list must keep all its elements.
             (Objects::Lists, _) | (_, []) => {
                 (writes.find(|write| !kept.contains(&write.value))?.id, None)
             }
@@ -247,13 +247,14 @@ impl<'a> EndedRun<'a> {
         Some(Evidence::LostWrite { key, lost, known, reads })
     }
 
-    /// Whether `event` happened strictly earlier than `other`. No clock could order simultaneous events.
+    /// Whether `event` is strictly earlier than `other`. Nodes can't order simultaneous events.
     fn is_earlier(&self, event: usize, other: usize) -> bool {
         let events = self.history.events();
         events[event].time < events[other].time
     }
 
-    /// The write-write dependencies that a register's final value implies: its writer follows all other writers.
+    /// The write-write dependencies that a register's final value implies: the transaction that
+    /// wrote that value comes after all other writers.
     fn last_write(&self, key: KeyId, reads: &[StepId]) -> Vec<Dependency> {
         let writes = &self.writes[key];
         let kept = self.shown(reads[0]).first().filter(|_| self.objects == Objects::Registers);
@@ -271,7 +272,7 @@ impl<'a> EndedRun<'a> {
     }
 }
 
-/// Finds cycles of transactions that each wrote a key before the next one did.
+/// Finds cycles of write-write dependencies.
 fn write_cycles(transactions: &Transactions, orders: Vec<Dependency>) -> Vec<Evidence> {
     let transactions = transactions.all.len();
     let mut graph = Graph::new();
@@ -281,7 +282,7 @@ fn write_cycles(transactions: &Transactions, orders: Vec<Dependency>) -> Vec<Evi
         let (before, after) = ends(link);
         graph.add_edge(nodes[before], nodes[after], Some(link.relation));
     }
-    // The first dependency between each pair of transactions.
+    // Keep the first dependency between each pair of transactions.
     let links = LazyCell::new(|| {
         orders.iter().rev().map(|link| (ends(link), *link)).collect_compact::<BTreeMap<_, _>>()
     });

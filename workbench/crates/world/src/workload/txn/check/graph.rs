@@ -12,11 +12,11 @@ use crate::workload::txn::objects::Objects;
 /// The transactions that used one version of a key. All lists are in transaction order.
 #[derive(Debug, Default, Clone)]
 pub struct Version {
-    /// The writes that created it.
+    /// The writes that created the version.
     pub writers: Vec<StepId>,
-    /// The reads that returned it.
+    /// The reads that returned the version.
     pub readers: Vec<StepId>,
-    /// The writes that came directly after it.
+    /// The writes that replaced the version.
     pub overwriters: Vec<StepId>,
 }
 
@@ -29,18 +29,18 @@ pub enum Relation {
     WriteWrite,
     /// The later transaction overwrote what the earlier one read.
     ReadWrite,
-    /// They are in process order or real-time order.
+    /// The transactions are in process order or real-time order.
     Ordered(TransactionOrder),
 }
 
-/// The dependency graph. Its first nodes are the transactions, by index. The rest are junctions,
-/// which replace the n × m edges between two groups with n + m edges. Edges from a junction have no
-/// relation.
+/// The dependency graph. Its first nodes are the transactions, by index. The rest are junctions:
+/// extra nodes that link n transactions to m others with n + m edges instead of n × m. Edges that
+/// leave a junction have no relation.
 pub type Graph = DiGraph<(), Option<Relation>>;
 
 /// Builds the graph of `transactions` from the `versions` of all keys, plus the edges of `order`.
 ///
-/// A transaction that reads its own later write gets an edge to itself. As in Elle, this applies only to registers.
+/// As in Elle, a transaction that reads its own later write to a register gets an edge to itself.
 pub fn build(
     transactions: &[Transaction],
     versions: &[Version],
@@ -86,8 +86,8 @@ fn link_all(graph: &mut Graph, before: &[StepId], after: &[StepId], relation: Re
         }
         return;
     }
-    // Add a junction for each prefix and each suffix of `after`. Linking to one of each skips the
-    // transaction in between.
+    // Add a junction for each prefix and each suffix of `after`. A transaction that is itself in
+    // `after` links to the prefix before it and the suffix after it, which avoids a self-loop.
     let mut chain = |after: &mut dyn Iterator<Item = NodeIndex>| {
         let mut junctions: Vec<NodeIndex> = vec![];
         for to in after {
@@ -127,8 +127,9 @@ fn link_processes(graph: &mut Graph, transactions: &[Transaction]) {
     }
 }
 
-/// Links every successful transaction to all that started later. Each junction is a moment: completed transactions lead
-/// to it, and it leads to the transactions that started then, and to the next moment.
+/// Links every successful transaction to all transactions that started after it completed. Each
+/// junction is a point in time. It has edges from the transactions that just completed, and edges
+/// to the transactions that start next and to the next junction.
 fn link_times(graph: &mut Graph, transactions: &[Transaction]) {
     let starts =
         transactions.iter().enumerate().map(|(index, started)| (started.invoked, index, true));

@@ -24,7 +24,7 @@ pub struct Judgement {
     pub also_ruled_out: BTreeSet<Model>,
 }
 
-/// The order whose edges the graph needs to check all of `models`, if any.
+/// The order (process or real-time), if any, whose edges are needed to check all `models`.
 pub fn order(models: &[Model]) -> Option<TransactionOrder> {
     let any_implies = |weakest| models.iter().any(|model| model.implies(weakest));
     match () {

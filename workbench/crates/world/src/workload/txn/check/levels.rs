@@ -20,13 +20,13 @@ use crate::workload::txn::objects::Objects;
 /// Which models a history satisfies.
 #[derive(Debug, Default)]
 pub struct Levels {
-    /// The strongest models that it satisfies.
+    /// The strongest models that the history satisfies.
     pub kept: BTreeSet<Model>,
     /// The serial models for which the search found no valid order, although no anomaly rules them out.
     pub unexplained: BTreeSet<Model>,
-    /// Whether it may satisfy a stronger model too.
+    /// Whether `kept` is only a lower bound, so that the history may satisfy a stronger model too.
     pub is_least: bool,
-    /// Why the search could not decide that, if there was a search.
+    /// Why the search for a serial order gave no answer, if it didn't.
     pub undecided: Option<&'static str>,
 }
 
@@ -37,8 +37,8 @@ const SERIAL: [(Model, Option<TransactionOrder>); 3] = [
     (Serializable, None),
 ];
 
-/// The models that allow reads of overwritten values. For these, the absence of anomalies is
-/// enough: the order in which transactions read from each other explains the history.
+/// The models that allow reads of overwritten values. These need no search: if there is no anomaly,
+/// the order in which transactions read from each other explains the history.
 const WITHOUT_SNAPSHOTS: [Model; 6] = [
     ReadUncommitted,
     ReadCommitted,
@@ -102,7 +102,7 @@ impl Levels {
     }
 }
 
-/// `serializable`, `at least read-committed`, `undecided: …`
+/// Writes the strongest models: `serializable`, `at least read-committed` or `undecided: …`.
 impl fmt::Display for Levels {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let kept = listed(self.kept.iter().map(|model| model.name()));

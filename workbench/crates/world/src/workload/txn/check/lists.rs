@@ -12,7 +12,7 @@ use crate::record::history::Kind;
 
 /// Finds all anomalies except cycles, and the versions of each list.
 ///
-/// Fails if a list has an element that no transaction says it appended.
+/// Fails if a list has an element that no transaction claims to have appended.
 pub fn check(transactions: &Transactions) -> Result<Findings, Contradiction> {
     let lists = lists_read(transactions);
     let orders: Vec<Vec<ValueId>> = lists.iter().map(|lists| order(lists)).collect();
@@ -38,7 +38,7 @@ pub fn check(transactions: &Transactions) -> Result<Findings, Contradiction> {
     Ok(Findings { anomalies, versions: versions(transactions, &orders) })
 }
 
-/// The last element of a list, as a list.
+/// A slice with only the last element, if there is one.
 fn last(elements: &[ValueId]) -> &[ValueId] {
     &elements[elements.len().saturating_sub(1)..]
 }
@@ -54,7 +54,7 @@ fn lists_read(transactions: &Transactions) -> Vec<Vec<&[ValueId]>> {
     lists.into_iter().map(|lists| lists.into_iter().map(|(_, list)| list).collect()).collect()
 }
 
-/// The first two lists of a key in which the shorter is not a prefix of the longer.
+/// Finds the first two lists of a key of which neither is a prefix of the other.
 fn conflict((key, lists): (KeyId, &Vec<&[ValueId]>)) -> Option<Evidence> {
     let pair = lists.windows(2).find(|pair| !pair[1].starts_with(pair[0]))?;
     Some(Evidence::Lists { key, lists: [pair[0].to_vec(), pair[1].to_vec()] })
@@ -133,7 +133,7 @@ fn kept(
     cases
 }
 
-/// The elements that a list has more than once.
+/// Finds the elements that a read returned more than once.
 fn repeated((read, _, shown): (StepId, KeyId, &[ValueId])) -> Option<Evidence> {
     let mut counts = BTreeMap::new();
     shown.iter().for_each(|element| *counts.entry(*element).or_insert(0) += 1);
@@ -141,9 +141,9 @@ fn repeated((read, _, shown): (StepId, KeyId, &[ValueId])) -> Option<Evidence> {
     (!elements.is_empty()).then_some(Evidence::Repeated { read, elements })
 }
 
-/// What a transaction knows of a list that it has read or appended to.
+/// What a transaction expects a list to contain, given its own earlier reads and appends.
 enum ExpectedList {
-    /// It read null, after which Elle accepts any result.
+    /// The transaction read null. After that, Elle accepts any result.
     Anything,
     Exactly(Vec<ValueId>),
     EndingWith(Vec<ValueId>),
@@ -189,7 +189,7 @@ fn unexpected(
     None
 }
 
-/// The first element that a transaction read before it appended it.
+/// Finds the first element that a transaction read before appending it.
 fn early((transaction, ok): (usize, &Transaction)) -> Option<Evidence> {
     let mut seen: BTreeMap<ValueId, usize> = BTreeMap::new();
     ok.steps().iter().enumerate().find_map(|(step, operation)| match &operation.access {

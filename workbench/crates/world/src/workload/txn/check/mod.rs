@@ -63,20 +63,20 @@ use crate::workload::Input;
 /// How many entries of each anomaly are in `results.edn`.
 const MAX_ENTRIES: usize = 32;
 
-/// What the check of transactions found.
+/// The results of the transaction checker.
 #[derive(Debug)]
 pub struct TransactionResults {
     pub objects: Objects,
     pub models: Vec<Model>,
     pub analysis: Analysis,
     pub judgement: Judgement,
-    /// Computed on first use.
+    /// The strongest models that the history satisfies, computed on first use.
     pub levels: OnceLock<Levels>,
     /// A description of the final reads, if there were any.
     pub final_reads: Option<String>,
     /// The longest time for which a node returned null although it could have known of a write.
     pub staleness: Duration,
-    /// Pairs of node names `(writer, reader)` in which the reader never returned a value from the writer.
+    /// Pairs of node names `(writer, reader)` where the reader never returned the writer's values.
     pub never_shown: Vec<(String, String)>,
     /// `:anomalies` in `results.edn`.
     pub entries: Edn,

@@ -17,8 +17,8 @@ pub struct Hidden {
 #[derive(Debug, Clone, Copy)]
 pub struct HiddenWriter {
     transaction: usize,
-    /// Whether the writer may read the value itself. If the request overwrote the value but the
-    /// reply omits that write, Elle treats the read as another transaction's.
+    /// Whether the writer itself may read the value. False if the request overwrites the value but
+    /// the reply omits that write, because Elle then treats the read as another transaction's.
     may_read: bool,
 }
 
@@ -46,7 +46,7 @@ impl Hidden {
     }
 }
 
-/// Finds reads of the values hidden by `writers`. `part` selects which elements of a read to check.
+/// Finds reads of values that have an entry in `writers`. `part` selects the elements to check.
 pub fn seen(
     transactions: &Transactions,
     writers: &[Option<HiddenWriter>],
@@ -70,7 +70,7 @@ pub fn seen(
 pub fn collisions(transactions: &Transactions) -> Vec<Evidence> {
     let mut found: BTreeMap<(KeyId, &[ValueId]), Vec<usize>> = BTreeMap::new();
     for (index, transaction) in transactions.ok() {
-        // None once the key is written.
+        // Each key's first read, which becomes `None` once the transaction writes the key.
         let mut first_reads: BTreeMap<KeyId, Option<&[ValueId]>> = BTreeMap::new();
         for step in transaction.steps() {
             match &step.access {

@@ -17,7 +17,8 @@ use crate::compact::SortCompact;
 
 /// Finds all anomalies except cycles, and the versions of each register.
 ///
-/// Fails if two transactions say that they wrote a value which was read, or if a key is not a whole number.
+/// Fails if two transactions claim to have written the same value and a read returned it, or if a
+/// key is not an integer.
 pub fn check(transactions: &Transactions) -> Result<Findings, Contradiction> {
     let is_odd = |name: &Datum| !matches!(name, Datum::Integer(_));
     if let Some(key) = transactions.known.keys.iter().position(|key| is_odd(&key.name)) {
@@ -34,7 +35,7 @@ pub fn check(transactions: &Transactions) -> Result<Findings, Contradiction> {
     }
     let cycles = cycles(transactions, orders);
     if !cycles.is_empty() {
-        // In that case, trust no key's version order, except that null comes first.
+        // After a cycle, distrust the version order of every key, except that null comes first.
         for (value, version) in versions.iter_mut().enumerate() {
             if !transactions.known.is_initial(value) {
                 version.overwriters.clear();
@@ -53,12 +54,13 @@ pub fn check(transactions: &Transactions) -> Result<Findings, Contradiction> {
     Ok(Findings { anomalies, versions })
 }
 
-/// A transaction's external read and write of one key, each with the index of its step.
+/// A transaction's external read and write of one key (those that interact with other
+/// transactions), each with the index of its step.
 #[derive(Default)]
 struct External {
-    /// What it read, if it read the key before it wrote it.
+    /// The value that the transaction read, if its first access to the key was a read.
     read: Option<(ValueId, usize)>,
-    /// What it wrote last.
+    /// The last value that the transaction wrote.
     write: Option<(ValueId, usize)>,
 }
 
@@ -118,7 +120,8 @@ fn cycles(transactions: &Transactions, orders: Vec<(ValueId, ValueId)>) -> Vec<E
     cycles.into_iter().map(|values| Evidence::Versions { key: key(&values), values }).collect()
 }
 
-/// The first read that differs from what its transaction has read or written before, unless that was null.
+/// Finds the first read that differs from the value that its own transaction last read or wrote,
+/// unless that value was null.
 fn unexpected(
     transactions: &Transactions,
     (transaction, ok): (usize, &Transaction),

@@ -1,5 +1,5 @@
-//! Checks that nodes return each other's writes. Maelstrom doesn't: it passes a node that never
-//! replicates, and even one that sends every request back unchanged.
+//! Checks that nodes return each other's writes. Maelstrom doesn't check this, so it passes a node
+//! that never replicates, and even a node that echoes every request unchanged.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -19,8 +19,8 @@ use crate::workload::txn::objects::Objects;
 /// writes.
 const MAX_STALENESS: Duration = Duration::from_secs(1);
 
-/// How many values a node must return on a healthy network before we conclude that it never returns
-/// another node's writes.
+/// A node must return this many values on a healthy network before we conclude that it never
+/// returns another node's writes.
 const MIN_READS: usize = 100;
 
 /// The results of the replication check.
@@ -127,7 +127,7 @@ pub fn first_mismatch(requested: &[MicroOperation], replied: &[MicroOperation]) 
     (matching < requested.len().max(replied.len())).then_some(matching)
 }
 
-/// A summary of each transaction's reads of keys that it had not used before.
+/// A summary of the reads that are their transaction's first access to a key.
 struct Reads {
     /// The reads that returned null after a write was acknowledged, with the fields of
     /// [`Evidence::Missing`].

@@ -20,9 +20,7 @@ const MAX_STEPS: usize = 1_000_000;
 /// The result of the search for a serial order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum OrderOutcome {
-    /// A valid order exists.
     Explained,
-    /// No valid order exists.
     Unexplained,
     /// The search reached its step limit.
     GivenUp,
@@ -55,7 +53,7 @@ pub fn search(
                 search.undo(executed);
             }
         } else if let Some(executed) = path.pop() {
-            // A read-only transaction may as well come first: if that failed, no other choice will succeed.
+            // Executing a read-only transaction early is never wrong, so skip its alternatives.
             next = if executed.before.is_empty() { usize::MAX } else { executed.index + 1 };
             search.undo(executed);
         } else {
@@ -67,7 +65,7 @@ pub fn search(
 
 struct Executed {
     index: usize,
-    /// What it overwrote, in order.
+    /// The keys that the transaction wrote and their previous values, in order.
     before: Vec<(KeyId, Vec<ValueId>)>,
 }
 
@@ -78,7 +76,7 @@ struct SerialSearch<'a> {
     order: Option<TransactionOrder>,
     /// For each transaction, the same client's previous transaction.
     earlier: Vec<Option<usize>>,
-    /// What each key holds: nothing, a value, or the elements of a list.
+    /// Each key's current value, or the elements of its list. Empty for null.
     held: Vec<Vec<ValueId>>,
     initial: Vec<ValueId>,
     is_done: Vec<bool>,

@@ -13,7 +13,7 @@ pub type KeyId = usize;
 /// An index into [`Known::values`]. Equal values of different keys have different IDs.
 pub type ValueId = usize;
 
-/// Every key and value that a history names.
+/// Every key and value that appears in a history.
 #[derive(Debug, Default)]
 pub struct Known {
     /// The keys, in the order in which they appear.
@@ -41,7 +41,8 @@ pub struct KnownValue {
     pub writer: Option<usize>,
 }
 
-/// Identifies a micro-operation by its transaction's index in [`Transactions::all`] and its index within that.
+/// Identifies a micro-operation (a step): an index into [`Transactions::all`], and an index into
+/// that transaction's steps.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct StepId {
     pub transaction: usize,
@@ -50,21 +51,18 @@ pub struct StepId {
 
 #[derive(Debug)]
 pub struct Transaction {
-    /// The client's process.
     pub process: u64,
     /// The node that received the request.
     pub node: usize,
-    /// The index of its invocation.
+    /// The index of the invocation event.
     pub invoked: usize,
-    /// The index of its completion, or `None` if the run ended first.
+    /// The index of the completion event, or `None` if the run ended first.
     pub completed: Option<usize>,
-    /// Whether it is one of the final reads.
     pub is_final: bool,
-    /// How it ended: [`Kind::Info`] if the run ended first.
+    /// The outcome, which is [`Kind::Info`] if the run ended first.
     pub kind: Kind,
-    /// The steps in the request.
     pub requested: Vec<MicroOperation>,
-    /// The steps in the reply, if it succeeded. They need not match the request.
+    /// The steps in the reply, if the transaction succeeded. They need not match the request.
     replied: Vec<MicroOperation>,
 }
 
@@ -78,9 +76,9 @@ pub struct MicroOperation {
 /// What a micro-operation does.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Access {
-    /// It returns this: a register's value, or the elements of a list. Null is the key's initial value.
+    /// A read of a register's value or a list's elements. Null has the ID of the initial value.
     Read(Vec<ValueId>),
-    /// It writes this value, or appends it.
+    /// A write or an append of this value.
     Write(ValueId),
 }
 
@@ -149,7 +147,7 @@ impl Transaction {
         if self.kind == Kind::Ok { &self.replied } else { &self.requested }
     }
 
-    /// Whether it had succeeded before `other` started.
+    /// Whether this transaction succeeded before `other` started.
     pub fn is_before(&self, other: &Transaction) -> bool {
         self.kind == Kind::Ok && self.completed.is_some_and(|completed| completed < other.invoked)
     }
@@ -159,7 +157,7 @@ impl Transaction {
 fn micro_operations(known: &mut Known, event: &Event, lists: bool) -> Vec<MicroOperation> {
     let json = match &event.value {
         Value::Json(json) => Cow::Borrowed(json),
-        // An integer of more than 64 bits becomes a float here. That is harmless: clients write neither.
+        // Huge integers become floats here, which is harmless: clients write neither kind.
         Value::Text(text) => {
             Cow::Owned(serde_json::from_str(&text.to_string()).unwrap_or_default())
         }

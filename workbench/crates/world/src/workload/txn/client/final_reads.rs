@@ -20,7 +20,7 @@ const ROUND_DELAY: Duration = Duration::from_secs(10);
 /// The maximum number of rereads. A node that replicates writes one at a time may have a long backlog.
 const MAX_ROUNDS: u32 = 12;
 
-/// For each key, what each node returned last.
+/// Each node's most recent result for each key.
 type Returned = BTreeMap<i64, BTreeMap<usize, Json>>;
 
 /// The final reads that remain to be done.
@@ -50,7 +50,6 @@ impl FinalReads {
         }
     }
 
-    /// Schedules reads of these keys at every node.
     fn schedule(&mut self, keys: impl Iterator<Item = i64>) {
         let reads: Vec<Json> = keys.map(|key| json!(["r", key, null])).collect();
         let transactions = reads.chunks(self.length).map(|reads| Json::from(reads.to_vec()));

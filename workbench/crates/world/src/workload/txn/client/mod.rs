@@ -29,9 +29,9 @@ pub struct TransactionSession {
     objects: Objects,
     nodes: usize,
     options: WorkloadOptions,
-    /// The keys in use. The last one is chosen half the time, the one before it a quarter, and so on.
+    /// The keys in use. The last key is chosen most often: each is half as likely as the next.
     pool: Vec<usize>,
-    /// How many writes each key has had, from key 0 on.
+    /// How many writes each key has had, indexed by key.
     writes: Vec<u32>,
     read_fraction: Option<f64>,
 }
@@ -94,7 +94,7 @@ impl Session for TransactionSession {
         }
     }
 
-    /// Shrinks a transaction to one micro-operation, or removes one.
+    /// Shrinks a transaction by keeping only one micro-operation, or by removing one.
     fn smaller(&self, request: &Request) -> Vec<Json> {
         let steps = request.value.as_ref().and_then(Json::as_array).map_or(&[][..], Vec::as_slice);
         let alone = steps.iter().map(|step| json!([step])).filter(|_| steps.len() > 1);

@@ -1,4 +1,5 @@
-//! The transactions of a liveness check on lists. Their reads also show what the faults did to the latest appends.
+//! The transactions that probe lists during a liveness check. Their reads also reveal whether the
+//! faults lost any recent appends.
 
 use std::collections::BTreeMap;
 
@@ -8,10 +9,9 @@ use crate::record::history::{History, Value};
 use crate::workload::Request;
 use crate::workload::session::possible_effects;
 
-/// How many keys a probe reads at most.
 const MAX_KEYS: usize = 4;
 
-/// The probe with that `number`: it reads the keys with the latest appends, and appends a new element to one of them.
+/// Builds probe `number`, which reads the latest keys and appends a new element to one of them.
 pub fn probe(main_phase: &History, number: usize) -> Request {
     let appends = appends(main_phase);
     let keys = latest_keys(&appends);
@@ -28,7 +28,7 @@ pub fn read_probe(history: &History) -> Request {
     Request { f: "txn", value: Some(reads(&latest_keys(&appends(history))).collect()) }
 }
 
-/// The size of all lists as JSON, if every append that may have taken effect did.
+/// The size of all lists as JSON, assuming that every indeterminate append took effect.
 pub fn data_bytes(history: &History) -> u64 {
     let steps = possible_effects(history).filter_map(|(_, steps)| steps.as_array()).flatten();
     let mut lists: BTreeMap<String, Vec<&Json>> = BTreeMap::new();
@@ -38,7 +38,6 @@ pub fn data_bytes(history: &History) -> u64 {
     json!(lists).to_string().len() as u64
 }
 
-/// Every append that was requested, in order.
 fn appends(history: &History) -> Vec<&Json> {
     let transactions = history.pairs().filter_map(|(_, invoked, _)| match &invoked.value {
         Value::Json(Json::Array(steps)) => Some(steps),

@@ -22,7 +22,7 @@ impl Transactions {
         if let Evidence::Unexpected { read, expected, .. } = evidence {
             lists.push((self.micro_operation(*read).key, expected));
         }
-        // In sorted order, neighbours show every position at which lists branch.
+        // Once the lists are sorted, comparing neighbours finds every point where lists differ.
         lists.sort_compact();
         let pairs = lists.windows(2).filter(|pair| pair[0].0 == pair[1].0);
         let differences = pairs.flat_map(|pair| {
@@ -62,7 +62,7 @@ impl Transactions {
     }
 }
 
-/// The key of a read, and what it returned.
+/// The key and the result of a read, or `None` for a write.
 fn list(step: &MicroOperation) -> Option<(KeyId, &[ValueId])> {
     match &step.access {
         Access::Read(shown) => Some((step.key, shown)),

@@ -47,7 +47,7 @@ impl Transactions {
         }
     }
 
-    /// The transactions that wrote what these reads returned, in order.
+    /// The transactions whose writes these reads returned, in order.
     fn writers(&self, reads: &[StepId]) -> Vec<usize> {
         let mut writers = vec![];
         for writer in reads.iter().filter_map(|read| self.writer(*read)) {
@@ -58,7 +58,7 @@ impl Transactions {
         writers
     }
 
-    /// The transaction that wrote the value that a read returned or, for a list, its last element.
+    /// The transaction whose write a read returned. For a list, that is the last element's writer.
     pub fn writer(&self, read: StepId) -> Option<usize> {
         let Access::Read(shown) = &self.micro_operation(read).access else {
             return None;

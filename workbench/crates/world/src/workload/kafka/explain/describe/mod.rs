@@ -1,5 +1,5 @@
-//! Describes an anomaly in a log. A poll succeeds only when its commit is acknowledged, so that is
-//! the time reported for its messages. Messages from failed polls don't count.
+//! Describes an anomaly in a log. A poll succeeds only when its commit is acknowledged, so the
+//! poll's messages are reported with that time. Messages from failed polls don't count.
 
 mod commit;
 pub mod offsets;
@@ -18,7 +18,7 @@ use crate::workload::kafka::message::{
     LogMessage, read_committed, read_offset, read_polled, read_sent,
 };
 
-/// An argument or a result: `send 5 to key 1`, `offset 0`, `poll`, `1: 5 at 0, 6 at 1`.
+/// Formats an argument or a result: `send 5 to key 1`, `offset 0`, `1: 5 at 0, 6 at 1`.
 pub fn value(value: &Value) -> String {
     if let Some(offset) = read_offset(value) {
         return format!("offset {offset}");
@@ -58,7 +58,7 @@ impl Reason for BrokenLog {
         paragraph
     }
 
-    /// A missing message is missing from the final polls, so outages matter until the end of the run.
+    /// A message can be lost at any time before the final polls, so all outages count.
     fn suspects(&self) -> Vec<(String, Time)> {
         let mut suspects: Vec<_> =
             self.answers.iter().map(|answer| (answer.node.clone(), answer.at)).collect();
@@ -81,7 +81,6 @@ impl Reason for BrokenLog {
 }
 
 impl BrokenLog {
-    /// The moment to look at first.
     fn at(&self) -> Time {
         self.answers.iter().map(|answer| answer.asked).min().unwrap_or_default()
     }
@@ -210,13 +209,12 @@ fn shared_offset(answers: &[LogAnswer]) -> Vec<String> {
 }
 
 impl LogAnswer {
-    /// `offset 7`
     fn position(&self) -> String {
         self.offset
             .map_or_else(|| "an unknown offset".to_owned(), |offset| format!("offset {offset}"))
     }
 
-    /// `n0 acknowledged message 3 at offset 7, at 0.512 s`
+    /// Describes the reply: `n0 acknowledged message 3 at offset 7, at 0.512 s`.
     fn in_words(&self) -> String {
         let LogAnswer { node, asked, at, message, answer, .. } = self;
         let message = cut(message, ID);
@@ -254,7 +252,7 @@ impl LogAnswer {
 }
 
 impl Overwrite {
-    /// What happened, in a sentence.
+    /// Describes the overwrite in a sentence.
     pub fn in_words(&self) -> String {
         let Overwrite { node, service, key, wrote, at, value, by, by_at } = self;
         let [key, wrote, value] = [key, wrote, value].map(|value| cut(value, ID));

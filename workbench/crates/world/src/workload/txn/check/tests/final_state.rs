@@ -9,8 +9,8 @@ use crate::workload::txn::check::final_state;
 use crate::workload::txn::check::transaction::Transactions;
 use crate::workload::txn::objects::Objects;
 
-/// Parses a run: `5 n1 w x 1, r y - ; end n0 r x 1`. The first transaction is sent at 5 ms, and the
-/// second is a final read. Each completes at once, as ok unless `(fail)` or `(info)` follows it.
+/// Parses a run such as `5 n1 w x 1, r y - ; end n0 r x 1`: a transaction sent to n1 at 5 ms, then
+/// a final read at n0. Each completes at once, and is ok unless `(fail)` or `(info)` follows it.
 fn history(text: &str) -> History {
     let mut history = History::new();
     for (process, transaction) in (0..).zip(text.split(" ; ")) {

@@ -15,8 +15,8 @@ use crate::workload::txn::check::transaction::{Access, Transaction, Transactions
 use crate::workload::txn::model::Model;
 use crate::workload::txn::objects::Objects;
 
-/// Tries every order of the transactions in `left`, starting from the state `held`, for one that
-/// explains their reads.
+/// Whether some order of the transactions in `left` explains their reads, starting from the state
+/// `held`. Tries every order.
 fn is_explained(
     left: &[&Transaction],
     held: &[Vec<ValueId>],
@@ -110,7 +110,7 @@ fn a_level_is_reported_only_if_the_history_satisfies_it() {
     }
 }
 
-/// 40 writes at once, and then two reads that contradict each other.
+/// The history has 40 concurrent writes, followed by two reads that contradict each other.
 #[test]
 fn the_level_is_undecided_if_there_are_too_many_orders() {
     let writes = (1..=40).map(|value| format!("w x {value}, w y {value}")).collect::<Vec<_>>();

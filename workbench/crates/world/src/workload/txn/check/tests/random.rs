@@ -1,4 +1,4 @@
-//! Random small histories, valid and not, on which the check must agree with the plain reference.
+//! Compares the checker with the reference checker on small random histories, valid and invalid.
 
 use clap::ValueEnum;
 use rand::RngExt;
@@ -14,7 +14,6 @@ use crate::workload::txn::check::judgement::{judge, order};
 use crate::workload::txn::model::Model;
 use crate::workload::txn::objects::Objects;
 
-/// How many random histories are generated per workload.
 const HISTORIES: usize = 500;
 
 /// Generates a random history of up to five transactions, in the notation of `written`.
@@ -29,7 +28,7 @@ pub fn generate(rng: &mut StdRng, objects: Objects) -> String {
         });
         transactions.push(steps.collect());
     }
-    // The elements of a list are mostly read in one order, and now and then in another.
+    // Reads usually return a list's elements in the same order, but sometimes shuffle them.
     let mut orders = written.map(|count| (1..=count).collect::<Vec<usize>>());
     let is_serial = rng.random_bool(0.3);
     let mut text = String::new();
@@ -65,7 +64,8 @@ pub fn generate(rng: &mut StdRng, objects: Objects) -> String {
     text
 }
 
-/// Compares the verdicts for every model on random histories. Returns how many are not strictly serializable.
+/// Asserts that both checkers agree on random histories, for every model. Returns how many
+/// histories are not strictly serializable.
 fn agree(objects: Objects) -> usize {
     let mut rng = random::generator(1, "histories");
     let mut invalid = 0;

@@ -77,7 +77,7 @@ fn definition(model: &str) -> (Vec<&'static str>, Acyclic) {
 }
 
 impl Reference {
-    /// Looks at every pair of transactions.
+    /// Finds the edges and anomalies by examining every pair of transactions.
     pub fn new(transactions: &Transactions, objects: Objects) -> Reference {
         let mut reference = Reference {
             writes: Successors::default(),
@@ -192,7 +192,7 @@ fn writes(transaction: &Transaction) -> Vec<(usize, KeyId, ValueId)> {
     writes.collect()
 }
 
-/// Whether a transaction writes the value, and then another one of the same key.
+/// Whether a transaction writes `value`, and later writes the same key again.
 fn overwrites_itself(transaction: &Transaction, value: ValueId) -> bool {
     let writes = writes(transaction);
     let write = writes.iter().find(|(_, _, written)| *written == value);
@@ -201,7 +201,7 @@ fn overwrites_itself(transaction: &Transaction, value: ValueId) -> bool {
     })
 }
 
-/// What a transaction read of a key before it first wrote it, if it did both.
+/// The result of a transaction's first read of `key`, if it comes before a write of `key`.
 fn read_before_write(transaction: &Transaction, key: KeyId) -> Option<&[ValueId]> {
     let (write, ..) = *writes(transaction).iter().find(|(_, written, _)| *written == key)?;
     let reads = reads(transaction);

@@ -1,4 +1,4 @@
-//! Small histories with the verdicts that were measured under Maelstrom's own checkers.
+//! Small histories, each with the verdict that Maelstrom's own checker gave it.
 
 use super::written::history;
 use crate::workload::txn::check::analysis::analyse;
@@ -6,7 +6,7 @@ use crate::workload::txn::check::judgement::{judge, order};
 use crate::workload::txn::model::Model;
 use crate::workload::txn::objects::Objects;
 
-/// The anomalies in a history that should be strictly serializable, and the weakest models ruled out.
+/// Checks strict serializability. Returns the anomalies, and the weakest models that they rule out.
 fn found(objects: Objects, text: &str) -> (String, String) {
     let models = [Model::StrictSerializable];
     let analysis = analyse(&history(text), objects, order(&models));
@@ -72,7 +72,7 @@ fn verdicts_on_lists_match_elle() {
     }
 }
 
-/// Without the order of y's values, the last read is not known to be stale.
+/// The cycle in x discards the version order of y, so the last read no longer counts as stale.
 #[test]
 fn a_version_cycle_makes_the_order_of_all_keys_unknown() {
     let stale = "w y 1 ; r y 1, w y 2 ; r y 1";

@@ -9,7 +9,7 @@ use crate::workload::txn::check::replication::first_mismatch;
 use crate::workload::txn::check::transaction::Access;
 
 impl Explainer<'_> {
-    /// The request of a transaction, its reply, and the request that the reply does match, if there is one.
+    /// Quotes a transaction's request and reply, and points out any other request that matches.
     pub(super) fn altered(&self, index: usize) -> Vec<String> {
         let transactions = self.transactions();
         let altered = &transactions.all[index];

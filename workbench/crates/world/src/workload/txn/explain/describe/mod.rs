@@ -21,7 +21,6 @@ use crate::workload::txn::check::transaction::{
 };
 use crate::workload::txn::objects::Objects;
 
-/// How many transactions are named. The rest are only counted.
 const MAX_TRANSACTIONS: usize = 8;
 
 /// Describes the anomalies in one history.
@@ -30,7 +29,7 @@ pub struct Explainer<'a> {
     pub history: &'a History,
     pub analysis: &'a Analysis,
     pub objects: Objects,
-    /// The elements that the current story shows even in a long list.
+    /// The elements that the current explanation must show, even when it abbreviates a list.
     pub decisive: BTreeSet<ValueId>,
 }
 
@@ -190,7 +189,7 @@ impl Explainer<'_> {
         readers.map(|reader| (reader.node, reader.asked)).collect()
     }
 
-    /// `n0 returns key 5 = 2, written by T1, and n1 returns key 5 = null`
+    /// Describes final reads: `n0 returns key 5 = 2, written by T1, and n1 returns key 5 = null`.
     fn final_values(&self, reads: &[StepId], named: &[usize]) -> String {
         let transactions = self.transactions();
         let mut values: Vec<(&MicroOperation, usize, Vec<String>)> = vec![];
@@ -216,7 +215,6 @@ impl Explainer<'_> {
         values.collect::<Vec<_>>().join(", and ")
     }
 
-    /// Whether a final read returned the value of this write.
     fn is_final_value(&self, written: StepId) -> bool {
         let transactions = self.transactions();
         let Access::Write(value) = transactions.micro_operation(written).access else {
@@ -227,9 +225,9 @@ impl Explainer<'_> {
         reads.any(|(_, _, shown)| shown == [value])
     }
 
-    /// Why a transaction comes before another.
+    /// Describes why the transaction named `before` must precede the one named `after`.
     fn link(&self, link: &Dependency, before: &str, after: &str) -> String {
-        // Lazy, because transactions that are only ordered in time may have no steps.
+        // Lazy, because the transactions of a process or real-time edge may have no steps.
         let (first, next) = (|| self.did(link.before), || self.did(link.after));
         let written = |step: StepId| match &self.transactions().micro_operation(step).access {
             Access::Write(value) => self.value(*value),
@@ -332,7 +330,7 @@ impl Explainer<'_> {
         }
     }
 
-    /// `read key 5 = 2`, `wrote key 5 = 3`, `appended 3 to key 5`. A failed read has no value.
+    /// Describes a step: `read key 5 = 2`, `wrote key 5 = 3` or `appended 3 to key 5`.
     fn did(&self, step: StepId) -> String {
         let kind = self.transactions().all[step.transaction].kind;
         self.did_what(self.transactions().micro_operation(step), kind)
@@ -364,10 +362,10 @@ impl Explainer<'_> {
         cut(&self.transactions().known.values[value].name, ID)
     }
 
-    /// `2`, `null` or, of a list, `[1, 2]`.
+    /// Formats the result of a read: `2`, `null` or `[1, 2]`.
     fn shown(&self, key: KeyId, shown: &[ValueId]) -> String {
         let mut seen = BTreeMap::new();
-        // Twice is enough to show a duplicate.
+        // Keep at most two occurrences of an element, which is enough to show a duplicate.
         let is_decisive = |index: usize| {
             self.decisive.contains(&shown[index])
                 && *seen.entry(shown[index]).and_modify(|times| *times += 1).or_insert(1) <= 2
@@ -378,7 +376,7 @@ impl Explainer<'_> {
     }
 }
 
-/// `T1`, the name of a transaction in the sentences.
+/// The name of a transaction in the sentences, such as `T1`.
 fn name_of(named: &[usize], transaction: usize) -> String {
     let index = named.iter().position(|named| *named == transaction);
     index.map_or_else(|| "another".to_owned(), |index| format!("T{}", index + 1))

@@ -1,4 +1,4 @@
-//! The story of an anomaly: its transactions, what they did, and the models that forbid it.
+//! The explanation of an anomaly: its transactions, their steps, and the models that forbid it.
 
 use serde::Serialize;
 
@@ -13,30 +13,29 @@ use crate::workload::txn::check::anomaly::Anomaly;
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct AnomalyStory {
-    /// Elle's name for it: `G1a`.
+    /// Elle's name for the anomaly: `G1a`.
     pub anomaly: &'static str,
-    /// Its common name: `aborted read`.
+    /// The anomaly's common name: `aborted read`.
     #[serde(skip)]
     noun: &'static str,
-    /// The heading of its paragraph.
     #[serde(skip)]
     heading: String,
-    /// A sentence about the models that forbid it, and one that allows it.
+    /// A sentence that names the models that forbid the anomaly, and a model that allows it.
     pub models: String,
     /// The transactions, by the names that the sentences use.
     pub transactions: Vec<StoryTransaction>,
-    /// What happened, a sentence each.
+    /// The sentences that describe what happened.
     pub sentences: Vec<String>,
     /// The node and the start time of each final read that the sentences mention.
     #[serde(skip)]
     final_reads: Vec<(String, Time)>,
 }
 
-/// A transaction of a story.
+/// A transaction, as it appears in an explanation.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct StoryTransaction {
-    /// `T1`
+    /// The name that the sentences use, such as `T1`.
     pub name: String,
     /// The node that received the request.
     pub node: String,
@@ -44,12 +43,12 @@ pub struct StoryTransaction {
     pub asked: Time,
     /// How it ended: `ok`, `fail` or `info`.
     pub outcome: &'static str,
-    /// What it did, in order: `read key 5 = 2`.
+    /// A description of each step, in order: `read key 5 = 2`.
     pub did: Vec<String>,
 }
 
 impl AnomalyStory {
-    /// The story of an anomaly. `title` says what is wrong; by default, the anomaly's noun does.
+    /// Creates an explanation. `title` says what is wrong, and defaults to the anomaly's noun.
     pub fn new(
         anomaly: Anomaly,
         title: Option<String>,
@@ -74,7 +73,6 @@ impl AnomalyStory {
         }
     }
 
-    /// Which node each transaction was sent to, and when.
     fn asked(&self) -> Vec<(String, Time)> {
         self.transactions
             .iter()
@@ -84,7 +82,7 @@ impl AnomalyStory {
 }
 
 impl StoryTransaction {
-    /// `T1, n0 at 0.012 s`
+    /// The label of the transaction: `T1, n0 at 0.012 s`.
     fn title(&self) -> String {
         let outcome = match self.outcome {
             "ok" => "",
@@ -95,8 +93,8 @@ impl StoryTransaction {
     }
 }
 
-/// Which models forbid an anomaly, and which one allows it: `Read-committed forbids this, read-uncommitted
-/// allows it`.
+/// Says which models forbid an anomaly, and names a model that allows it:
+/// `read-committed forbids this, read-uncommitted allows it`.
 fn models(anomaly: Anomaly) -> String {
     let forbidden_by = anomaly.forbidden_by();
     if forbidden_by.is_empty() {
