@@ -114,7 +114,7 @@ impl Story<'_> {
         {
             self.wrote(writer, key, later)? && !shown.contains(&later)
         } else if let Some([writer]) =
-            scan(", and so did {}, before it wrote that very value", rest)
+            scan(", and so did {}, which only then wrote that value", rest)
         {
             self.wrote(writer, key, value)? && has_read(self.get(writer)?, key, value)
         } else if let Some([writer]) = scan(", which {} wrote", rest) {
@@ -126,7 +126,7 @@ impl Story<'_> {
             let is_so = if but == "had failed" { self.get("T2")?.is_rejected() } else { !is_last };
             is_so && self.wrote("T2", key, element)? && shown.contains(&element)
         } else if let Some([expected]) =
-            scan("; by what it had read and written itself, that was {}", rest)
+            scan(", but its own earlier reads and writes imply {}", rest)
         {
             let own = steps(reader).iter().filter(|step| step[1].as_u64() == key.parse().ok());
             let own: Vec<String> = own.map(|step| step[2].to_string().replace(',', ", ")).collect();
@@ -141,18 +141,18 @@ impl Story<'_> {
         } else if let Some([repeated]) = scan(", which has {} more than once", rest) {
             names(repeated).iter().all(|one| shown.iter().filter(|other| *other == one).count() > 1)
         } else if let Some([other]) =
-            scan(" and T2 read {}: neither list continues the other", rest)
+            scan(" and T2 read {}: neither is a prefix of the other", rest)
         {
             has_read(self.get("T2")?, key, other)
                 && shown.iter().zip(elements(other)).any(|(one, other)| *one != other)
         } else if rest
-            .starts_with(", though T2 had written it, of which this node could know since")
+            .starts_with(", though T2 had written it, and this node could have known since")
         {
             shown.is_empty()
                 && !writes(self.get("T2")?, key).is_empty()
                 && self.is_before("T2", "T1")?
         } else {
-            rest == ", and was asked to overwrite that, of which its reply says nothing"
+            rest == "; its request overwrites that value, but its reply omits the write"
                 && writes(reader, key).last()? != shown.last()?
                 && steps(reader).len() != requested_steps(reader).len()
         };
@@ -210,7 +210,7 @@ impl Story<'_> {
             })
         };
         if let Some([next, new, key, old, first]) = scan(
-            "{} appended {} to key {}; by the longest list that was read, that is later than the {} of {}",
+            "{} appended {} to key {}; according to the longest list that was read, that comes after the {} of {}",
             line,
         ) {
             return Some(
@@ -220,7 +220,7 @@ impl Story<'_> {
             );
         }
         if let Some([first, key, list, new, next]) = scan(
-            "{} read key {} = {}; by the longest list that was read, the {} of {} is later than its end",
+            "{} read key {} = {}; according to the longest list that was read, the {} of {} comes after this list's last element",
             line,
         ) {
             let is_done = has_read(self.get(first)?, key, list) && self.wrote(next, key, new)?;
@@ -316,7 +316,7 @@ impl Story<'_> {
             );
         }
         if let Some([reader, writer]) =
-            scan("{} returned many values, and never one that {} had written", line)
+            scan("{} returned many values, but none that {} had written", line)
         {
             let at = |node: &str| -> Vec<String> {
                 self.all.iter().filter(|call| call.request.dest == node).flat_map(did).collect()

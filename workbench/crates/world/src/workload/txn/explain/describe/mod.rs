@@ -47,9 +47,7 @@ impl Explainer<'_> {
             Evidence::Certain => return None,
             Evidence::NeverShown { writer, reader } => {
                 let [writer, reader] = [*writer, *reader].map(|node| &self.nodes[node]);
-                vec![format!(
-                    "{reader} returned many values, and never one that {writer} had written"
-                )]
+                vec![format!("{reader} returned many values, but none that {writer} had written")]
             }
             Evidence::Cycle(links) => {
                 let name = |step: StepId| name_of(named, step.transaction);
@@ -62,7 +60,7 @@ impl Explainer<'_> {
             Evidence::Seen { read, writer, .. } if read.transaction == *writer => {
                 let read = self.did(*read);
                 vec![format!(
-                    "T1 {read}, and was asked to overwrite that, of which its reply says nothing"
+                    "T1 {read}; its request overwrites that value, but its reply omits the write"
                 )]
             }
             Evidence::Seen { read, value, .. } => {
@@ -71,7 +69,7 @@ impl Explainer<'_> {
                     Anomaly::AbortedRead => {
                         format!("T1 {read}; T2 {wrote} {value}, but had failed")
                     }
-                    _ => format!("T1 {read}; T2 {wrote} {value}, but not as its last value"),
+                    _ => format!("T1 {read}; T2 {wrote} {value}, but then wrote to the key again"),
                 }]
             }
             Evidence::Unexpected { read, expected, is_end } => {
@@ -79,7 +77,7 @@ impl Explainer<'_> {
                 let end = if *is_end { "a list that ends with " } else { "" };
                 let read = self.did(*read);
                 vec![format!(
-                    "T1 {read}; by what it had read and written itself, that was {end}{expected}"
+                    "T1 {read}, but its own earlier reads and writes imply {end}{expected}"
                 )]
             }
             Evidence::Early { read, element } => {
@@ -91,7 +89,7 @@ impl Explainer<'_> {
                 let (key, value, wrote) = (self.key(*key), self.shown(*key, value), self.wrote());
                 let others = if transactions.len() == 2 { "the other" } else { "the others" };
                 let mut sentences = vec![format!(
-                    "{names} each read {key} = {value} and then {wrote} to it, without what {others} {wrote}"
+                    "{names} each read {key} = {value} and then {wrote} to it, without seeing what {others} {wrote}"
                 )];
                 if let more @ 1.. = transactions.len() - named.len() {
                     sentences.push(format!("{} did the same", counted(more, "more transaction")));
@@ -114,7 +112,7 @@ impl Explainer<'_> {
             Evidence::Missing { read, since, .. } => {
                 let read = self.did(*read);
                 vec![format!(
-                    "T1 {read}, though T2 had written it, of which this node could know since {since}"
+                    "T1 {read}, though T2 had written it, and this node could have known since {since}"
                 )]
             }
             Evidence::Diverged { reads, .. } => {
@@ -150,7 +148,7 @@ impl Explainer<'_> {
                 let [first, second] = lists.each_ref().map(|list| self.shown(*key, list));
                 let key = self.key(*key);
                 vec![format!(
-                    "T1 read {key} = {first} and T2 read {second}: neither list continues the other"
+                    "T1 read {key} = {first} and T2 read {second}: neither is a prefix of the other"
                 )]
             }
             Evidence::Kept { key, values, .. } => {
@@ -261,7 +259,7 @@ impl Explainer<'_> {
             {
                 let last = written(link.before);
                 format!(
-                    "{after} {}; by the longest list that was read, that is later than the {last} of {before}",
+                    "{after} {}; according to the longest list that was read, that comes after the {last} of {before}",
                     next()
                 )
             }
@@ -269,7 +267,10 @@ impl Explainer<'_> {
                 format!("{after} {}, after the {} of {before}", next(), written(link.before))
             }
             (Relation::ReadWrite, Objects::Registers) if self.shows(link.before, &[link.after]) => {
-                format!("{before} {}, and so did {after}, before it wrote that very value", first())
+                format!(
+                    "{before} {}, and so did {after}, which only then wrote that value",
+                    first()
+                )
             }
             (Relation::ReadWrite, Objects::Registers) => {
                 format!(
@@ -281,7 +282,7 @@ impl Explainer<'_> {
             (Relation::ReadWrite, Objects::Lists) if self.shows(link.before, &[link.after]) => {
                 let element = written(link.after);
                 format!(
-                    "{before} {}; by the longest list that was read, the {element} of {after} is later than its end",
+                    "{before} {}; according to the longest list that was read, the {element} of {after} comes after this list's last element",
                     first()
                 )
             }
