@@ -1,4 +1,4 @@
-//! Holds: a link keeps its messages for a while, and then delivers them all.
+//! Holds: faults in which a link buffers its messages for a while, and then delivers them all.
 
 use crate::time::Time;
 
@@ -21,7 +21,7 @@ pub struct Hold {
 }
 
 impl Hold {
-    /// The hold of the link from one node to another, from `at` to `until`.
+    /// Creates a hold on the link `(from, to)` that lasts from `at` to `until`.
     pub fn new((from, to): (usize, usize), at: Time, until: Time) -> Hold {
         Hold { at, until, from, to, sent_before: None }
     }

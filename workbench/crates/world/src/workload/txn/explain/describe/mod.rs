@@ -21,7 +21,6 @@ use crate::workload::txn::check::transaction::{
 };
 use crate::workload::txn::objects::Objects;
 
-/// How many transactions are named. The rest are only counted.
 const MAX_TRANSACTIONS: usize = 8;
 
 /// Describes the anomalies in one history.
@@ -30,7 +29,7 @@ pub struct Explainer<'a> {
     pub history: &'a History,
     pub analysis: &'a Analysis,
     pub objects: Objects,
-    /// The elements that the current story shows even in a long list.
+    /// The elements that the current explanation must show, even when it abbreviates a list.
     pub decisive: BTreeSet<ValueId>,
 }
 
@@ -48,9 +47,7 @@ impl Explainer<'_> {
             Evidence::Certain => return None,
             Evidence::NeverShown { writer, reader } => {
                 let [writer, reader] = [*writer, *reader].map(|node| &self.nodes[node]);
-                vec![format!(
-                    "{reader} returned many values, and never one that {writer} had written"
-                )]
+                vec![format!("{reader} returned many values, but none that {writer} had written")]
             }
             Evidence::Cycle(links) => {
                 let name = |step: StepId| name_of(named, step.transaction);
@@ -63,7 +60,7 @@ impl Explainer<'_> {
             Evidence::Seen { read, writer, .. } if read.transaction == *writer => {
                 let read = self.did(*read);
                 vec![format!(
-                    "T1 {read}, and was asked to overwrite that, of which its reply says nothing"
+                    "T1 {read}; its request overwrites that value, but its reply omits the write"
                 )]
             }
             Evidence::Seen { read, value, .. } => {
@@ -72,7 +69,7 @@ impl Explainer<'_> {
                     Anomaly::AbortedRead => {
                         format!("T1 {read}; T2 {wrote} {value}, but had failed")
                     }
-                    _ => format!("T1 {read}; T2 {wrote} {value}, but not as its last value"),
+                    _ => format!("T1 {read}; T2 {wrote} {value}, but then wrote to the key again"),
                 }]
             }
             Evidence::Unexpected { read, expected, is_end } => {
@@ -80,7 +77,7 @@ impl Explainer<'_> {
                 let end = if *is_end { "a list that ends with " } else { "" };
                 let read = self.did(*read);
                 vec![format!(
-                    "T1 {read}; by what it had read and written itself, that was {end}{expected}"
+                    "T1 {read}, but its own earlier reads and writes imply {end}{expected}"
                 )]
             }
             Evidence::Early { read, element } => {
@@ -92,7 +89,7 @@ impl Explainer<'_> {
                 let (key, value, wrote) = (self.key(*key), self.shown(*key, value), self.wrote());
                 let others = if transactions.len() == 2 { "the other" } else { "the others" };
                 let mut sentences = vec![format!(
-                    "{names} each read {key} = {value} and then {wrote} to it, without what {others} {wrote}"
+                    "{names} each read {key} = {value} and then {wrote} to it, without seeing what {others} {wrote}"
                 )];
                 if let more @ 1.. = transactions.len() - named.len() {
                     sentences.push(format!("{} did the same", counted(more, "more transaction")));
@@ -115,7 +112,7 @@ impl Explainer<'_> {
             Evidence::Missing { read, since, .. } => {
                 let read = self.did(*read);
                 vec![format!(
-                    "T1 {read}, though T2 had written it, of which this node could know since {since}"
+                    "T1 {read}, though T2 had written it, and this node could have known since {since}"
                 )]
             }
             Evidence::Diverged { reads, .. } => {
@@ -151,7 +148,7 @@ impl Explainer<'_> {
                 let [first, second] = lists.each_ref().map(|list| self.shown(*key, list));
                 let key = self.key(*key);
                 vec![format!(
-                    "T1 read {key} = {first} and T2 read {second}: neither list continues the other"
+                    "T1 read {key} = {first} and T2 read {second}: neither is a prefix of the other"
                 )]
             }
             Evidence::Kept { key, values, .. } => {
@@ -190,7 +187,7 @@ impl Explainer<'_> {
         readers.map(|reader| (reader.node, reader.asked)).collect()
     }
 
-    /// `n0 returns key 5 = 2, written by T1, and n1 returns key 5 = null`
+    /// Describes final reads: `n0 returns key 5 = 2, written by T1, and n1 returns key 5 = null`.
     fn final_values(&self, reads: &[StepId], named: &[usize]) -> String {
         let transactions = self.transactions();
         let mut values: Vec<(&MicroOperation, usize, Vec<String>)> = vec![];
@@ -216,7 +213,6 @@ impl Explainer<'_> {
         values.collect::<Vec<_>>().join(", and ")
     }
 
-    /// Whether a final read returned the value of this write.
     fn is_final_value(&self, written: StepId) -> bool {
         let transactions = self.transactions();
         let Access::Write(value) = transactions.micro_operation(written).access else {
@@ -227,9 +223,9 @@ impl Explainer<'_> {
         reads.any(|(_, _, shown)| shown == [value])
     }
 
-    /// Why a transaction comes before another.
+    /// Describes why the transaction named `before` must precede the one named `after`.
     fn link(&self, link: &Dependency, before: &str, after: &str) -> String {
-        // Lazy, because transactions that are only ordered in time may have no steps.
+        // Lazy, because the transactions of a process or real-time edge may have no steps.
         let (first, next) = (|| self.did(link.before), || self.did(link.after));
         let written = |step: StepId| match &self.transactions().micro_operation(step).access {
             Access::Write(value) => self.value(*value),
@@ -263,7 +259,7 @@ impl Explainer<'_> {
             {
                 let last = written(link.before);
                 format!(
-                    "{after} {}; by the longest list that was read, that is later than the {last} of {before}",
+                    "{after} {}; according to the longest list that was read, that comes after the {last} of {before}",
                     next()
                 )
             }
@@ -271,7 +267,10 @@ impl Explainer<'_> {
                 format!("{after} {}, after the {} of {before}", next(), written(link.before))
             }
             (Relation::ReadWrite, Objects::Registers) if self.shows(link.before, &[link.after]) => {
-                format!("{before} {}, and so did {after}, before it wrote that very value", first())
+                format!(
+                    "{before} {}, and so did {after}, which only then wrote that value",
+                    first()
+                )
             }
             (Relation::ReadWrite, Objects::Registers) => {
                 format!(
@@ -283,7 +282,7 @@ impl Explainer<'_> {
             (Relation::ReadWrite, Objects::Lists) if self.shows(link.before, &[link.after]) => {
                 let element = written(link.after);
                 format!(
-                    "{before} {}; by the longest list that was read, the {element} of {after} is later than its end",
+                    "{before} {}; according to the longest list that was read, the {element} of {after} comes after this list's last element",
                     first()
                 )
             }
@@ -332,7 +331,7 @@ impl Explainer<'_> {
         }
     }
 
-    /// `read key 5 = 2`, `wrote key 5 = 3`, `appended 3 to key 5`. A failed read has no value.
+    /// Describes a step: `read key 5 = 2`, `wrote key 5 = 3` or `appended 3 to key 5`.
     fn did(&self, step: StepId) -> String {
         let kind = self.transactions().all[step.transaction].kind;
         self.did_what(self.transactions().micro_operation(step), kind)
@@ -364,10 +363,10 @@ impl Explainer<'_> {
         cut(&self.transactions().known.values[value].name, ID)
     }
 
-    /// `2`, `null` or, of a list, `[1, 2]`.
+    /// Formats the result of a read: `2`, `null` or `[1, 2]`.
     fn shown(&self, key: KeyId, shown: &[ValueId]) -> String {
         let mut seen = BTreeMap::new();
-        // Twice is enough to show a duplicate.
+        // Keep at most two occurrences of an element, which is enough to show a duplicate.
         let is_decisive = |index: usize| {
             self.decisive.contains(&shown[index])
                 && *seen.entry(shown[index]).and_modify(|times| *times += 1).or_insert(1) <= 2
@@ -378,7 +377,7 @@ impl Explainer<'_> {
     }
 }
 
-/// `T1`, the name of a transaction in the sentences.
+/// The name of a transaction in the sentences, such as `T1`.
 fn name_of(named: &[usize], transaction: usize) -> String {
     let index = named.iter().position(|named| *named == transaction);
     index.map_or_else(|| "another".to_owned(), |index| format!("T{}", index + 1))
