@@ -1,8 +1,8 @@
-//! How fast the workbench is: verdicts a minute, messages a second and memory, for small clusters
-//! and large ones, simulated and as processes.
+//! Measures the workbench's speed and memory use: verdicts per minute and messages per second, for
+//! small and large clusters, both simulated and as processes.
 //!
-//! `make bench` runs it. In its call of cargo, words after `--` choose parts: `verdicts`, `messages`, `processes`,
-//! `hour`, `history`.
+//! `make bench` runs it. With `cargo bench`, words after `--` select parts: `verdicts`, `messages`,
+//! `processes`, `hour`, `history`.
 //!
 //! This program is both the benchmark and, if `RUN_AS_NODE` is set, a node.
 
@@ -79,7 +79,7 @@ fn verdicts(nodes: usize, seeds: u64, seconds: u64) {
 
 /// The cost of a message in microseconds, with the journal streamed to a file.
 fn simulated(nodes: usize) -> f64 {
-    // A small cluster is simulated for longer, so that all take about as long.
+    // Simulate small clusters for longer, so that all sizes take about the same wall time.
     let seconds = if nodes > 100 { 0.5 } else { 5.0 };
     let runs = (20_000 / (nodes * nodes) as u64).max(1);
     let flags = format!("-w broadcast --node-count {nodes} --time-limit {seconds} --rate 10");
@@ -177,7 +177,7 @@ fn long_history() {
     );
 }
 
-/// A simulated hour. Reads grow with every value, and with them the history and the journal.
+/// Simulates an hour. Each new value makes later reads larger, so the history and the journal grow quadratically.
 fn hour() {
     let options = options(
         "-w broadcast --node-count 5 --time-limit 3600 --rate 10 --nemesis partition \
@@ -206,7 +206,7 @@ fn hour() {
     );
 }
 
-/// The parts, by the words that choose them.
+/// The parts of the benchmark, each with the argument that selects it.
 const PARTS: [(&str, fn()); 5] = [
     ("verdicts", || {
         println!("Runs with partitions, simulated on all cores, and checked:");
@@ -239,7 +239,7 @@ fn main() -> ExitCode {
     if std::env::var_os("RUN_AS_NODE").is_some() {
         return common::run::<echo::Server>();
     }
-    // `cargo bench` passes options, which are ignored, and the words that choose parts.
+    // `cargo bench` passes both options and the names of parts. Ignore the options.
     let wanted: Vec<String> = std::env::args().skip(1).filter(|a| !a.starts_with('-')).collect();
     for (name, part) in PARTS {
         if wanted == [name] {

@@ -31,8 +31,8 @@ pub enum Response {
     CasOk,
 }
 
-/// A node that handles every request locally, and never contacts its peers. If it `FORGETS`, it gets every tenth
-/// request wrong.
+/// A node that handles every request locally, and never contacts its peers. If `FORGETS` is true,
+/// it mishandles every tenth request.
 pub struct Alone<const FORGETS: bool>(Mutex<Held>);
 
 #[derive(Default)]

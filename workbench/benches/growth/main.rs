@@ -3,7 +3,7 @@
 //!
 //!     cargo bench --profile dev --package workbench-growth
 //!
-//! After `--`, numbers choose other lengths, and words choose runs by a part of their names: `-- 1 10 kafka`.
+//! After `--`, numbers select other lengths, and words filter the runs by name: `-- 1 10 kafka`.
 
 #![expect(clippy::print_stdout, reason = "a benchmark speaks to people")]
 
@@ -32,10 +32,10 @@ use self::alone::Alone;
 #[global_allocator]
 static ALLOCATOR: workbench::Allocator = workbench::Allocator;
 
-/// Names the run that this process measures. Each run gets its own process, to measure its memory.
+/// The environment variable that selects one run. Each run gets its own process, so that its memory can be measured.
 const ONE_RUN: &str = "GROWTH_RUN";
 
-/// A run of the usual length.
+/// A run to measure, with the options for its usual length.
 struct Usual {
     name: String,
     options: Options,

@@ -13,7 +13,7 @@ const INIT: &str = r#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"
 const REQUEST: &str =
     r#"{"id":7,"src":"c1","dest":"n0","body":{"type":"echo","msg_id":2,"echo":"Please echo 35"}}"#;
 
-/// A server that always replies the same, at once.
+/// A server that immediately sends the same reply to every request.
 struct Server;
 
 impl Handler for Server {

@@ -3,9 +3,8 @@
 //!
 //!     cargo bench --package benchmark-node --bench process
 //!
-//! Both sides are this program, started again. They share a build profile and a client, and are
-//! measured alternately, so background load affects both. Trust the ratios: the rates depend on the
-//! machine.
+//! This program starts itself as both the node and the bare loop. They share a build profile and a client, and are
+//! measured alternately, so background load affects both. Rely on the ratios: the rates depend on the machine.
 
 #![expect(clippy::print_stdout, reason = "a benchmark speaks to people")]
 #![expect(clippy::disallowed_types, reason = "it measures real time")]
@@ -53,7 +52,7 @@ fn measure() {
     }
 }
 
-/// Measures both sides in turns, and prints the medians and the median of the ratios.
+/// Measures the two sides alternately. Prints each side's median, and the median of their ratios.
 fn compare<T>(sides: &mut [T; 2], measure: impl Fn(&mut T) -> f64, decimals: usize) {
     let rounds: Vec<[f64; 2]> = (0..ROUNDS).map(|_| sides.each_mut().map(&measure)).collect();
     let node = median(rounds.iter().map(|[node, _]| *node));
@@ -93,7 +92,7 @@ impl Side {
         Side::start("bare loop")
     }
 
-    /// Starts it, and waits until it has answered `init`.
+    /// Starts the process, and waits until it has answered `init`.
     fn start(name: &'static str) -> Side {
         let mut command = Command::new(std::env::current_exe().expect("the path of this program"));
         let piped = command.env("RUN_AS", name).stdin(Stdio::piped()).stdout(Stdio::piped());
@@ -108,7 +107,7 @@ impl Side {
         side
     }
 
-    /// Requests a second, over one turn.
+    /// Measures requests per second, for the duration of one [`TURN`].
     fn rate(&mut self, in_flight: usize) -> f64 {
         let started = Instant::now();
         let mut answered = 0;
@@ -146,7 +145,7 @@ impl Side {
         self.stdin.write_all(bytes).expect("a process that reads");
     }
 
-    /// Its resident memory in KiB, from `ps`.
+    /// The process's resident memory in KiB, from `ps`.
     fn resident_memory(&self) -> String {
         let id = self.child.id().to_string();
         let output = Command::new("ps").args(["-o", "rss=", "-p", &id]).output();

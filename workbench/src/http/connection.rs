@@ -11,13 +11,13 @@ use super::HttpResponse;
 use super::guard::Guard;
 use super::request::{Incoming, RequestHead};
 
-/// The most open connections. A further one closes the oldest, since browsers open idle connections in advance.
+/// The maximum number of open connections. A new one evicts the oldest, because browsers open idle ones in advance.
 const CONNECTIONS: usize = 64;
 
 /// How long to wait after `accept` fails, for example because too many files are open.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// The methods that change nothing.
+/// The read-only HTTP methods.
 const READING: &[&str] = &["GET", "HEAD"];
 
 /// Handles the body of a POST request.
@@ -65,7 +65,7 @@ impl Site {
         let answer = answer.unwrap_or_else(|rejection| rejection);
         let allowed = head.as_ref().map_or(READING, |head| self.methods(head));
         let with_content = !head.is_ok_and(|head| head.method == "HEAD");
-        // A browser that no longer wants the answer is not an error.
+        // Ignore write errors: the browser may no longer want the response.
         let sent = answer.send(stream, allowed, with_content);
         if sent.and_then(|()| stream.shutdown(Shutdown::Write)).is_ok() {
             // Closing with unread input would reset the connection, and the client might lose the response.

@@ -1,8 +1,8 @@
 //! Access control. Any page in the user's browser can send requests to this machine. Responses are
 //! protected only because the browser hides them from pages of other origins.
 //!
-//! A site can point its own name at this machine, so that its pages share an origin with ours (*DNS rebinding*). The
-//! browser then sends that name as the host. So we accept only names that no other site can have.
+//! Another site can point its own name at this machine, so that its pages share an origin with ours (*DNS rebinding*).
+//! The browser then sends that name in the `Host` header, so we accept only names that no other site can own.
 //!
 //! A request that changes something can do harm even if its response is hidden. So it must come
 //! from one of this server's pages, and carry a token that only those pages can read.
@@ -11,7 +11,7 @@ use super::HttpResponse;
 use super::host::HostName;
 use super::request::RequestHead;
 
-/// The header with the token.
+/// The name of the header that carries the token.
 const TOKEN: &str = "X-Token";
 
 /// Decides which requests a server accepts.
@@ -80,7 +80,7 @@ impl Guard {
     }
 }
 
-/// What to do if the browser knows this server by another name.
+/// Tells the user how to allow `name` as a host name for this server.
 fn how_to_allow(name: &str) -> String {
     format!(
         "If you forward its port, and {name} is the name in your browser's address bar, restart the server with \

@@ -6,8 +6,8 @@ use std::str::FromStr;
 
 use world::error::Error;
 
-/// The name or address of a machine, without a port, as browsers write it: in lower case, an IPv6 address in
-/// brackets.
+/// A machine's name or address, without a port. It is normalised as in a browser: names are in
+/// lower case, and IPv6 addresses are in brackets.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HostName(String);
 

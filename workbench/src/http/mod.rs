@@ -36,8 +36,8 @@ pub struct LocalServer {
     post_handlers: BTreeMap<&'static str, PostHandler>,
 }
 
-// Released programs rely on these, and the compiler cannot infer them through `dyn Fn`. The
-// handlers run on the server's threads, so a panic of the caller cannot interrupt them.
+// Released programs rely on these traits, which the compiler cannot infer through `dyn Fn`. They hold because
+// the handlers run on the server's threads, where a panic in the caller cannot interrupt them.
 impl UnwindSafe for LocalServer {}
 impl RefUnwindSafe for LocalServer {}
 
@@ -75,7 +75,7 @@ impl LocalServer {
         Ok(self)
     }
 
-    /// Where it listens.
+    /// The address that the server listens on.
     pub fn address(&self) -> SocketAddr {
         self.address
     }

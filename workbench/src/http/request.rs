@@ -12,7 +12,7 @@ use super::HttpResponse;
 /// How long a client may take to send a request, or to close the connection.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// The most bytes before the body. It is generous, because all local servers share their cookies.
+/// The size limit for a request's head, in bytes. It is generous, because all local servers share their cookies.
 const HEAD_LIMIT: usize = 32 << 10;
 
 const HEADERS: usize = 100;
@@ -125,7 +125,7 @@ impl Incoming<'_> {
     }
 }
 
-/// Reads the head of a request and its length, if it is complete.
+/// Parses a request's head, and returns it with its length in bytes. Returns `None` if the head is incomplete.
 fn parse(received: &[u8]) -> Result<Option<(RequestHead, usize)>, HttpResponse> {
     let mut headers = [EMPTY_HEADER; HEADERS];
     let mut request = httparse::Request::new(&mut headers);

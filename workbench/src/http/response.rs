@@ -7,8 +7,8 @@ use std::time::Duration;
 /// The write timeout.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Sent with every response. They turn off caching, content sniffing and referrers, and stop other
-/// sites from loading the response, framing it or keeping a reference to its window.
+/// Headers that are sent with every response. They turn off caching, content sniffing and referrers, and stop
+/// other sites from loading the response, framing it or keeping a reference to its window.
 const HEADERS: &str = "\
 Cache-Control: no-store\r
 Connection: close\r

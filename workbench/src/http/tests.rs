@@ -166,7 +166,7 @@ fn a_body_needs_a_valid_length_within_the_limit() {
     let request = "GET / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999999999\r\n\r\nabc";
     assert_eq!(send(&server, request).0, 200, "nobody waits for it");
 
-    // As curl does with a large body.
+    // Wait for `100 Continue` before sending the body, as curl does with a large body.
     let mut stream = connect(&server);
     let head = format!("POST /echo HTTP/1.1\r\n{own}Content-Length: 2\r\nExpect: 100-continue");
     write!(stream, "{head}\r\n\r\n").unwrap();

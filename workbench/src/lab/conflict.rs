@@ -1,7 +1,7 @@
-//! Two conflicting claims in plain words.
+//! Describes two conflicting claims in plain words.
 //!
-//! The checker only knows that two values of one key differ. The keys that the book uses for Raft say more: two claims
-//! of `term of entry 2` become "n2 and n0 committed different entries at index 2". Any other key is quoted.
+//! The checker only knows that two values of one key differ. For the keys of the book's Raft, the lab is more specific:
+//! two claims of `term of entry 2` become "n2 and n0 committed different entries at index 2". Any other key is quoted.
 
 use world::json::value::JsonValue;
 use world::record::claims::Conflict;
@@ -10,7 +10,7 @@ use world::record::claims::Conflict;
 pub struct ConflictWords {
     /// The guarantee that is broken.
     pub guarantee: String,
-    /// How it was broken.
+    /// How the guarantee was broken.
     pub headline: String,
     /// What each of the two nodes did, and when.
     pub lines: Vec<String>,

@@ -21,30 +21,30 @@ use super::step::{Intervention, LabStep, Links, no_node, node_index, time};
 use super::{extra_steps, limits};
 use crate::options::{Concurrency, Options};
 
-/// The latency of a new experiment if its challenge has none. With zero, no message is ever in flight.
+/// The latency of a new experiment if its challenge has none. Without latency, messages would never be seen in flight.
 const LATENCY: Duration = Duration::from_millis(100);
 
-/// The most nodes of a new experiment. With more, messages hide each other.
+/// The maximum number of nodes in a new experiment. With more, messages overlap in the picture.
 const NODES: usize = 5;
 
-/// What errors call the scenario.
+/// The scenario's name in error messages.
 const NAME: &str = "the scenario";
 
-/// A cluster, and what is done to it.
+/// A cluster's settings, and the requests and faults that are applied to it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Experiment {
-    /// The keys at the top of its scenario, with their values as on a command line. Its clock steps and holds are here too.
+    /// The scenario's top-level keys, with values as on a command line. Clock steps and holds are stored here too.
     pub settings: Vec<(String, String)>,
     /// The order of the final operations. By default, the seed decides.
     pub final_order: Option<Vec<usize>>,
-    /// What happens. Steps at the same moment happen in this order.
+    /// The requests and faults. Steps with the same time happen in this order.
     pub steps: Vec<LabStep>,
 }
 
 impl Experiment {
     /// An experiment without steps, on a cluster like that of a challenge.
     pub fn blank(challenge: &Options) -> Experiment {
-        // A node whose client is busy gets another one.
+        // One client per node is enough: if it is busy, the run adds another.
         let mut options = Options { concurrency: Concurrency::PerNode(1), ..challenge.clone() };
         if options.latency.is_zero() {
             options.latency = LATENCY;
@@ -61,9 +61,9 @@ impl Experiment {
         Experiment::of(&options, &Scenario::default())
     }
 
-    /// The experiment that gives the same run as a scenario.
+    /// Converts a scenario file to the experiment that produces the same run.
     ///
-    /// Fails if the scenario is wrong, or too large for the lab.
+    /// Fails if the scenario is invalid, or too large for the lab.
     pub fn read(file: ScenarioFile) -> Result<Experiment, Error> {
         let options = Options::of_scenario(file)?;
         let scenario = options.scenario()?.unwrap_or_default();
@@ -95,20 +95,20 @@ impl Experiment {
         Experiment { settings, final_order: scenario.final_order.clone(), steps }
     }
 
-    /// The text of its scenario.
+    /// Renders the experiment as a scenario file.
     ///
-    /// Fails if that would be wrong, or too large for the lab.
+    /// Fails if the scenario would be invalid, or too large for the lab.
     pub fn scenario(&self) -> Result<String, Error> {
         Ok(self.prepare(&self.cluster()?)?.text)
     }
 
-    /// The settings that are keys of its scenario.
+    /// The settings that become keys of the scenario file: all but the clock steps and holds.
     fn keys(&self) -> Vec<(String, String)> {
         let is_key = |name: &str| !extra_steps::SETTINGS.contains(&name);
         self.settings.iter().filter(|(name, _)| is_key(name)).cloned().collect()
     }
 
-    /// The options that its settings give.
+    /// Parses the settings into options.
     pub(super) fn cluster(&self) -> Result<Options, Error> {
         let is_key = |name: &str| name.chars().all(|c| c.is_ascii_lowercase() || c == '-');
         if let Some((name, _)) = self.settings.iter().find(|(name, _)| !is_key(name)) {
@@ -120,7 +120,7 @@ impl Experiment {
         Ok(options)
     }
 
-    /// Writes its scenario and reads it back, so that the lab runs exactly what `make simulate` would.
+    /// Renders the scenario and parses it again, so that the lab runs exactly what `make simulate` would.
     pub(super) fn prepare(&self, cluster: &Options) -> Result<Prepared, Error> {
         let mut in_order: Vec<&LabStep> = self.steps.iter().filter(|step| !step.off).collect();
         in_order.sort_compact_by(|one, other| one.at.total_cmp(&other.at));
@@ -148,21 +148,21 @@ impl Experiment {
 
 /// An experiment that is ready to run.
 pub(super) struct Prepared {
-    /// The text of its scenario.
+    /// The text of the scenario file.
     pub text: String,
     pub options: Options,
     pub seed: u64,
-    /// When its main phase is planned to end.
+    /// The planned end of the main phase.
     pub end: Time,
 }
 
-/// An entry of one of a scenario's two lists.
+/// An entry of a scenario: a timed step, or the fault of a single message.
 enum ScenarioEntry {
     Step(Action),
     Message(MessagePlace, MessageFault),
 }
 
-/// Translates steps in either direction, in the order of their times.
+/// Translates between scenario actions and lab interventions. Steps must be passed to it in time order.
 struct Translator<'a> {
     options: &'a Options,
     /// The links that are cut after the steps so far.
@@ -179,7 +179,7 @@ impl Translator<'_> {
                     Assignment::Node(node) => (node, None),
                     Assignment::Turn(worker) => (worker % nodes.count(), Some(worker)),
                 };
-                // Values are numbered in the order of the steps, which may change.
+                // Omit the value: values are numbered in the order of the steps, which the user may change.
                 let value = value.clone().filter(|_| workload.values().is_none());
                 Intervention::Ask { node: name(node), worker, op: (*f).to_owned(), value }
             }

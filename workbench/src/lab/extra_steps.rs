@@ -1,7 +1,7 @@
 //! The clock steps and holds of an experiment.
 //!
-//! `Experiment` and `Intervention` are released and can't grow, so each of these kinds of step is
-//! stored in one setting, as a JSON list. The page shows them among the other steps.
+//! `Experiment` and `Intervention` are released types, so they can't get new fields or variants. Clock steps and holds
+//! are therefore each stored in a setting, as a JSON list. The page shows them among the other steps.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -17,7 +17,7 @@ use super::step::{node_index, time};
 const CLOCKS: &str = "clock-steps";
 const HOLDS: &str = "holds";
 
-/// The names of the settings. They are not keys of a scenario file.
+/// The names of the two settings. Unlike other settings, they are not keys of a scenario file.
 pub const SETTINGS: [&str; 2] = [CLOCKS, HOLDS];
 
 /// `{"at":2.0,"node":"n1","offset":-0.25,"drift":0.01}`
@@ -38,7 +38,7 @@ struct LabHold {
     to: String,
 }
 
-/// The settings that store the scenario's extra steps.
+/// Encodes the scenario's clock steps and holds as settings.
 pub fn write(scenario: &Scenario, nodes: &NodeNames) -> impl Iterator<Item = (String, String)> {
     let (mut clocks, mut holds) = (vec![], vec![]);
     let name = |node: usize| nodes[node].to_owned();
@@ -55,7 +55,7 @@ pub fn write(scenario: &Scenario, nodes: &NodeNames) -> impl Iterator<Item = (St
     lists.map(|(name, list)| (name.to_owned(), Json::from(list).to_string()))
 }
 
-/// The steps that are stored in `settings`.
+/// Decodes the clock steps and holds from `settings`.
 pub fn read(settings: &[(String, String)], nodes: &NodeNames) -> Result<Vec<TimedStep>, Error> {
     let mut steps = vec![];
     for LabClockStep { at, node, offset, drift } in list(settings, CLOCKS)? {

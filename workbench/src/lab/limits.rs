@@ -1,4 +1,4 @@
-//! How large an experiment may be. A link can hold any experiment, and opening it runs it.
+//! Size limits for experiments. A URL can contain any experiment, and the lab runs it as soon as the URL is opened.
 
 use world::error::Error;
 use world::plan::scenario::Scenario;
@@ -9,7 +9,7 @@ const MAX_NODES: usize = 25;
 const MAX_STEPS: usize = 1_000;
 const MAX_SECONDS: usize = 600;
 
-/// How many faults one question may try.
+/// How many faults one `Question::Try` may contain.
 const MAX_TRIES: usize = 200;
 
 /// How many messages of a run are shown.
@@ -27,7 +27,7 @@ pub fn check_scenario(scenario: &Scenario) -> Result<(), Error> {
     at_most(MAX_SECONDS, end.seconds().ceil() as usize, "seconds")
 }
 
-/// Fails if these are too many faults to try.
+/// Fails if `count` exceeds [`MAX_TRIES`].
 pub fn check_tries(count: usize) -> Result<(), Error> {
     at_most(MAX_TRIES, count, "faults to try")
 }

@@ -1,7 +1,7 @@
 //! The lab: click a node, a link or a message of a simulated cluster, and see how the run changes.
 //!
-//! No simulation is kept running. Each click adds a step to an [`Experiment`], which becomes a scenario and is
-//! simulated from the start. Runs are deterministic, so everything before the new step happens as it did.
+//! No simulation is kept running. Each click adds a step to an [`Experiment`], which becomes a scenario and
+//! is simulated from the start. Runs are deterministic, so everything before the new step stays the same.
 //!
 //! The page, in `page/`, sends a [`Question`] for each click. `make watch` forwards it to the stage's program.
 
@@ -46,5 +46,5 @@ pub const SCRIPT: &str = concat!(
     "})();\n"
 );
 
-/// The lab's style sheet. It builds on that of the replay player.
+/// The lab's style sheet. It extends the replay player's style sheet.
 pub const STYLE: &str = include_str!("page/lab.css");

@@ -10,7 +10,7 @@ use crate::output::run_info::RunOutcome;
 use crate::run::FinishedRun;
 use crate::shrink::FailureKind;
 
-/// The guarantee that a run has broken or, if it has broken none, all that its flags require.
+/// Describes the guarantee that a run has broken. If it has broken none, lists all guarantees that its flags require.
 pub fn promise(options: &Options, run: &FinishedRun) -> String {
     if let RunOutcome::NoVerdict(_) = run.info.outcome {
         return "No node crashes, hangs or floods the network.".to_owned();
@@ -37,7 +37,7 @@ pub fn promise(options: &Options, run: &FinishedRun) -> String {
     broken + "."
 }
 
-/// What the workload's checker always requires.
+/// The guarantee that the workload's checker always tests.
 fn workload_guarantee(Options { workload, workload_options: flags, .. }: &Options) -> String {
     if workload.flags().contains(&"consistency-models") {
         let models = flags

@@ -1,4 +1,4 @@
-//! The page's queries about an experiment. Only a stage's program can answer, because it has the server.
+//! The page's queries about an experiment. Only a stage's program can answer them, because it contains the server.
 
 use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
@@ -15,20 +15,20 @@ use crate::simulation::finish_run;
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Question {
-    /// What happens? The answer is a [`LabRun`].
+    /// Runs the experiment. The answer is a [`LabRun`].
     Run(Experiment),
-    /// How does it end? The answer is a [`LabVerdict`].
+    /// Runs the experiment, but answers only with its [`LabVerdict`].
     Judge(Experiment),
-    /// How would it end with one of these steps added? The answer is a [`LabVerdict`] for each.
+    /// Runs the experiment once per step, with that step added. The answer is a [`LabVerdict`] for each step.
     Try(Experiment, Vec<LabStep>),
-    /// Which is the smallest `experiment` that fails in the same way? The answer also says how many `nodes` it has.
+    /// Shrinks the experiment. The answer has the smallest failing `experiment`, and its number of `nodes`.
     Shrink(Experiment),
 }
 
 impl Question {
-    /// The answer for a cluster of `program`, as JSON.
+    /// Answers the question as JSON, by simulating a cluster of `program`.
     ///
-    /// Fails if the experiment is wrong or too large, if a node blocks the thread, or if there is nothing to shrink.
+    /// Fails if the experiment is invalid or too large, if a node blocks the thread, or if there is nothing to shrink.
     pub fn answer(&self, program: &Program) -> Result<String, Error> {
         let json = match self {
             Question::Run(experiment) => serde_json::to_string(&LabRun::of(program, experiment)?),

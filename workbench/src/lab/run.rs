@@ -1,4 +1,4 @@
-//! The run of an experiment, with all that the page shows of it.
+//! Runs an experiment, and collects everything that the page shows about the run.
 
 use std::any::Any;
 use std::collections::BTreeMap;
@@ -35,13 +35,13 @@ const MAX_CHARS: usize = 120;
 /// What the page shows of a run. Times are in seconds.
 #[derive(Debug, Serialize)]
 pub struct LabRun {
-    /// The text of its scenario.
+    /// The text of the run's scenario file.
     pub scenario: String,
     /// Whether the guarantees held.
     pub verdict: LabVerdict,
-    /// Its [`trace`].
+    /// The run's [`trace`], for the replay.
     pub trace: Box<RawValue>,
-    /// Each message's position on its link, as a scenario names it. 0 for a client's messages.
+    /// Each message's position on its link, by which a scenario identifies it. 0 for a client's messages.
     nth: Vec<usize>,
     /// The guarantee that was broken, or else all guarantees.
     promise: String,
@@ -49,7 +49,7 @@ pub struct LabRun {
     operations: &'static [&'static str],
     /// When the main phase is planned to end.
     end: f64,
-    /// Why the run may say little about its nodes.
+    /// Warnings that the run may not reflect how the nodes really behave.
     caveats: Vec<String>,
     replies: Vec<LabReply>,
     why: Vec<LabReason>,
@@ -59,9 +59,9 @@ pub struct LabRun {
 pub struct LabVerdict {
     /// `valid`, `invalid`, `unknown` or `none`.
     pub kind: String,
-    /// What that means here, a sentence each.
+    /// Sentences that explain the verdict, starting with the headline.
     pub points: Vec<String>,
-    /// The rest of the error, if there is no verdict.
+    /// The error's text after its first line, if the run has no verdict.
     pub details: String,
 }
 
@@ -78,11 +78,11 @@ struct LabReply {
     is_final: bool,
 }
 
-/// The explanation of a violation, with the value to trace.
+/// The explanation of a violation. `value` is the broadcast value to highlight, if any.
 #[derive(Debug, Serialize)]
 struct LabReason {
     heading: String,
-    /// The heading as a statement, if it can be the verdict's headline.
+    /// The heading rephrased as a statement, if it can serve as the verdict's headline.
     #[serde(skip)]
     violation: Option<String>,
     lines: Vec<String>,
@@ -93,7 +93,7 @@ struct LabReason {
 impl LabRun {
     /// Runs an experiment on a cluster of `program`.
     ///
-    /// Fails if the experiment is wrong or too large, or if a node blocks the thread.
+    /// Fails if the experiment is invalid or too large, or if a node blocks the thread.
     pub fn of(program: &Program, experiment: &Experiment) -> Result<LabRun, Error> {
         let Prepared { text, options, seed, end } = experiment.prepare(&experiment.cluster()?)?;
         let run = &finish_run(program.clone(), &options, seed)?;
@@ -138,13 +138,13 @@ pub(super) fn verdict(run: &FinishedRun) -> LabVerdict {
     LabVerdict { kind: sign.class.to_owned(), points, details }
 }
 
-/// The lab's own headline, for the violations that a report only counts or quotes.
+/// A headline for conflicting claims or missing values that is more specific than the report's.
 fn plain_headline(run: &FinishedRun) -> Option<String> {
     let conflict = run.history.conflict().filter(|_| run.results.is_some());
     conflict.map(|conflict| ConflictWords::of(conflict).headline).or_else(|| missing_values(run))
 }
 
-/// `n3 ends without value 0`, if that makes the run invalid. Reports only count values; the lab lists them.
+/// Lists the missing values, as in `n3 ends without value 0`, if they make the run invalid. Reports only count them.
 fn missing_values(run: &FinishedRun) -> Option<String> {
     let workload = &run.results.as_ref()?.workload;
     let mut nodes = BTreeMap::<_, Vec<_>>::new();
@@ -175,7 +175,7 @@ fn why(run: &FinishedRun, explanation: &Explanation) -> Vec<LabReason> {
     reasons.zip(paragraphs).map(reason).collect()
 }
 
-/// What a heading says has happened. The heading of a transaction's anomaly only classifies it.
+/// Turns a heading into a statement of what happened. `None` if it only classifies, as for a transaction anomaly.
 fn statement(heading: &str) -> Option<&str> {
     heading.strip_prefix("Why ").or_else(|| heading.strip_suffix(" (not checked by Maelstrom)"))
 }
@@ -191,7 +191,7 @@ fn replies(run: &FinishedRun) -> Vec<LabReply> {
         let told = match completed {
             Some(Event { failure: Some(failure), .. }) => truncate(&failure.in_words(), MAX_CHARS),
             None | Some(Event { kind: Kind::Info, .. }) => "no reply".into(),
-            // A read that still has its null found nothing, so show that instead of "ok".
+            // If request and reply both contain null, the client read a missing value. Show that instead of "ok".
             Some(event) if event.value == invoked.value && !asked.contains("null") => "ok".into(),
             Some(event) => words(event),
         };

@@ -11,7 +11,7 @@ use world::time::Time;
 /// Directed links, as the names of the sender and the receiver.
 pub type Links = BTreeSet<(String, String)>;
 
-/// What one click does, and when.
+/// An intervention and its time. Each click adds one step.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct LabStep {
     /// The time in seconds. It is ignored for a message, which is identified by its position on its link.
@@ -25,13 +25,13 @@ pub struct LabStep {
 }
 
 impl LabStep {
-    /// A step that is part of the run.
+    /// Creates an enabled step.
     pub fn new(at: f64, what: Intervention) -> LabStep {
         LabStep { at, off: false, what }
     }
 }
 
-/// What can be done to a cluster.
+/// A request or a fault that the user applies to a cluster.
 ///
 /// In a scenario, each partition replaces the previous one. Here cuts add up, so that any step can
 /// be disabled without changing the meaning of the others.
@@ -41,11 +41,11 @@ impl LabStep {
 pub enum Intervention {
     /// Sends a request to a node, from `worker` or else from any of the node's clients.
     Ask { node: String, worker: Option<usize>, op: String, value: Option<Json> },
-    /// These links are cut, too.
+    /// Cuts these links, in addition to the links that are already cut.
     Cut { links: Links },
-    /// These links work again, or all of them do.
+    /// Heals these links, or all links if `links` is `None`.
     Heal { links: Option<Links> },
-    /// These links are cut, and all others work.
+    /// Cuts exactly these links, and heals all others.
     Partition { links: Links },
     /// Nodes crash.
     Kill { nodes: Vec<String> },
@@ -68,7 +68,7 @@ pub enum Intervention {
     },
 }
 
-/// Converts the time of a step.
+/// Converts a step's time from seconds. Fails if it is negative.
 pub(super) fn time(seconds: f64) -> Result<Time, Error> {
     if seconds < 0.0 {
         return Err(Error::Asked(format!(

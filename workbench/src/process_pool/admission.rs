@@ -1,12 +1,12 @@
 //! Admission control: whether the machine has capacity for one more run.
 //!
-//! Runs start in the order in which they asked. The next one starts if nothing is running, or if all of these hold:
+//! Runs start in the order in which they were queued. The next run starts if the pool is idle, or if all of these hold:
 //!
-//! - **It fits.** The runs together stay within a budget of processors, memory, threads and open files. A run counts
-//!   with what it used in the latest half second. Until it has been measured, it counts with an estimate, which comes
-//!   from earlier runs.
+//! - **It fits.** The runs together stay within a budget of processors, memory, threads and open
+//!   files. Each run is charged for its usage in the latest half second. Until a run has been
+//!   measured, it is charged an estimate that is based on earlier runs.
 //! - **Few nodes are starting.** A program can need a hundred times more processor time to start than to run.
-//! - **Few runs are starved.** This is how the load of other programs shows.
+//! - **Few runs are starved of processor time.** Starvation reveals the load from other programs.
 //!
 //! With a budget of 1.2 processors, and runs that turn out to need 0.05 each:
 //!
@@ -22,13 +22,13 @@ use std::collections::BTreeMap;
 use runner::cluster::processes::Processes;
 use runner::cluster::usage::{Limits, Usage};
 
-/// The share of the processors that runs may use. The rest absorbs bursts, and starts nodes.
+/// The share of the processors that runs may use. The rest is headroom for bursts and for starting nodes.
 const PROCESSOR_SHARE: f64 = 0.6;
 
-/// The share of the available memory, threads and files that runs may use. A node may grow after it has been measured.
+/// The share of the available memory, threads and files that runs may use. The rest is headroom for nodes that grow.
 const OTHER_SHARE: f64 = 0.5;
 
-/// The most runs per processor, however little they use.
+/// The maximum number of runs per processor, however little they use.
 const RUNS_PER_PROCESSOR: usize = 48;
 
 /// How many nodes may be starting at once, per processor.
@@ -37,11 +37,12 @@ const STARTING_PER_PROCESSOR: usize = 5;
 /// The processors that a run is assumed to use before any run has been measured.
 const FIRST_ESTIMATE: f64 = 0.3;
 
-/// The share of the budget that an estimate can take. A JVM keeps every processor busy at first, and then hardly any.
-/// Without this limit, its runs could only start one after the other.
+/// An estimate is capped at this share of the budget. A JVM keeps every processor busy at start-up, and then
+/// uses almost none. Without the cap, runs of a JVM program could only start one at a time.
 const MAX_ESTIMATED_SHARE: f64 = 0.6;
 
-/// A run is starved if one of its threads waits for this fraction of the time. Its clock then slows down.
+/// A run is starved if one of its threads waits for a processor for this fraction of the time. The
+/// run's clock then slows down.
 const STARVED: f64 = 0.5;
 
 /// An amount of each resource: processors, bytes of memory, threads and open files.
@@ -50,7 +51,7 @@ type Resources = [f64; 4];
 /// Identifies a run. Earlier runs have lower numbers.
 pub type Ticket = u64;
 
-/// The runs that wait, and the runs that have been admitted.
+/// Tracks the waiting and the running runs, and decides when the next one may start.
 pub struct Admission {
     processors: usize,
     budget: Resources,
@@ -60,20 +61,20 @@ pub struct Admission {
     running: BTreeMap<Ticket, Run>,
 }
 
-/// What a run that has not been measured is assumed to use.
+/// The assumed resource usage of a run that has not been measured yet.
 struct Estimate {
-    /// Follows a more expensive run at once, and cheaper runs gradually.
+    /// Processors per run. It rises at once after a more expensive run, and falls gradually after cheaper runs.
     processors: f64,
-    /// The most bytes that a node has used, on average over its cluster.
+    /// The highest average memory per node, in bytes, that any run has used.
     memory_per_node: Option<f64>,
-    /// The same for threads.
+    /// The highest average number of threads per node that any run has used.
     threads_per_node: Option<f64>,
 }
 
 #[derive(Default)]
 struct Run {
     nodes: usize,
-    /// The share of the budget that it takes even if it uses less.
+    /// The share of the processor budget that the run is charged even if it uses less.
     reserved: f64,
     is_set_up: bool,
     usage: Option<Usage>,
@@ -94,7 +95,7 @@ impl Admission {
         Admission { processors, budget, estimate, next_ticket: 0, waiting, running }
     }
 
-    /// The most runs at once. Each has a thread of the workbench, also while it waits.
+    /// The maximum number of concurrent runs. Each run occupies a workbench thread, even while it is queued.
     pub fn max_runs(&self) -> usize {
         let [_, _, threads, _] = self.budget;
         (RUNS_PER_PROCESSOR * self.processors).min(threads as usize / 8).max(1)
@@ -104,7 +105,7 @@ impl Admission {
         self.running.len()
     }
 
-    /// Adds a run to the queue. It will take at least the share `reserved` of the budget.
+    /// Adds a run to the queue. The run will be charged at least the share `reserved` of the processor budget.
     pub fn enqueue(&mut self, nodes: usize, reserved: f64) -> Ticket {
         self.next_ticket += 1;
         self.waiting.insert(self.next_ticket, Run { nodes, reserved, ..Run::default() });
@@ -136,9 +137,9 @@ impl Admission {
             || (fits && may_start && is_calm && self.running.len() < self.max_runs())
     }
 
-    /// What a run counts with.
+    /// The resources that a run is charged against the budget: measured if possible, and otherwise estimated.
     fn demand(&self, run: &Run) -> Resources {
-        // A JVM needs about this much.
+        // Before the first measurement, assume that a node needs as much as a JVM.
         const FIRST_MEMORY: f64 = 50e6;
         const FIRST_THREADS: f64 = 20.0;
         let nodes = run.nodes as f64;
@@ -147,18 +148,18 @@ impl Admission {
         [
             processors.max(run.reserved * self.budget[0]),
             nodes * self.estimate.memory_per_node.unwrap_or(FIRST_MEMORY),
-            // One more for the reaper.
+            // One more for the reaper, the process that cleans up after the run.
             nodes * self.estimate.threads_per_node.unwrap_or(FIRST_THREADS) + 1.0,
             Processes::max_open_files(run.nodes) as f64,
         ]
     }
 
-    /// Records how far an admitted run is, and a new measurement if there is one.
+    /// Records whether an admitted run's nodes are set up, and its latest measurement if there is a new one.
     pub fn report(&mut self, ticket: Ticket, is_set_up: bool, usage: Option<Usage>) {
         let Some(run) = self.running.get_mut(&ticket) else { return };
         run.is_set_up = is_set_up;
         let Some(usage) = usage else { return };
-        // The first window is in the main phase, where a run is most expensive.
+        // Estimate from the first measurement, which is taken in the main phase, when a run is most expensive.
         if run.usage.replace(usage).is_none() {
             self.estimate.add_processors(processors_wanted(usage));
         }
@@ -172,7 +173,7 @@ impl Admission {
     pub fn remove(&mut self, ticket: Ticket) {
         self.waiting.remove(&ticket);
         let ended = self.running.remove(&ticket);
-        // A run that ends before its first measurement was cheap. On some systems, no run is ever measured.
+        // A run that ends before its first measurement was cheap, unless this system can't measure runs at all.
         let can_measure = self.estimate.memory_per_node.is_some();
         if can_measure && ended.is_some_and(|run| run.is_set_up && run.usage.is_none()) {
             self.estimate.add_processors(0.0);
@@ -180,7 +181,7 @@ impl Admission {
     }
 }
 
-/// How many processors a run would have used without waiting. On a busy machine it gets less, and must not look cheap.
+/// How many processors a run would have used if it had never waited. Otherwise runs look cheap on a busy machine.
 fn processors_wanted(usage: Usage) -> f64 {
     const MAX_STARVED: f64 = 0.9;
     usage.processors / (1.0 - usage.starved.min(MAX_STARVED))

@@ -66,12 +66,12 @@ pub fn attempt(
             let usage = watchdog.take_usage();
             starved = usage.map_or(starved, |usage| usage.starved.max(starved));
             if !observe(watchdog.is_set_up(), usage) {
-                // One pending request is enough.
+                // If the channel is full, an interrupt is already pending.
                 let _ = interrupt.try_send(());
             }
         }
     });
-    // The run may have ended before anyone saw that it was set up.
+    // Report once more, because the set-up may have finished after the last poll.
     observe(watchdog.is_set_up(), None);
     let outcome = outcome.map(|()| check(&recording, options));
     let spoiled = spoiled::by_load(&outcome, watchdog.delay(), starved);
@@ -89,7 +89,7 @@ pub fn attempt(
 
 fn read_log(file: File) -> Vec<u8> {
     let mut log = vec![];
-    // No verdict depends on a log.
+    // Ignore read errors, because no verdict depends on a log.
     let _ = file.take(MAX_LOG_BYTES).read_to_end(&mut log);
     if log.len() as u64 == MAX_LOG_BYTES {
         log.extend(b"\n[The rest of this log was not kept. A single run keeps all of it.]\n");

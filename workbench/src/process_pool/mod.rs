@@ -9,7 +9,8 @@
 //!       └── reserving more capacity ───┴── after the last attempt ──> unknown
 //! ```
 //!
-//! `admission` decides whether there is capacity, `attempt` performs one run, and `spoiled` decides whether it counts.
+//! `admission` decides whether there is capacity, and `attempt` performs one run. `spoiled` decides
+//! whether the machine's load may have caused a failure; such a run is called *spoiled*.
 
 mod admission;
 mod attempt;
@@ -40,7 +41,7 @@ const RESERVED_SHARES: [f64; 2] = [0.25, 1.0];
 
 /// Runs a program as the nodes of many clusters. Clones share the machine, and are cancelled together.
 ///
-/// This works only in the `workbench` program, which starts itself as the reaper of each run.
+/// This works only in the `workbench` program, because each run starts that program again as its clean-up process.
 #[derive(Clone)]
 pub(crate) struct ProcessPool {
     command: Arc<NodeCommand>,
@@ -54,7 +55,7 @@ pub(crate) struct ProcessPool {
 #[derive(Default)]
 struct Scope {
     is_cancelled: AtomicBool,
-    /// Each run that is waiting or running holds a clone.
+    /// A reference count: each waiting or running run holds a clone.
     runs: Arc<()>,
 }
 
@@ -69,12 +70,11 @@ impl ProcessPool {
         }
     }
 
-    /// The most runs that the pool ever admits at once. More callers than that only wait.
+    /// The maximum number of concurrent runs. Any further callers would only wait.
     pub fn max_runs(&self) -> usize {
         self.admission.lock().max_runs()
     }
 
-    /// How many runs are in progress.
     pub fn running(&self) -> usize {
         self.admission.lock().running()
     }
@@ -112,9 +112,9 @@ impl ProcessPool {
         self.scopes.iter().any(|scope| scope.is_cancelled.load(Ordering::SeqCst))
     }
 
-    /// Starts one cluster, and stops it once it is set up. A program that can't get that far would fail every run.
+    /// Starts one cluster, and stops it once it is set up. A program that can't finish the set-up would fail every run.
     ///
-    /// Fails with the reason, which includes the node's last output, or as soon as `is_interrupted` returns true.
+    /// Fails if the set-up fails, with the node's last output in the error, or once `is_interrupted` returns true.
     pub fn check_start(
         &self,
         options: &Options,
@@ -143,7 +143,7 @@ impl ProcessPool {
         let mut attempt = self.run_once(&options, seed, 0.0);
         for share in RESERVED_SHARES {
             if is_suspect(&attempt) {
-                // A spoiled run must not hold its memory while the next attempt waits.
+                // Free the spoiled run's memory before the next attempt waits for capacity.
                 drop(attempt);
                 attempt = self.run_once(&options, seed, share);
             }
@@ -151,7 +151,7 @@ impl ProcessPool {
         attempt
     }
 
-    /// One attempt, which reserves at least that share of the machine.
+    /// Makes one attempt, which reserves at least `share` of the machine.
     fn run_once(&self, options: &Options, seed: u64, share: f64) -> Result<ProcessRun, Error> {
         let reservation = self.wait_for_capacity(options.nodes.count(), share)?;
         let run = attempt(&self.command, options, seed, |is_set_up, usage| {
@@ -180,7 +180,7 @@ impl ProcessPool {
     }
 }
 
-/// A run's position in the queue, and then on the machine. Dropping it frees its capacity.
+/// A run's ticket for admission control. Dropping it removes the run from the queue, or frees the run's capacity.
 struct Reservation<'a> {
     admission: &'a Mutex<Admission>,
     ticket: Ticket,

@@ -1,4 +1,4 @@
-//! A run of real processes, with everything that is needed to store it later: it can't be reproduced exactly.
+//! A finished run of real processes. It can't be reproduced exactly, so it keeps everything needed to store it later.
 
 use std::borrow::Cow;
 use std::io::Write;
@@ -14,16 +14,16 @@ use crate::output::run_info::{RunInfo, RunOutcome};
 use crate::run::{FinishedRun, KeptJournal};
 use crate::store::Store;
 
-/// A run of real processes that is over.
+/// The results, journal and logs of a run, in memory.
 #[derive(Debug)]
 pub(crate) struct ProcessRun {
-    /// Its options, including those sampled from the seed.
+    /// The run's options, including any that were chosen at random from the seed.
     pub options: Options,
     pub seed: u64,
     pub recording: Recording,
     /// What the checks found, or why there is no verdict.
     pub outcome: Result<Results, Error>,
-    /// Whether the outcome is an error because load may have made the run fail.
+    /// Whether the verdict was replaced with an error, because the machine's load may have made the run fail.
     pub is_spoiled: bool,
     pub(super) has_called_service: bool,
     pub(super) journal: String,
@@ -38,7 +38,7 @@ impl ProcessRun {
         !is_valid && !self.is_spoiled
     }
 
-    /// The run, with its journal in memory.
+    /// Converts this to a [`FinishedRun`] that keeps the journal in memory.
     pub fn finished(self) -> FinishedRun<'static> {
         FinishedRun {
             info: self.info(),
@@ -48,7 +48,7 @@ impl ProcessRun {
         }
     }
 
-    /// Borrows this as a finished run.
+    /// Like [`ProcessRun::finished`], but borrows the run.
     pub fn borrowed(&self) -> FinishedRun<'_> {
         FinishedRun {
             info: self.info(),
@@ -75,7 +75,7 @@ impl ProcessRun {
         logs.filter_map(|(node, log)| first_panic(node, log_lines(&log[..]))).collect()
     }
 
-    /// Writes the journal and the logs into the folder of a run. Returns the run, from which the other files are written.
+    /// Writes the journal and the logs into `store`. Returns the run, so that the caller can write the other files.
     pub fn store(self, store: &Store) -> Result<FinishedRun<'static>, Error> {
         store.write("journal.jsonl", |file| file.write_all(self.journal.as_bytes()))?;
         for (node, log) in self.options.nodes.iter().zip(&self.logs) {

@@ -1,15 +1,15 @@
-//! Whether load, and not the nodes, may have made a run of real processes fail.
+//! Decides whether the machine's load, rather than the nodes, may have made a run of real processes fail.
 //!
-//! The run's clock discounts the time in which the workbench or a node could not run, but the nodes' own clocks don't.
-//! After a long delay, a correct node may have timed out on its peers, failed some operations and sent retries. So
-//! availability, liveness and targets can't be judged. The workload's own check still counts: to a node, a
-//! delay looks like a slow network, and that never excuses a wrong result.
+//! The run's clock excludes the time during which the workbench or a node could not run, but the nodes' own
+//! clocks don't. After a long delay, a correct node may have timed out on its peers, failed some operations
+//! and sent retries. So availability, liveness and targets can't be judged. The workload's own check still
+//! applies: to a node, a delay looks like a slow network, which never excuses a wrong result.
 //!
-//! A backlog is worse, because it isn't discounted. Clients time out, and values seem lost that are only waiting in the
-//! workbench, so nothing can be judged.
+//! A backlog of messages in the workbench is worse, because the run's clock keeps running. Clients
+//! time out, and values that are still queued appear to be lost, so nothing can be judged.
 //!
-//! Latency suffers long before a run counts as delayed. If a thread waited for a processor for 10% of the time, that
-//! may explain a latency of 440 ms where 400 ms are allowed, but not one of 500 ms.
+//! Load raises latencies long before a run counts as delayed. If a thread waited for a processor 10% of the
+//! time, that may explain a latency of 440 ms against a target of 400 ms, but not a latency of 500 ms.
 
 use std::io;
 
@@ -27,7 +27,7 @@ const STOPPED: &str = "The workbench or a node was stopped, or the machine is ov
 const BACKLOG: &str = "The nodes sent messages faster than the workbench could deliver them. That can cause timeouts, \
     and makes values seem lost. Send fewer messages, use fewer nodes, or run the test when the machine is less busy.";
 
-/// What happened, as in `workbench was delayed by 1.5 s`, and a paragraph about the cause.
+/// Describes a delay with a phrase, such as `workbench was delayed by 1.5 s`, and a paragraph about its cause.
 pub fn describe(delay: Delay) -> (String, &'static str) {
     let delayed = format!("workbench was delayed by {:.1} s", delay.time.as_secs_f64());
     (delayed, if delay.is_backlog { BACKLOG } else { STOPPED })
@@ -35,7 +35,7 @@ pub fn describe(delay: Delay) -> (String, &'static str) {
 
 /// Whether the delay alone may have made the run invalid.
 pub fn may_explain(delay: Delay, results: &Results) -> bool {
-    // If a result is wrong as well, that is the first finding.
+    // A wrong result is always listed before a liveness finding, so the first finding is enough.
     let is_only_slow = matches!(
         results.workload.findings().first(),
         Some(&Finding::NO_PROGRESS | &Finding::DOWNTIME)
@@ -45,7 +45,7 @@ pub fn may_explain(delay: Delay, results: &Results) -> bool {
     results.verdict == Verdict::Invalid && !is_conclusive
 }
 
-/// The error that replaces the verdict of such a run.
+/// The error that replaces the verdict of a run that `delay` may have made invalid.
 pub fn withdrawn_verdict(delay: Delay) -> Error {
     let (delayed, cause) = describe(delay);
     cannot_judge(&format!("the {delayed}"), cause)
@@ -56,8 +56,8 @@ fn cannot_judge(what: &str, cause: &str) -> Error {
     Error::System { doing: "judge the run".into(), source: io::Error::other(why) }
 }
 
-/// Why the outcome does not count, if load may have caused it. `starved` is the highest fraction of a window in which
-/// one of the run's threads waited for a processor.
+/// Returns the error that replaces `outcome`, if load may have caused the outcome. `starved` is the highest
+/// fraction of a measurement interval for which one of the run's threads waited for a processor.
 pub(super) fn by_load(
     outcome: &Result<Results, Error>,
     delay: Option<Delay>,
@@ -72,7 +72,7 @@ pub(super) fn by_load(
             let percent = starved * 100.0;
             cannot_judge(&format!("it waited for a processor {percent:.0}% of the time"), STOPPED)
         }),
-        // A node that exits or sends a wrong reply has a bug under any load.
+        // Only a timeout is excused. A node that exits or sends a wrong reply has a bug under any load.
         (Err(Error::Node { what, .. }), Some(delay)) if failure::is_timeout(what) => {
             Some(withdrawn_verdict(delay))
         }

@@ -4,8 +4,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use hmac_sha256::Hash;
 
-/// A policy that allows no requests, and no scripts except these, which are identified by their
-/// hashes.
+/// A policy that forbids all network requests, and allows only `scripts`, which it identifies by their hashes.
 pub fn policy(scripts: &[&str]) -> String {
     let hash =
         |script: &&str| format!(" 'sha256-{}'", STANDARD.encode(Hash::hash(script.as_bytes())));

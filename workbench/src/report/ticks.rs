@@ -12,7 +12,7 @@ pub(crate) fn round_up(number: f64) -> f64 {
     if number <= 0.0 || !number.is_finite() {
         return 1.0;
     }
-    // A logarithm may differ in its last digit between platforms: multiplication does not.
+    // Multiply instead of taking a logarithm, whose last digit may differ between platforms.
     let mut power = 1.0;
     while power > number {
         power /= 10.0;

@@ -38,12 +38,12 @@ pub struct Traffic {
     pub delivered: Series,
     /// Messages that a partition stopped, that the network lost, or whose receiver was down.
     pub dropped: Series,
-    /// Messages of the set-up, which are not counted above.
+    /// The number of set-up messages. The series above don't include them.
     pub set_up: u64,
     /// Messages that were still in flight when the run ended.
     pub under_way: u64,
-    /// Messages, and second copies of them, that never arrived: all, with a client, and between servers. The
-    /// set-up is included.
+    /// How many messages never arrived: in total, to or from clients, and between servers.
+    /// Duplicates and set-up messages are included.
     pub undelivered: [u64; 3],
     /// How many messages each partition dropped, by partition number.
     pub dropped_by: Vec<u64>,
@@ -118,8 +118,8 @@ impl Traffic {
         }
     }
 
-    /// The earliest time such that the messages from then to the end of the interval that contains
-    /// `at` fit `limit`. Returns `at` if that interval alone exceeds it.
+    /// Goes back from the interval that contains `at` for as long as the messages fit into `limit`,
+    /// and returns the time reached. Returns `at` if that interval alone exceeds the limit.
     pub(super) fn shortly_before(&self, at: Time, limit: Volume) -> Time {
         let index = ((at.seconds() / self.stretch) as usize).min(self.stretches - 1);
         let volumes = self.volumes[..=index].iter().enumerate().rev();
@@ -131,14 +131,14 @@ impl Traffic {
             .map_or(at, |first| Time::from_millis((first as f64 * self.stretch * 1e3) as i64))
     }
 
-    /// The value that this message adds, if it is such a client request.
+    /// The value that a message adds, if it is a client's request to add one, such as `broadcast`.
     fn added_value(&self, message: MessageRef) -> Option<usize> {
         let Endpoint::Client(_) = message.src else { return None };
         self.workload.values()?.value_in(message.body)
     }
 
-    /// Notes which values a delivered message brought. The journal has messages in the order of
-    /// their ends, as [`Propagation`] requires.
+    /// Records which values a delivered message carried. The journal orders messages by arrival
+    /// time, as [`Propagation`] requires.
     fn propagation(&mut self, message: MessageRef, at: Time) {
         match (message.src, message.dest) {
             (Endpoint::Client(_), Endpoint::Node(node)) => {

@@ -3,12 +3,12 @@
 use crate::output::run_info::RunOutcome;
 use crate::output::sweep_info::SweepNumbers;
 
-/// A verdict at a glance.
+/// How a page displays a verdict.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct VerdictSign {
-    /// The class of its colours: `valid`, `invalid`, `unknown` or `none`.
+    /// The CSS class that sets the colours: `valid`, `invalid`, `unknown` or `none`.
     pub class: &'static str,
-    /// A sign that says the same without colours.
+    /// A symbol that conveys the verdict without colour.
     pub sign: &'static str,
     /// The verdict in a word or two.
     pub word: &'static str,

@@ -23,9 +23,9 @@ type Pair<'a> = (&'a Operation, &'a Event, Option<&'a Event>);
 /// The first thing that is wrong with a run.
 #[derive(Debug)]
 pub(crate) struct Violation {
-    /// The operations that are involved.
+    /// The operations or messages that the violation is about.
     pub focus: Focus,
-    /// The moment to look at first.
+    /// The time at which pictures of the violation start.
     pub start: Time,
     /// The claims that conflict, or the crash.
     pub events: Vec<NodeEvent>,
@@ -38,7 +38,7 @@ pub(crate) struct Violation {
 pub(crate) struct NodeEvent {
     pub node: usize,
     pub at: Time,
-    /// What the node does: `claims 3`.
+    /// What the node does, such as `claims 3`.
     pub action: String,
 }
 
@@ -46,7 +46,7 @@ pub(crate) struct NodeEvent {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Symptom {
     pub node: usize,
-    /// When the operation was invoked, if it is one.
+    /// The operation's invocation time. `None` for a claim or a crash.
     pub invoked: Option<Time>,
     pub at: Time,
 }
@@ -58,10 +58,10 @@ impl Symptom {
     }
 }
 
-/// What a replay marks of a violation.
+/// The parts of a violation that a replay highlights.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Evidence {
-    /// In order of time.
+    /// The symptoms, in time order.
     pub symptoms: Vec<Symptom>,
     /// The value that is missing from the symptoms' reads, if that is the violation.
     pub missing: Option<usize>,
@@ -70,7 +70,7 @@ pub(crate) struct Evidence {
 }
 
 impl Violation {
-    /// The violation that is explained first, or else the crash that ended the run.
+    /// The first violation of `explanation`, or else the crash that ended the run.
     pub fn explained(info: &RunInfo, explanation: &Explanation) -> Option<Violation> {
         let Some(reason) = explanation.reasons.first() else {
             let crash = crash(info)?;
@@ -88,8 +88,8 @@ impl Violation {
         Some(Violation { focus: reason.focus(), start, events, suspects: reason.suspects() })
     }
 
-    /// Also uses what only the history shows: how long a liveness check waited, and the
-    /// operations of a kind that never succeeded, which have no explanation.
+    /// Like [`Violation::explained`], but also uses the history. It adds the last probe of a failed
+    /// liveness check, and falls back to the first failed operations if there is no explanation.
     pub fn of(
         info: &RunInfo,
         history: &History,
@@ -142,7 +142,7 @@ impl Violation {
         self.symptoms_with(self.operations(info, history).into_iter().map(Symptom::of).collect())
     }
 
-    /// The symptoms; but for a lost value, each node's last read if it is missing that value.
+    /// What a replay highlights: normally the symptoms, but for a lost value, each node's last read that is missing it.
     pub fn evidence(&self, info: &RunInfo, history: &History) -> Evidence {
         let FocusMessages::Value(value) = self.focus.messages else {
             let reveals = |&(operation, invoked, completed): &Pair| {
@@ -167,13 +167,13 @@ impl Violation {
         Evidence { symptoms, missing: Some(value), final_reads: vec![] }
     }
 
-    /// When the violation starts, and when it is complete.
+    /// The time at which the violation starts, and the time of its last symptom.
     pub fn span(&self, info: &RunInfo, history: &History) -> [Time; 2] {
         let ends = self.symptoms(info, history).into_iter().map(|symptom| symptom.at);
         [self.start, ends.fold(self.start, Time::max)]
     }
 
-    /// Adds the events to the symptoms of the `operations`, and sorts them by time.
+    /// Adds the violation's claims or crash to the symptoms in `operations`, and sorts them all by time.
     pub fn symptoms_with(&self, mut operations: Vec<Symptom>) -> Vec<Symptom> {
         let of_event =
             |&NodeEvent { node, at, .. }: &NodeEvent| Symptom { node, invoked: None, at };
@@ -193,10 +193,10 @@ pub(crate) fn node_events(info: &RunInfo, conflict: Option<&Conflict>) -> Vec<No
     claims.chain(crash(info)).collect()
 }
 
-/// The failure of a node that ended the run. A stored run has only the error's text: `n0 exited with status 1,
-/// 3.200 s into the run`. Without a time, the node has failed to restart.
+/// The node failure that ended the run, parsed from the error's text, which is all that a stored run has:
+/// `n0 exited with status 1, 3.200 s into the run`. If the text has no time, the node failed to restart.
 pub(crate) fn crash(info: &RunInfo) -> Option<NodeEvent> {
-    /// The text rounds to milliseconds, so this is the latest moment that it can mean.
+    /// The text rounds the time to milliseconds, so the crash may have happened up to this much later.
     const ROUNDING: Duration = Duration::from_micros(499);
     let RunOutcome::NoVerdict(error) = &info.outcome else { return None };
     let (name, what) = error.lines().next()?.split_once(' ')?;
@@ -217,7 +217,7 @@ pub(crate) fn leading_messages(
     for (index, symptom) in symptoms.iter().enumerate() {
         let (remaining, before) = (symptoms.len() - index, chosen.len());
         let limit = before + (max - before) / remaining;
-        // The cause of the last symptom may be older than its operation.
+        // Only for the last symptom, also look before the operation's invocation: the cause may be older.
         let since = symptom.invoked.filter(|_| remaining > 1);
         let mut involved = BTreeSet::new();
         involved.insert(Endpoint::Node(symptom.node));
@@ -238,7 +238,7 @@ pub(crate) fn leading_messages(
             };
             let ids: Vec<u64> =
                 instant.iter().filter(is_relevant).map(|message| message.id).collect();
-            // Half of an instant would mislead, unless there is nothing else to show.
+            // Showing only some of an instant's messages would mislead, so do it only if nothing else is chosen.
             let capacity = limit - chosen.len();
             if ids.len() > capacity && chosen.len() > before {
                 break;
@@ -249,7 +249,7 @@ pub(crate) fn leading_messages(
     chosen
 }
 
-/// Whether an explanation with that focus is about an operation at `node`.
+/// Whether `focus` includes the operation at `node` that has these two events.
 pub(crate) fn is_in_focus(
     focus: &FocusMessages,
     node: &str,

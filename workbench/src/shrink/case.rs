@@ -20,17 +20,17 @@ use crate::options::{Concurrency, Drawing, Options};
 pub struct Case {
     /// The flags. The scenario overrides their operations and partitions.
     pub options: Options,
-    /// The seed of latencies, losses and of the nodes.
+    /// The seed for random latencies, message loss and the nodes' own random numbers.
     pub seed: u64,
-    /// What happens.
+    /// The operations and faults of the run.
     pub scenario: Scenario,
 }
 
-/// A partition, and its heal if there is one; or a single kill, start, pause or resumption.
+/// Fault steps that are kept or removed together: a partition and its heal, or one kill, start, pause or resume.
 pub type Span = Vec<Step>;
 
 impl Case {
-    /// The run of `options` and `seed`, with its plan written out as a scenario.
+    /// Builds the case for `options` and `seed`, by writing out the generated plan as a scenario.
     pub(super) fn of_seed(options: &Options, seed: u64) -> Result<Case, Error> {
         let options = Options { drawing: Drawing::Off, ..options.for_seed(seed) };
         Ok(Case { scenario: options.whole_plan(seed)?, options, seed })
@@ -41,12 +41,12 @@ impl Case {
         Options::of_scenario(ScenarioFile::new("scenario.toml", self.render()))
     }
 
-    /// The text of its scenario file.
+    /// Renders the case as a scenario file.
     pub(crate) fn render(&self) -> String {
         self.options.render_scenario(&self.scenario, self.seed)
     }
 
-    /// Operations, in order.
+    /// The scenario's operations, in order.
     pub fn operations(&self) -> Vec<Step> {
         self.scenario.steps.iter().filter(|step| is_operation(step)).cloned().collect()
     }
@@ -79,7 +79,7 @@ impl Case {
                 Action::Partition(_) => spans.push(vec![step.clone()]),
                 Action::Heal => match spans.last_mut() {
                     Some(span) if span.len() == 1 => span.push(step.clone()),
-                    // No partition is active.
+                    // This heal has no partition to end.
                     _ => spans.push(vec![step.clone()]),
                 },
             }
@@ -87,7 +87,7 @@ impl Case {
         [spans, of_nodes].concat()
     }
 
-    /// Keeps only these operations and spans.
+    /// Replaces the steps with these operations and spans.
     pub fn with(&self, operations: &[Step], spans: &[Span]) -> Case {
         let mut steps: Vec<Step> = spans.iter().flatten().cloned().collect();
         steps.extend(operations.iter().cloned());
@@ -146,7 +146,7 @@ impl Case {
         self.with(&operations, &self.spans()).with_operations_at_nodes()
     }
 
-    /// Moves all operations between two faults to the time of the first one, or of the last.
+    /// Moves each group of operations between two faults to the time of its first (`is_early`) or last operation.
     pub(super) fn with_bursts(&self, is_early: bool) -> Case {
         let mut case = self.clone();
         for burst in
@@ -206,7 +206,7 @@ impl Case {
         Some(case.with(&case.operations(), &spans))
     }
 
-    /// Replaces the steps of all kinds.
+    /// Replaces the whole timeline, including clock steps and holds.
     pub(super) fn with_timeline(&self, steps: impl IntoIterator<Item = TimedStep>) -> Case {
         Case { scenario: self.scenario.clone().with_timeline(steps), ..self.clone() }
     }
@@ -218,7 +218,7 @@ impl Case {
         )
     }
 
-    /// Splits the timeline into the steps of one kind of fault, and all others.
+    /// Splits the timeline into the steps of one kind of fault, and all other steps.
     pub(super) fn split_off(&self, kind: FaultKind) -> (Vec<TimedStep>, Vec<TimedStep>) {
         self.scenario.timeline().into_iter().partition(|step| step.fault_kind() == Some(kind))
     }

@@ -11,11 +11,11 @@ use super::case::Case;
 /// How a run failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FailureKind {
-    /// A check found this.
+    /// A checker reported this finding.
     Found(Finding),
     /// The run ended early, because of a node.
     NodeFailed,
-    /// The run ended early, in a storm of messages.
+    /// The run ended early, because the nodes flooded the network with messages.
     Storm,
 }
 
@@ -41,18 +41,18 @@ impl FailureKind {
         finding.map(FailureKind::Found)
     }
 
-    /// Whether it is about how many operations succeeded.
+    /// Whether the failure is that too few operations succeeded.
     pub(crate) fn is_statistical(self) -> bool {
         [Finding::NEVER_OK, Finding::FAILURES].map(FailureKind::Found).contains(&self)
     }
 
-    /// Whether the rules for small scenarios excuse it, so that no smaller run would fail. `as_scenario` applies them.
+    /// Whether the run passes the more lenient checks for scenarios, so it can't be shrunk. `as_scenario` runs them.
     pub(crate) fn is_excused_in_scenario(self, as_scenario: impl FnOnce() -> Results) -> bool {
         self.is_statistical() && FailureKind::of(&as_scenario()).is_none()
     }
 
     /// The failure of a run that ended with `error`. Returns `None` if the nodes are not to blame,
-    /// or if each attempt would take seconds.
+    /// or if the run stalled, because every attempt to shrink a stall would take seconds.
     pub fn of_error(error: &Error) -> Option<FailureKind> {
         match error {
             Error::Node { .. } => Some(FailureKind::NodeFailed),

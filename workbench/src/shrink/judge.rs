@@ -1,4 +1,4 @@
-//! The interface between the search and whatever runs its candidates.
+//! The interface through which the search runs its candidates.
 
 use world::checker::Verdict;
 use world::error::Error;
@@ -10,19 +10,19 @@ use super::failure::FailureKind;
 
 /// Decides whether a candidate fails.
 pub trait Judge {
-    /// Whether the search may try another candidate, now that it has reached `best` in that many runs.
+    /// Whether the search may try another candidate. `best` is its best case so far, after `runs` runs.
     fn may_continue(&mut self, best: &Case, failure: FailureKind, runs: usize) -> bool;
 
-    /// Judges a candidate, and delays the messages that have the departures in `delays`.
+    /// Runs and judges a candidate. Each of the `delays` slows down the message with the same link and send time.
     fn attempt(&mut self, case: &Case, delays: &[Delay]) -> Attempt;
 }
 
 /// How an attempt ended.
 pub enum Attempt {
-    /// It failed in that way. Also has the run's record.
+    /// The run failed. Holds the kind of failure and the run's recording.
     Failed(FailureKind, Box<Recording>),
-    /// It did not fail.
+    /// The run did not fail.
     Passed(Verdict),
-    /// It ended early, for a reason that says nothing about the nodes.
+    /// The run ended early, with an error that the nodes are not to blame for.
     NoVerdict(Error),
 }

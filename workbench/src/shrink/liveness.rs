@@ -1,7 +1,8 @@
 //! Shrinks runs that end with a liveness check.
 //!
-//! If that check or a later one failed, it stays: the event loop rebuilds it for each attempt, so no attempt can remove the majority
-//! or its probes. If something else failed, the check becomes ordinary steps, which can be removed one by one.
+//! If the liveness check or a later check failed, the case keeps the check. The event loop then
+//! generates the check's steps for each attempt, so shrinking can't remove them. After any other
+//! failure, the check is converted to ordinary steps, which can be removed one by one.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -37,7 +38,7 @@ impl FailureKind {
 const MIN_NODES: usize = 3;
 
 impl Case {
-    /// The same run with only the check that `failure` needs, if it has a liveness check. Its probes are in `history`.
+    /// Removes the checks after the main phase that `failure` doesn't need. `history` supplies the probe requests.
     pub(super) fn with_fewer_checks(
         &self,
         failure: FailureKind,
@@ -47,10 +48,10 @@ impl Case {
             return self.with_liveness_check_as_steps(history);
         };
         let mut case = self.clone();
-        // The scenario then says how the links fail.
+        // Set the kind of link failure explicitly, so that the scenario file records it.
         case.options.added_mut().minority_links =
             self.options.downtime_check(self.seed).map(|check| check.links());
-        // If every read was rejected, the check of reads reports that there was no progress.
+        // If every read was rejected, the check for write-free reads reports `NO_PROGRESS`, so keep that check.
         let has_rejected_reads =
             finding == Finding::NO_PROGRESS && DiskWrites::find(history).is_some();
         case.options.keep_steady_state_check(Some(if has_rejected_reads {
@@ -92,7 +93,7 @@ impl Case {
         Some(case)
     }
 
-    /// The partition of the downtime check in `history`, and the heals around it.
+    /// The partition that the downtime check made in `history`, and the heals before and after it.
     fn downtime_faults(&self, history: &History) -> Vec<Step> {
         let (Some(check), Some((_, window))) =
             (self.options.downtime_check(self.seed), DowntimeWindow::find(history))
@@ -108,15 +109,16 @@ impl Case {
         [heal(healed), cut].into_iter().chain(window.rejoins.map(heal)).collect()
     }
 
-    /// The longest outage that shrinking may produce. A challenge with a liveness check ends every outage, so a correct
-    /// server may make requests wait for a node, and would be blamed for failures if that node stayed down.
+    /// The longest outage that shrinking may produce. If a challenge has a liveness check, every outage ends, so a
+    /// correct server may wait for a node to return. A longer outage would make such a server fail requests too.
     pub(super) fn max_outage(&self, failure: FailureKind) -> Option<Duration> {
         let applies = failure == FailureKind::Found(Finding::FAILURES)
             && self.options.added().liveness.is_some();
         applies.then(|| self.longest_outage())
     }
 
-    /// How long the longest kill or pause lasts. Without a liveness check, one that no step ends lasts forever.
+    /// The duration of the longest kill or pause. An outage without a recovery step lasts until the
+    /// liveness check, or forever if there is no such check.
     pub(super) fn longest_outage(&self) -> Duration {
         let (mut since, mut longest) = (BTreeMap::new(), Duration::ZERO);
         for Step { at, action } in &self.scenario.steps {
@@ -136,13 +138,13 @@ impl Case {
         unfinished.fold(longest, Duration::max)
     }
 
-    /// Whether it has a downtime check, but too few nodes for a minority.
+    /// Whether the case has a downtime check, but too few nodes to cut off a minority.
     pub(super) fn is_missing_a_minority(&self) -> bool {
         self.options.added().max_downtime.is_some() && self.options.nodes.count() < MIN_NODES
     }
 
-    /// Whether a liveness failure here could blame a correct server, unlike in `original`: either
-    /// the cluster has become too small, or the latency now outlasts the faults.
+    /// Whether shrinking `original` to this case could make a correct server fail the liveness check: either
+    /// the cluster has become too small, or the latency now continues after the faults have ended.
     pub(super) fn is_unfair_to_liveness(&self, original: &Case) -> bool {
         self.options.nodes.count() < original.options.nodes.count().min(MIN_NODES)
             || (self.has_latency_after_faults() && !original.has_latency_after_faults())

@@ -1,4 +1,4 @@
-//! Delta debugging: removes as much as it can.
+//! Delta debugging: reduces a failing list to the items that the failure needs.
 
 /// Reduces `items` to a list that still fails, and from which no single item can be removed. The
 /// full list is assumed to fail. An error from `still_fails` ends the search.
@@ -41,9 +41,9 @@ pub fn minimize<T: Clone, E>(
     Ok(items)
 }
 
-/// Like [`minimize`], for long lists of which much is needed. It sweeps once over the halves, once over the quarters,
-/// and so on, and never starts again after a success. That takes about two attempts per item, where `minimize` may
-/// take a quadratic number, but the result may have items that another sweep would remove.
+/// Like [`minimize`], for long lists in which many items are needed. It tries to remove each half, then each quarter,
+/// and so on, and never starts again after a success. That takes about two attempts per item, whereas `minimize` may
+/// take a quadratic number. However, the result may still contain items that could be removed.
 pub fn thin_out<T: Clone, E>(
     mut items: Vec<T>,
     mut still_fails: impl FnMut(&[T]) -> Result<bool, E>,
@@ -51,7 +51,7 @@ pub fn thin_out<T: Clone, E>(
     let mut size = items.len();
     while size > 1 {
         size = size.min(items.len()).div_ceil(2);
-        // Backwards, because removing late items doesn't change what happens earlier.
+        // Go backwards, because removing late items doesn't change what happens earlier.
         let mut end = items.len();
         while end > 0 {
             let start = end.saturating_sub(size);

@@ -23,7 +23,7 @@
 //!
 //! The result is a local minimum at best. [`MAX_RUNS`] and [`MAX_MESSAGES`] limit work, not time,
 //! so a busy machine finds the same run unless the caller stops the search. A run that only missed
-//! a performance target is not shrunk, because a target is about the whole run.
+//! a performance target is not shrunk, because targets apply to a whole run.
 //!
 //! Real processes are too slow to try one candidate at a time. For them, `parallel` runs the candidates of many passes
 //! at once.
@@ -70,13 +70,13 @@ use crate::run::FinishedRun;
 use crate::run::rejections::Rejections;
 use crate::simulation::{JudgedRun, judge_run};
 
-/// The most runs that are tried.
+/// The maximum number of runs that a search tries.
 pub const MAX_RUNS: usize = 2_000;
 
 const MISSED_TARGETS: FailureKind = FailureKind::Found(Finding::MISSED_TARGETS);
 
-/// The most work that all runs together may cost, in messages. The search counts work, not time, so that it finds
-/// the same run on a busy machine. A turn of a node that has its own process counts as several messages.
+/// The work budget of a search, in messages. It limits work instead of time, so that a busy machine finds the
+/// same run. For a node that runs in its own process, each turn counts as several messages.
 pub const MAX_MESSAGES: u64 = 10_000_000;
 
 /// The error for a run that fails with its seed but passes as a scenario, which is judged more leniently.
@@ -89,27 +89,27 @@ const MAX_SCENARIO_LINES: usize = 40;
 /// The smallest run that was found.
 #[derive(Debug, Clone)]
 pub struct Shrunk {
-    /// The run.
+    /// The flags, seed and scenario of the run.
     pub case: Case,
-    /// How it fails. The original run failed in the same way or, in `txn-list-append`, perhaps with another anomaly.
+    /// How the run fails. The original run failed in the same way, but in `txn-list-append` the anomaly may differ.
     pub failure: FailureKind,
     /// A description of the original run's size.
     pub from: String,
     /// How many runs were tried.
     pub runs: usize,
-    /// Whether it may not be the smallest, because the search reached a limit or its caller stopped it.
+    /// Whether the search reached a limit or was stopped by its caller, so that a smaller run may exist.
     pub is_cut_short: bool,
 }
 
 impl Shrunk {
-    /// Whether the run was left unshrunk. A smaller run would miss a target for different reasons.
+    /// Whether the run was left unshrunk because it only missed a target. Targets apply to a whole run.
     fn is_whole(&self) -> bool {
         self.failure == MISSED_TARGETS
     }
 
-    /// The options of the smallest run. Its reproduction command shrinks `options` and `seed` again.
+    /// The options of the smallest run. Their reproduction command shrinks the original `options` and `seed` again.
     ///
-    /// Fails if its scenario cannot be read, which is a bug.
+    /// Fails if the shrunk scenario cannot be parsed, which would be a bug.
     pub fn options(&self, options: &Options, seed: u64) -> Result<Options, Error> {
         if self.is_whole() {
             return Ok(Options { seed: Some(seed), ..options.clone() });
@@ -128,7 +128,7 @@ impl Shrunk {
     /// Summarises the smallest run, even if a smaller one may exist.
     pub(crate) fn summarize(&self, run: &FinishedRun) -> SmallestRun {
         const MAX_DISK_NOTES: usize = 2;
-        /// Enough to see whether nodes use a service.
+        /// This many messages are enough to see whether nodes use a service.
         const SAMPLED_MESSAGES: usize = 1_000;
         let explanation = run.explain().unwrap_or_default();
         let violation = Violation::explained(&run.info, &explanation);
@@ -156,7 +156,7 @@ impl Shrunk {
         self.is_cut_short.then_some("The search was cut short, so a smaller run may exist.")
     }
 
-    /// What `make shrink` prints after `seconds`: how far it got, what happens in the smallest `run`, and its scenario.
+    /// The output of `make shrink`: the size reached in `seconds`, the story of the smallest `run`, and its scenario.
     pub fn in_words(&self, seconds: f64, run: Option<&JudgedRun>) -> String {
         self.describe(seconds, run.map(JudgedRun::finished).as_ref())
     }
@@ -166,12 +166,12 @@ impl Shrunk {
         self.describe_with(&self.effort(seconds), run)
     }
 
-    /// `232 runs, 4.0 s`
+    /// Formats the cost of the search: `232 runs, 4.0 s`.
     pub(crate) fn effort(&self, seconds: f64) -> String {
         format!("{}, {seconds:.1} s", counted(self.runs, "run"))
     }
 
-    /// The first lines of the description: the failure, and how far the search got with that `effort`.
+    /// The first lines of the description: the failure, the sizes before and after shrinking, and the `effort`.
     pub(crate) fn headline(&self, effort: &str) -> String {
         let Shrunk { case, failure, from, .. } = self;
         if self.is_whole() {
@@ -200,7 +200,7 @@ impl Shrunk {
         text + &self.scenario_in_words(is_stored)
     }
 
-    /// The scenario under a heading. A long one is abridged if the run's folder has all of it.
+    /// Formats the scenario under a heading. A long scenario is abridged if the full text is stored with the run.
     fn scenario_in_words(&self, is_stored: bool) -> String {
         let file = self.case.render();
         let lines: Vec<&str> = file.lines().collect();
@@ -222,8 +222,8 @@ impl Shrunk {
     }
 }
 
-/// The explanation's first paragraph. If it misses one of the `interrupting` outages, they replace the outages that
-/// were over by then.
+/// The explanation's first paragraph. If it omits one of the `interrupting` outages, they are added
+/// to it, and the outages that had ended before the violation are removed.
 fn first_paragraph(
     mut explanation: Explanation,
     info: &RunInfo,
@@ -263,11 +263,11 @@ pub fn shrink(
     })
 }
 
-/// How much work a search may do. Each limit gives the same result on any machine.
+/// How much work a search may do. The limits don't depend on the machine's speed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Effort {
     Full,
-    /// For a search that nobody asked for explicitly: a third of the messages, and few runs if they are long.
+    /// For a search that starts automatically: a third of the message budget, and a limit on operations.
     Brief,
 }
 

@@ -12,28 +12,27 @@ use super::case::Case;
 use super::failure::FailureKind;
 use super::judge::{Attempt, Judge};
 
-/// The search may not try another run.
+/// The error that ends a search early: it has reached a limit, or was stopped.
 pub struct Over;
 
 pub struct Search<J> {
-    /// What decides whether a run fails.
     pub judge: J,
-    /// No run may have a longer outage than this.
+    /// Candidates with a longer outage than this are skipped.
     max_outage: Option<Duration>,
-    /// How a run has to fail.
+    /// The failure that a candidate must reproduce.
     pub failure: FailureKind,
     /// The smallest run so far that fails.
     pub best: Case,
-    /// The latencies of its single messages.
+    /// The latencies of individual messages in the best run.
     pub delays: Vec<Delay>,
-    /// When, and at which node, each of its operations was invoked.
+    /// When, and at which node, each operation of the best run was invoked.
     pub invocations: Vec<(Time, usize)>,
     /// How many runs have been tried.
     pub runs: usize,
 }
 
 impl<J: Judge> Search<J> {
-    /// A search that starts with `case`, which has been tried and fails like that.
+    /// Starts a search from `case`, which has already been run and failed with `failure`.
     pub(super) fn new(judge: J, case: Case, failure: FailureKind) -> Search<J> {
         Search {
             max_outage: case.max_outage(failure),
@@ -46,7 +45,7 @@ impl<J: Judge> Search<J> {
         }
     }
 
-    /// Keeps what later attempts need from the record of the best run.
+    /// Saves the best run's delays and invocations, which later attempts need.
     pub(super) fn remember(&mut self, Recording { delays, history, .. }: &Recording) {
         self.delays.clone_from(delays);
         self.invocations = invocations(history);
@@ -64,8 +63,8 @@ impl<J: Judge> Search<J> {
         self.best.operations().len() > MANY
     }
 
-    /// Whether a failure of `case` could not be the same bug, as with a checker's finding in a run
-    /// without operations.
+    /// Whether `case` isn't worth running, because its failure could not be the same bug. For
+    /// example, a checker's finding in a run without operations must have another cause.
     pub(super) fn is_pointless(&self, case: &Case) -> bool {
         match self.failure {
             _ if self.max_outage.is_some_and(|max| case.longest_outage() > max) => true,
@@ -82,7 +81,7 @@ impl<J: Judge> Search<J> {
         self.try_run(case, &[])
     }
 
-    /// Like `keep_if_fails`, but delays the messages that have the departures in `planned`.
+    /// Like `keep_if_fails`, but delays the messages that match an entry of `planned` by link and send time.
     pub(super) fn try_run(&mut self, case: Case, planned: &[Delay]) -> Result<bool, Over> {
         Ok(self.attempt(case, planned)? == Some(self.failure))
     }

@@ -16,10 +16,10 @@ use crate::run::check_scenario;
 use crate::simulation::simulate_plan;
 use runner::virtual_time::SimulatedRun;
 
-/// The work of one turn of a node that has its own process, in messages.
+/// The cost of one turn of a node that runs in its own process, expressed in messages.
 const MESSAGES_PER_TURN: u64 = 30;
 
-/// Even a tiny candidate is derived from a copy of the best run. This many of its steps count as one operation.
+/// Building a candidate copies the best case. For the budget, copying this many steps costs one operation.
 const STEPS_PER_OPERATION: usize = 10;
 
 /// Simulates candidates, one at a time.
@@ -28,7 +28,7 @@ pub struct Simulator<'a> {
     /// What the runs have cost so far, in messages.
     work: u64,
     max_work: u64,
-    /// How many more operations the runs may have.
+    /// The remaining budget of operations, for all runs together.
     operations_left: usize,
     should_continue: &'a mut dyn FnMut(&Case, FailureKind, usize) -> bool,
 }
@@ -64,8 +64,8 @@ impl Judge for Simulator<'_> {
     }
 }
 
-/// Simulates and judges a case, and delays the messages that have the departures in `delays`. Adds
-/// the run's cost, in messages, to `work`.
+/// Simulates and judges a case. Each of the `delays` slows down the message with the same link and
+/// send time. Adds the run's cost, in messages, to `work`.
 pub fn attempt(program: &Program, case: &Case, delays: &[Delay], work: &mut u64) -> Attempt {
     let Case { options, seed, scenario } = case;
     let mut plan = options.complete_plan(Plan::written(scenario, options.workers(), *seed), *seed);

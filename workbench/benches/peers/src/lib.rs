@@ -114,13 +114,13 @@ impl<H: Host> Member<H> {
     }
 }
 
-/// Where a host listens.
+/// The address that a host listens on.
 pub fn address(host: u8) -> SocketAddr {
     ([192, 168, 0, host + 1], 9000).into()
 }
 
-/// The `main` of a peer, whose arguments are the number of seeds and the mean latency in milliseconds. Calls `run`
-/// with each seed and the longest latency, and prints how many messages there were.
+/// The shared `main` of the simulators. Its arguments are the number of seeds and the mean latency in
+/// milliseconds. Calls `run` with each seed and the maximum latency, and prints the total number of messages.
 pub fn sweep(run: fn(u64, Duration)) {
     let number = |index| std::env::args().nth(index)?.parse::<u64>().ok();
     let (seeds, latency) = number(1).zip(number(2)).expect("two numbers: seeds and latency");

@@ -4,7 +4,6 @@ use world::time::Time;
 
 use super::layout::Layout;
 
-/// A mark on the axis.
 pub struct AxisTick {
     pub x: f64,
     /// The label, in seconds.
@@ -14,7 +13,7 @@ pub struct AxisTick {
 /// The minimum distance between two ticks.
 const APART: f64 = 64.0;
 
-/// Round ticks over the window, 1, 2 or 5 times a power of ten apart.
+/// The ticks for the window. Their interval is 1, 2 or 5 times a power of ten.
 pub fn ticks(layout: &Layout) -> Vec<AxisTick> {
     let window = layout.selection.window;
     let needed = APART / layout.moments.scale();
@@ -33,7 +32,7 @@ pub fn ticks(layout: &Layout) -> Vec<AxisTick> {
     shown.map(tick).collect()
 }
 
-/// The widened moments: their left and right edges, and their time if it fits.
+/// The left and right edge of each widened moment (see `moments`), and its time as a label if there is room.
 pub fn wide(layout: &Layout) -> Vec<(f64, f64, Option<String>)> {
     let mut free = f64::NEG_INFINITY;
     let label = |time: Time| {

@@ -16,20 +16,19 @@ use super::selection::{DiagramMessage, Direction};
 use crate::report::message_window::{Message, MessageWindow, Subject, Window};
 use crate::report::violation::{Symptom, Violation, leading_messages};
 
-/// About this many messages are enough.
+/// The approximate number of messages that a default diagram aims for.
 const MIN_MESSAGES: usize = 40;
 
-/// How long after a request without a reply its effects are followed.
+/// If a request has no reply, messages up to this long after it count as its effects.
 const UNANSWERED: Duration = Duration::from_millis(100);
 
 /// How many of a violation's requests and replies are shown, to leave space for the messages that led to it.
 const MAX_CLIENT_MESSAGES: usize = 24;
 
-/// Chooses the most informative window of a run, and the subject that selects its messages, if any.
-/// For a violation, that is the messages about the first explained value, or else the violation's
-/// operations, claims or crash and the messages that led to them. Otherwise the window starts at
-/// the first message that was dropped or lost, or else the first between servers, or else the first
-/// request.
+/// Chooses the most informative window of a run and, if only some messages matter, the subject that selects them.
+/// For a violation about a value, the subject is the messages that carry the value. For another violation, it is the
+/// violation's operations, claims or crash, and the messages that led to them. Otherwise the window starts at the first
+/// undelivered message, or else the first message between servers, or else the first request.
 ///
 /// `message_window` must cover the run from its start.
 pub fn busiest_window(
@@ -40,7 +39,7 @@ pub fn busiest_window(
     window_of(message_window, explanation, violation.as_ref())
 }
 
-/// The window around a violation, which may have no explanation.
+/// Like [`busiest_window`], for a given violation, which may have no explanation.
 pub(crate) fn window_of(
     message_window: &MessageWindow,
     explanation: &Explanation,
@@ -75,8 +74,8 @@ pub(crate) fn window_of(
     (Window { from: first, to: end(&messages, first) }, None)
 }
 
-/// The window for the messages about a value, which must not be empty. It includes `turning_point`
-/// and, if there are few messages, the `last` relevant event.
+/// The window for `messages`, which are about one value and must not be empty. The window includes `turning_point`. If
+/// all the messages fit into a diagram, it also includes `last`, the time of the last relevant event.
 fn value_window(messages: &[DiagramMessage], turning_point: Time, last: Time) -> Window {
     let before = messages.partition_point(|message| message.sent < turning_point);
     let skipped =
@@ -87,7 +86,7 @@ fn value_window(messages: &[DiagramMessage], turning_point: Time, last: Time) ->
     Window { from, to: if to < last { last + last.since(from) / 4 } else { to } }
 }
 
-/// Adds the messages that led to a violation to its `subject`, and returns the window that contains all of it.
+/// Adds the messages that led to a violation to `subject`. Returns a window that contains them all, and the subject.
 fn with_causes(
     messages: &[DiagramMessage],
     violation: &Violation,
@@ -106,7 +105,7 @@ fn with_causes(
         Some(Symptom { node, invoked: Some(request.sent), at })
     };
     let symptoms = violation.symptoms_with(own.iter().filter_map(symptom).collect());
-    // Any request may cause a claim or a crash. But if the violation has operations, others would only distract.
+    // Any client request may cause a claim or a crash. If the violation has its own requests, omit the others.
     let candidates =
         messages.iter().filter(|message| own.is_empty() || message.is_between_servers());
     let candidates: Vec<&Message> = candidates.map(|message| message.message).collect();
@@ -124,13 +123,13 @@ fn with_causes(
     (Window { from, to: last + margin(from, last) }, subject)
 }
 
-/// The time of the first kill that lost the first explained value, if any. No message shows that loss.
+/// The time of the first kill that erased the first explained value, if any. No message shows such a loss.
 fn fatal_kill(explanation: &Explanation) -> Option<Time> {
     let missing = *explanation.of::<MissingValue>().first()?;
     missing.lacking.iter().filter_map(|lacking| Some(lacking.kill.as_ref()?.from)).min()
 }
 
-/// The subject that selects the messages in focus.
+/// Builds the subject for `focus`: the messages that the violation is about, and their requests and replies.
 fn subject(messages: &[DiagramMessage], nodes: &NodeNames, focus: &Focus) -> Subject {
     let Focus { words, messages: shown } = focus.clone();
     let value = if let FocusMessages::Value(value) = shown { Some(value) } else { None };
@@ -177,15 +176,15 @@ fn choose(messages: &[DiagramMessage], matches: impl Fn(&DiagramMessage) -> bool
     matching.into_iter().chain(others).map(|message| message.id).collect()
 }
 
-/// Whether a message forwards the value. A reply to a client only reveals it.
+/// Whether a message carries the value to a node. Replies to clients don't count.
 fn forwards(message: &DiagramMessage, value: usize) -> bool {
     !matches!(message.part, Direction::Answer(_)) && message.values.contains(&value)
 }
 
-/// The end of a window that starts at `first`.
+/// Chooses the end of a window that starts at `first`, so that it has about [`MIN_MESSAGES`] messages.
 fn end(messages: &[DiagramMessage], first: Time) -> Time {
     let messages = &messages[messages.partition_point(|message| message.sent < first)..];
-    // Don't cut a moment in half, if possible.
+    // If possible, don't separate messages that were sent at the same instant.
     let moment = messages.get(MIN_MESSAGES).map(|message| message.sent);
     let is_shown = |message: &&DiagramMessage| match moment {
         Some(moment) => message.sent < moment || moment == first,
@@ -202,7 +201,7 @@ fn end(messages: &[DiagramMessage], first: Time) -> Time {
     }
 }
 
-/// The empty time at the end of a window.
+/// The length of the empty margin at the end of a window.
 fn margin(first: Time, last: Time) -> Duration {
     (last.since(first) / 20).max(Duration::from_millis(10))
 }

@@ -1,4 +1,4 @@
-//! The lifelines of a diagram: their order, and the walls that partitions put between them.
+//! The lanes of a diagram, one lifeline per node or service: their order, and the walls where partitions separate them.
 
 use std::collections::BTreeSet;
 
@@ -39,7 +39,7 @@ impl<'a> Lanes<'a> {
         self.nodes.len() + self.services.len()
     }
 
-    /// Their names, from top to bottom.
+    /// The names of the lanes, from top to bottom.
     pub fn names(&self) -> impl Iterator<Item = &'a str> {
         let nodes = self.nodes.iter().map(|&node| &self.names[node]);
         nodes.chain(self.services.iter().map(|service| service.name()))
@@ -68,20 +68,20 @@ impl<'a> Lanes<'a> {
     }
 }
 
-/// Whether the partition splits the nodes into two sides. A side is identified by the set of nodes
-/// that it can't receive from. No other shape has exactly two such sets with every node cut off.
+/// Whether the partition splits the nodes into two sides. Each node has a set of nodes that it can't receive
+/// from. With two sides there are exactly two distinct sets, and their sizes add up to the number of nodes.
 fn has_two_sides(partition: &PartitionRecord) -> bool {
     let sets: BTreeSet<&Vec<String>> = partition.blocked.values().collect_compact();
     let members = sets.iter().map(|set| set.len()).sum::<usize>();
     sets.len() == 2 && members == partition.blocked.len()
 }
 
-/// A node's sort key, from its side in each partition. As in a Gray code, each partition's sides are mirrored on the
-/// far side of the previous one, so nodes that are never separated stay adjacent.
+/// A node's sort key: its side in each partition. As in a Gray code, the order of the sides is reversed on
+/// the far side of the previous partition, which keeps nodes on the same side adjacent where possible.
 fn place(node: &str, first: &str, partitions: &[&PartitionRecord]) -> Vec<bool> {
     let mut mirrored = false;
     let side = |partition: &&PartitionRecord| {
-        // The first node may have no lane, but it has a side.
+        // Sides are relative to the cluster's first node, even if that node has no lane.
         let far = partition.cuts(node, first) != mirrored;
         mirrored = far;
         far
@@ -131,7 +131,6 @@ mod tests {
         PartitionRecord::from(&PartitionSpan { partition, from: Time::ZERO, until: None })
     }
 
-    /// The lifelines of all of these nodes.
     fn lanes<'a>(names: &'a NodeNames, partitions: &[&PartitionRecord]) -> Lanes<'a> {
         Lanes::new(names, &(0..names.count()).collect(), &BTreeSet::new(), partitions)
     }

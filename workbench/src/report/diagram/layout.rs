@@ -12,19 +12,19 @@ use super::selection::{DiagramMessage, Direction, Selection};
 use super::text::headline;
 use crate::report::violation::NodeEvent;
 
-/// The approximate width of a character in the names on either side of the window.
+/// The approximate width of one character of a lane's name. Names appear on both sides of the window.
 const NAME: f64 = 8.0;
 /// The window's left edge, if names are short.
 const LEFT: f64 = 58.0;
-/// From the end of the window to the right edge, if names are short.
+/// The margin to the right of the window, if names are short.
 const RIGHT: f64 = 42.0;
 /// The height of a headline row, and of the row of partition labels.
 pub const HEADLINE: f64 = 17.0;
 /// The distance from the top of the lifeline area to the first lifeline.
 const FIRST: f64 = 36.0;
-/// How far short of a lifeline a dropped message ends, if no wall is in its way.
+/// The gap between a dropped message's end and its receiver's lifeline, if no wall stops the message earlier.
 const GATE_WIDTH: f64 = 15.0;
-/// Keeps an instant restart visible.
+/// The minimum width of an outage's bar, so that even an instant restart is visible.
 const MIN_OUTAGE_WIDTH: f64 = 4.0;
 
 /// A diagram's geometry, ready to be written as SVG.
@@ -34,7 +34,7 @@ pub struct Layout<'a> {
     pub moments: Moments,
     /// The shape of each selected message.
     pub shapes: Vec<Shape>,
-    /// The partitions in force in the window.
+    /// The partitions that are active during the window.
     pub bands: Vec<Band<'a>>,
     /// The width of the longest name.
     names: f64,
@@ -48,20 +48,20 @@ pub struct Layout<'a> {
 pub enum Shape {
     /// A client's request arrives at this point.
     Request(Point),
-    /// A client is answered, here.
+    /// A node replies to a client at this point.
     Answer(Point),
     /// A line between two points.
     Line { from: Point, to: Point, end: End },
 }
 
-/// How a line ends.
+/// Where a message's line ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum End {
     /// At its receiver.
     Delivered,
-    /// At a wall.
+    /// At a partition's wall.
     Dropped,
-    /// Lost by the network.
+    /// Halfway, because the network lost the message.
     Lost,
     /// At a receiver that is down.
     Missed,
@@ -76,7 +76,7 @@ pub struct Point {
     pub y: f64,
 }
 
-/// A partition, and the part of the picture in which it is in force.
+/// A partition, and the horizontal range of the picture in which it is active.
 pub struct Band<'a> {
     pub partition: &'a PartitionRecord,
     pub left: f64,
@@ -155,7 +155,7 @@ impl<'a> Layout<'a> {
         self.left() + self.moments.end(time)
     }
 
-    /// The outages in the window, each with the two ends of its part of a lifeline.
+    /// The outages in the window, each with the start and end of its bar on the node's lifeline.
     pub fn outages(&self) -> impl Iterator<Item = (&Outage, Point, Point)> {
         let (info, window) = (&self.selection.message_window.info, self.selection.window);
         let shown = info.outages.iter().filter(move |outage| outage.meets(window.from, window.to));
@@ -200,7 +200,7 @@ impl<'a> Layout<'a> {
         Band { partition, left, right, walls }
     }
 
-    /// A partition's right edge: in its last moment, after the messages that it still drops.
+    /// The x coordinate at which a partition heals: after the messages that it drops in its last instant.
     fn healed(&self, partition: &PartitionRecord, until: Time) -> f64 {
         let dropped = Fate::Dropped { at: until, partition: partition.number };
         let messages = self.selection.messages.iter().enumerate();

@@ -46,7 +46,7 @@ pub enum Sign {
     Wide,
 }
 
-/// The signs in a picture.
+/// The symbols that appear in a diagram, in the legend's order.
 pub fn signs(layout: &Layout) -> Vec<Sign> {
     let messages = layout.selection.messages.iter().zip(&layout.shapes);
     let signs = messages.map(|(message, shape)| of(message, shape));
@@ -93,7 +93,7 @@ pub fn of(message: &DiagramMessage, shape: &Shape) -> (Sign, Option<Sign>) {
 }
 
 impl Sign {
-    /// Its description in the legend.
+    /// The symbol's description in the legend.
     pub fn meaning(self) -> Cow<'static, str> {
         Cow::Borrowed(match self {
             Sign::Value(f) => return Cow::Owned(format!("a client {f}s a value")),
@@ -116,7 +116,7 @@ impl Sign {
         })
     }
 
-    /// Its CSS class.
+    /// The symbol's CSS class.
     pub fn class(self) -> &'static str {
         match self {
             Sign::Value(_) | Sign::Request => "request",
@@ -130,6 +130,6 @@ impl Sign {
     }
 }
 
-/// The offset from a sample to its description, and the height of a row.
+/// The distance from a legend symbol to its description, and the height of a row.
 pub const SAMPLE: f64 = 46.0;
 pub const ROW: f64 = 22.0;

@@ -27,7 +27,7 @@ pub use crate::compat::{MOST, telling};
 use layout::Layout;
 use selection::Selection;
 
-/// How many messages a picture shows at most: more would be unreadable.
+/// The maximum number of messages in a diagram. More would be unreadable.
 pub const MAX_MESSAGES: usize = 60;
 
 /// Draws `message_window` as an SVG, with a lifeline for each of `nodes`, or for every node if

@@ -15,7 +15,7 @@ use super::selection::{DiagramMessage, Direction, Selection};
 
 /// The distance between two events at one node in the same step.
 const SLOT: f64 = 20.0;
-/// The horizontal offset of an instant message's arrow, so that it is not vertical.
+/// The horizontal extent of an instant message's arrow, so that the arrow is not vertical.
 const SLANT: f64 = 44.0;
 const SLANT_ALONE: f64 = 20.0;
 /// The distance between two steps.
@@ -23,7 +23,8 @@ const STEP: f64 = 19.0;
 /// The padding inside a widened moment.
 const EDGE: f64 = 15.0;
 const EDGE_NARROW: f64 = 9.0;
-/// The minimum width of the whole axis, and of the part that is to scale: in total, and per moment.
+/// The minimum widths of the whole axis and of the part that is drawn to scale. With few moments,
+/// that part needs only `LEAST_EACH` per moment.
 const WHOLE: f64 = 860.0;
 const LEAST: f64 = 300.0;
 const LEAST_EACH: f64 = 80.0;
@@ -40,7 +41,7 @@ pub struct Moments {
 /// A moment at which something happens.
 #[derive(Default)]
 struct Moment {
-    /// The positions of the messages' ends, by message index.
+    /// Where each message starts and ends within the moment, by message index.
     starts: BTreeMap<usize, Position>,
     ends: BTreeMap<usize, Position>,
     /// The offset of each step from the moment's left edge.
@@ -50,7 +51,7 @@ struct Moment {
     width: f64,
 }
 
-/// A position within a moment.
+/// A position within a moment. Steps follow causal order, and slots separate the events of one step.
 #[derive(Clone, Copy)]
 struct Position {
     step: usize,
@@ -69,7 +70,7 @@ impl Moments {
         let (from, to) = (selection.window.from, selection.window.to);
         let length = (to.nanos() - from.nanos()).max(1) as f64;
         let least = LEAST.min(LEAST_EACH * (moments.len() + 1) as f64);
-        // If no message takes time, there is nothing to see between the moments, so they get the spare width.
+        // If all messages are instant, nothing happens between the moments, so give the spare width to the moments.
         let spare = WHOLE - least - wide;
         if wide > 0.0 && spare > 0.0 && selection.messages.iter().all(DiagramMessage::is_instant) {
             moments.values_mut().for_each(|moment| moment.stretch(1.0 + spare / wide));
@@ -185,7 +186,7 @@ impl Moment {
 
     /// Computes each step's offset and the moment's width, which is zero if only one thing happens.
     fn measure(&mut self) {
-        // A message alone at its moment needs little space.
+        // If the moment has only one message, a smaller slant is enough.
         let alone = self.starts.len() == 1 && self.ends.values().all(|end| end.slanted);
         self.slant = if alone { SLANT_ALONE } else { SLANT };
         let positions = || self.starts.values().chain(self.ends.values());
@@ -227,8 +228,8 @@ impl Moment {
     }
 }
 
-/// Guesses the step that caused a message. The cause is the request that it answers, or else the
-/// first message to bring one of its values or, if it has no values, the first to arrive.
+/// Guesses the step of the message that caused `message`. For a reply, the cause is its request. Otherwise it is the
+/// first arrival that shares a value with `message`, or simply the first arrival if `message` has no values.
 fn cause(message: &DiagramMessage, arrived: &[(usize, &DiagramMessage)]) -> Option<usize> {
     if matches!(message.part, Direction::Request(_)) {
         return None;
@@ -256,8 +257,8 @@ impl Slots {
         *taken - 1
     }
 
-    /// Takes a step's first free slot for a message in that direction, after the events that stay
-    /// at its sender.
+    /// Takes a step's first free slot for a message from `from` to `to`. The slot comes after the
+    /// sender's client requests and replies, which stay on the sender's lifeline.
     fn begin(&mut self, step: usize, from: Endpoint, to: Endpoint) -> usize {
         let still = self.0.get(&(step, Some((from, from)))).copied().unwrap_or_default();
         let behind = if from == to { 0 } else { still };

@@ -19,15 +19,15 @@ use crate::report::message_window::{Message, MessageWindow, Window};
 /// What a diagram shows.
 pub struct Selection<'a> {
     pub message_window: &'a MessageWindow,
-    /// The nodes that have a lifeline, in rising order.
+    /// The nodes that have a lifeline, in ascending order.
     pub nodes: BTreeSet<usize>,
     /// The services that have a lifeline, because they send or receive a message.
     pub services: BTreeSet<Service>,
     /// The messages, in the order of sending.
     pub messages: Vec<DiagramMessage<'a>>,
-    /// The time that is shown. It ends early if there are too many messages.
+    /// The time interval that is shown. It ends early if there are too many messages.
     pub window: Window,
-    /// How many messages of the window are missing because there are too many.
+    /// How many of the window's messages are omitted because they don't fit.
     pub left_out: usize,
 }
 
@@ -35,10 +35,10 @@ pub struct Selection<'a> {
 pub struct DiagramMessage<'a> {
     pub message: &'a Message,
     pub part: Direction,
-    /// The values that it carries.
+    /// The broadcast values that the message carries.
     pub values: Vec<usize>,
     pub kind: Option<String>,
-    /// The payload that a client sends or receives, if the workload shows more than its values.
+    /// The payload that a client sends or receives, in workloads whose labels show payloads.
     pub content: Option<JsonValue>,
     /// If the message is a client's request that adds a value, the name of its operation.
     pub hands_over: Option<&'static str>,
@@ -54,7 +54,7 @@ impl Deref for DiagramMessage<'_> {
     }
 }
 
-/// A message's role. Its ends are nodes or services, because clients have no lifelines.
+/// A message's role. The endpoints here are nodes or services, because clients have no lifelines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Direction {
     /// A client's request to a node.
@@ -68,7 +68,7 @@ pub enum Direction {
 }
 
 impl<'a> Selection<'a> {
-    /// Chooses from `message_window` the messages among `nodes`, and between them and clients or services.
+    /// Selects the messages that `nodes` exchange with each other, with clients and with services.
     pub fn new(message_window: &'a MessageWindow, nodes: &[usize]) -> Selection<'a> {
         let all = 0..message_window.info.nodes.count();
         let requested: BTreeSet<usize> =
@@ -88,7 +88,7 @@ impl<'a> Selection<'a> {
         let found = messages.len();
         if found > MAX_MESSAGES {
             let next = messages[MAX_MESSAGES].message.sent;
-            // Don't cut a moment in half, unless dropping it would leave too little to show.
+            // Don't separate messages that were sent at the same instant, unless too few messages would remain.
             let whole = messages.partition_point(|message| message.sent < next);
             let is_whole = whole >= MAX_MESSAGES / 2;
             messages.truncate(if is_whole { whole } else { MAX_MESSAGES });
@@ -118,7 +118,7 @@ impl<'a> Selection<'a> {
 }
 
 impl<'a> DiagramMessage<'a> {
-    /// The messages of a window, without those from a client to a client.
+    /// The messages of a window, except any from one client to another.
     pub fn all(window: &'a MessageWindow) -> impl Iterator<Item = DiagramMessage<'a>> {
         let workload = window.info.workload;
         window.messages.iter().filter_map(move |message| DiagramMessage::new(message, workload))
@@ -132,7 +132,7 @@ impl<'a> DiagramMessage<'a> {
             (Endpoint::Client(_), Endpoint::Client(_)) => return None,
             (Endpoint::Client(_), to) => Direction::Request(to),
             (from, Endpoint::Client(_)) => Direction::Answer(from),
-            // A service only replies.
+            // Services never send requests.
             (from @ Endpoint::Service(_), to) => Direction::Reply { from, to },
             (from, to) if in_reply_to.is_some() => Direction::Reply { from, to },
             (from, to) => Direction::Forward { from, to },
@@ -155,7 +155,7 @@ impl<'a> DiagramMessage<'a> {
         })
     }
 
-    /// Whether it is part of the set-up, which is the same in every run.
+    /// Whether the message is part of the set-up, which is the same in every run.
     pub fn is_set_up(&self) -> bool {
         let set_up = ["init", "init_ok", "topology", "topology_ok"];
         let with_client = matches!(self.part, Direction::Request(_) | Direction::Answer(_));
@@ -171,7 +171,7 @@ impl<'a> DiagramMessage<'a> {
         }
     }
 
-    /// The node or service at whose lifeline it ends.
+    /// The node or service whose lifeline the message ends on.
     pub fn receiver(&self) -> Endpoint {
         match self.part {
             Direction::Request(end) | Direction::Answer(end) => end,
@@ -179,7 +179,7 @@ impl<'a> DiagramMessage<'a> {
         }
     }
 
-    /// The service that sends or receives it, if any.
+    /// The service that sends or receives the message, if any.
     pub fn service(&self) -> Option<Service> {
         match (self.src, self.dest) {
             (Endpoint::Service(service), _) | (_, Endpoint::Service(service)) => Some(service),
@@ -187,27 +187,26 @@ impl<'a> DiagramMessage<'a> {
         }
     }
 
-    /// Whether it arrives, is dropped or is lost at the moment at which it is sent.
+    /// Whether the message arrives, is dropped or is lost at the same instant as it is sent.
     pub fn is_instant(&self) -> bool {
         self.fate.time() == Some(self.sent)
     }
 
-    /// Whether it answers `other`.
+    /// Whether this message is the reply to `other`.
     pub fn answers(&self, other: &DiagramMessage) -> bool {
         self.answered().is_some() && self.answered() == other.question()
     }
 
-    /// The request's sender, receiver and ID, or `None` if no reply can refer to it.
+    /// Identifies this message as a request, by sender, receiver and `msg_id`. `None` if it has no `msg_id`.
     pub fn question(&self) -> Option<(Endpoint, Endpoint, u64)> {
         self.msg_id.map(|number| (self.src, self.dest, number))
     }
 
-    /// The request that this message answers, if any.
+    /// Identifies the request that this message replies to, in the same form as `question`.
     pub fn answered(&self) -> Option<(Endpoint, Endpoint, u64)> {
         self.in_reply_to.map(|number| (self.dest, self.src, number))
     }
 
-    /// Whether it is a reply.
     pub fn is_answer(&self) -> bool {
         self.in_reply_to.is_some()
     }

@@ -47,12 +47,10 @@ pub fn ring(at: Point, radius: f64) -> String {
     )
 }
 
-/// A small square.
 pub fn square(at: Point) -> String {
     format!("M{:.1} {:.1}h9v9h-9Z", at.x - 4.5, at.y - 4.5)
 }
 
-/// A diagonal cross.
 pub fn cross(at: Point) -> String {
     let (x, y) = (at.x - 5.0, at.y - 5.0);
     format!("M{x:.1} {y:.1}l10 10m0 -10l-10 10")

@@ -29,7 +29,7 @@ macro_rules! put {
 pub fn write(layout: &Layout) -> String {
     let left = 16.0;
     let axis = layout.bottom() + 12.0;
-    // The legend is a column, so that a phone shows all of it.
+    // The legend has a single column, so that it fits on a phone.
     let legend = legend::signs(layout);
     let (legend_top, legend_high) = (axis + 66.0, legend.len() as f64 * ROW);
     let words = headline(&layout.selection);
@@ -102,7 +102,7 @@ impl Picture {
         put!(self, "<path class=\"{class}\" d=\"{path}\"/>");
     }
 
-    /// Draws the background: partitions, moments, lifelines, and the axis at height `axis`.
+    /// Draws the background: partitions, widened moments, lifelines, and the time axis at the y coordinate `axis`.
     fn ground(&mut self, layout: &Layout, axis: f64) {
         let (left, right, top, bottom) =
             (layout.left(), layout.right(), layout.top(), layout.bottom());
@@ -151,7 +151,7 @@ impl Picture {
         put!(self, r#"<path stroke="{colour}" stroke-width="{width}" opacity="0.7" d="{line}"/>"#);
     }
 
-    /// Draws a partition, with a label if one fits to the right of `free`.
+    /// Draws a partition, and its label if there is room. `free` is the x coordinate where the previous label ends.
     fn band(&mut self, band: &Band, top: f64, bottom: f64, free: &mut f64) {
         let (left, right) = (band.left, band.right);
         let sides = &band.partition.sides;
@@ -195,7 +195,7 @@ impl Picture {
         let events = layout.node_events();
         let labels = events.iter().map(|(at, text)| {
             placer.take(*at, 9.0);
-            // The last event is close to the right edge.
+            // Keep the label inside the window, because the last event is close to the right edge.
             let x =
                 at.x.min(layout.right() - width(text) / 2.0).max(layout.left() + width(text) / 2.0);
             let candidates = [22.0, -20.0, 36.0].map(|height| Point { x, y: at.y + height });
@@ -302,7 +302,7 @@ impl Picture {
         }
     }
 
-    /// Writes a dropped message's receiver beyond its cross, if that fits.
+    /// Labels a dropped message with its receiver's name, just beyond the cross, if there is room.
     fn receiver(
         &mut self,
         layout: &Layout,

@@ -41,8 +41,8 @@ pub fn headline(selection: &Selection) -> Vec<String> {
     lines
 }
 
-/// A message's label: what a client sends or receives, or else its values (only the first few, or
-/// `value`), or else its type. Service messages use [`service_label`].
+/// A message's label: its client payload if it has one, or else its values, or else its type. A long list of
+/// values is shortened to `value`, or to the first two. Service messages use [`service_label`].
 pub fn label(message: &DiagramMessage, value: Option<usize>) -> String {
     if message.service().is_some() {
         return service_label(message);

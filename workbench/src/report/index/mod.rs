@@ -1,7 +1,7 @@
 //! `store/index.html`: every run and every sweep in a store, the newest first.
 //!
-//! Every update rebuilds it from the small files of all folders, under a lock. So concurrent
-//! writers need no other coordination: the last one sees every run.
+//! Every update takes a lock, and rebuilds the page from the summary files of all folders.
+//! Concurrent writers therefore need no other coordination: the last writer sees every run.
 
 mod row;
 
@@ -35,8 +35,8 @@ struct IndexPage {
     rows: Vec<IndexRow>,
 }
 
-/// Writes the index of the store `root`, if there is a store. A failure is printed and is not an error:
-/// no verdict depends on it.
+/// Writes the index of the store `root`, if that folder exists. A failure is only printed, because
+/// no verdict depends on the index.
 pub fn update_index(root: &Path) {
     if root.is_dir()
         && let Err(error) = write_index(root)
@@ -54,8 +54,8 @@ pub fn update_index_around(run: &Store) {
 
 /// Writes the index of the store `root`.
 ///
-/// Fails if the store cannot be read or written. A run whose files cannot be read is listed, and its row
-/// says so.
+/// Fails if the store cannot be read or written. A run whose files cannot be read is still listed,
+/// and is marked as unreadable.
 pub fn write_index(root: &Path) -> Result<(), Error> {
     // On a file system without locks, the index may miss a run until the next update.
     let _alone = Lock::wait(root);

@@ -21,19 +21,18 @@ const MAX_CHARS: usize = 300;
 /// A run or a sweep.
 #[derive(Debug, PartialEq, Eq)]
 pub struct IndexRow {
-    /// Its verdict at a glance.
     pub sign: VerdictSign,
     /// A short reason for the verdict. May be empty.
     pub why: String,
     /// The start date and time.
     pub began: [String; 2],
-    /// The link to its report, or else its folder, relative to the store.
+    /// The link to the report, or to the folder if there is no report. It is relative to the store.
     pub href: String,
-    /// Its title.
+    /// The title of the run or sweep.
     pub what: String,
     /// A one-line description.
     pub introduction: String,
-    /// The command that reproduces it; empty if it is not known.
+    /// The command that reproduces the run. Empty if it is unknown.
     pub command: String,
     /// Operations, messages per operation, stable latency and lost values.
     pub numbers: [Number; 4],
@@ -44,7 +43,7 @@ pub struct IndexRow {
 pub struct Number {
     /// The column's label, for layouts without a table header.
     pub label: &'static str,
-    /// The number; empty if it is not known or there is no such number.
+    /// The formatted number. Empty if it is unknown or doesn't apply.
     pub number: String,
     /// Secondary text, such as a range.
     pub more: String,
@@ -136,7 +135,7 @@ fn sweep(store: &Store) -> Result<IndexRow, Unreadable> {
     Ok(row)
 }
 
-/// The first seed whose run has the sweep's verdict; none if `runs.jsonl` doesn't say.
+/// The first seed whose run has the same verdict as the sweep. `None` if `runs.jsonl` has no such run.
 fn seed_to_show(store: &Store, info: &SweepInfo) -> Option<u64> {
     let numbers = &info.numbers;
     let verdict = match (numbers.invalid, numbers.no_verdict, numbers.unknown) {
@@ -152,7 +151,7 @@ fn seed_to_show(store: &Store, info: &SweepInfo) -> Option<u64> {
     Some(first.ok()??.seed)
 }
 
-/// A run's findings, in a few words. Failed operations are normal under faults, so they count only against a limit.
+/// Summarises a run's findings. Failed operations are normal under faults, so they appear only if a limit applies.
 fn why(info: &RunInfo, findings: &[String]) -> String {
     let is_valid = info.outcome == RunOutcome::Valid;
     let limits_failures = info.availability.is_some() || info.targets.max_failures.is_some();
@@ -204,7 +203,7 @@ fn millis(millis: f64) -> String {
     format!("{millis:.0}\u{a0}ms")
 }
 
-/// The day and the time in the name of a folder: `20261122T183509.123`.
+/// Extracts the date and the time from a folder name such as `20261122T183509.123`.
 fn began(name: &str) -> [String; 2] {
     let part = |from: usize, to: usize| name.get(from..to).unwrap_or_default();
     [

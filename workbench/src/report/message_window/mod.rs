@@ -31,9 +31,9 @@ use crate::store::Store;
 /// A time interval of a run, including both ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Window {
-    /// Its first moment.
+    /// The start of the interval.
     pub from: Time,
-    /// Its last moment.
+    /// The end of the interval.
     pub to: Time,
 }
 
@@ -54,27 +54,27 @@ impl Window {
 pub struct MessageWindow {
     /// The run's settings and outcome.
     pub info: RunInfo,
-    /// The part of it that is shown.
+    /// The time interval that is shown.
     pub window: Window,
     /// The state at the start of the window.
     pub past: StateBefore,
     /// The messages that were in flight at some time in the window, ordered by when they ended.
     pub messages: Vec<Message>,
-    /// How many more were omitted.
+    /// How many of the window's messages were omitted because of the limit.
     pub left_out: usize,
     /// What the picture is about, if it shows only some of the messages.
     pub subject: Option<Subject>,
-    /// The disks of simulated nodes, and what their servers showed.
+    /// The recorded state of simulated nodes: their disks, their logs, and the state that their servers expose.
     pub(crate) states: Vec<NodeTrack>,
     /// The conflict between claims, if the run has one.
     pub(super) conflict: Option<Conflict>,
-    /// What to mark of the run's first violation.
+    /// The parts of the run's first violation that a replay highlights.
     pub(super) evidence: Evidence,
-    /// What a read would have returned, by node. Empty unless the run was probed.
+    /// What a read would have returned at each node over time. Empty unless a second run probed the nodes.
     pub(crate) held: Vec<(usize, Track)>,
-    /// The state that the journal reveals.
+    /// The state of services and nodes, as reconstructed from the journal.
     pub(crate) revealed: Revealed,
-    /// The first messages are kept, up to this limit.
+    /// The limit on the messages that are kept. Later messages are omitted.
     limit: Volume,
     /// The volume of all messages in the window, including those that are not kept.
     volume: Volume,
@@ -87,21 +87,21 @@ pub struct MessageWindow {
 pub struct Subject {
     /// A description, such as `what happened to value 17`.
     pub words: String,
-    /// The value, if it is one.
+    /// The broadcast value, if the subject is a value.
     pub value: Option<usize>,
-    /// The ids of its messages.
+    /// The IDs of the related messages.
     pub messages: BTreeSet<u64>,
 }
 
-/// How far values had spread before a window, and which log entries clients had seen. Empty for
-/// workloads with neither.
+/// How far broadcast values had spread before a window, and which log entries clients had seen.
+/// Empty for workloads that have neither values nor logs.
 #[derive(Debug, Clone, Default)]
 pub struct StateBefore {
     /// The values that clients had sent.
     pub values: BTreeSet<usize>,
     /// The numbers that each node had received. Only those in `values` are broadcast values.
     pub told: Vec<BTreeSet<usize>>,
-    /// If there are logs, the messages to and from clients.
+    /// The earlier messages to and from clients, in workloads that have logs.
     pub with_clients: Vec<Message>,
 }
 
@@ -133,7 +133,7 @@ impl MessageWindow {
         }
     }
 
-    /// Adds the violation that `explanation` explains first, for a replay to mark.
+    /// Adds the first violation of `explanation`, so that a replay can highlight it.
     pub(crate) fn with_violation(
         self,
         run: &FinishedRun,
@@ -197,7 +197,7 @@ impl MessageWindow {
         }
     }
 
-    /// Whether to keep a message. If not, records it in the earlier state, or counts it as omitted.
+    /// Whether to keep a message. A message before the window updates `past`, and one over the limit is only counted.
     fn takes(&mut self, message: &Message) -> bool {
         let Window { from, to } = self.window;
         if !self.window.meets(message.sent, message.fate.time().unwrap_or(to)) {
@@ -227,7 +227,7 @@ impl MessageWindow {
 
     /// The time of the last known event. Nodes may send, claim and crash after the history's last event.
     pub(super) fn end(&self) -> Time {
-        /// Pictures round times down, and must still include the event.
+        /// Pictures round times down, so this margin keeps the last event inside the window.
         const MARGIN: Duration = Duration::from_millis(1);
         let events = self.node_events().into_iter().map(|event| event.at + MARGIN);
         let ends = self.messages.iter().filter_map(|message| message.fate.time());
@@ -248,7 +248,7 @@ impl MessageWindow {
         Window { from, to: self.left_out_from.map_or(to, |sent| sent.min(to)) }
     }
 
-    /// A sub-window for a diagram, without node state. `None` if this window may be missing some of its messages.
+    /// Extracts a smaller window for a diagram, without node state. `None` if some of its messages may be missing here.
     pub(super) fn part(&self, window: Window) -> Option<MessageWindow> {
         let is_inside = self.window.from <= window.from && window.to <= self.window.to;
         if !is_inside || self.left_out_from.is_some_and(|sent| sent <= window.to) {

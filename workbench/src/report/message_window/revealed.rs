@@ -18,14 +18,14 @@ use world::workload::contents::Contents;
 
 use crate::output::run_info::RunInfo;
 
-/// Follows the messages of a run from its start.
+/// Reconstructs the state of services and nodes from a run's messages, which must be added from the start.
 #[derive(Debug)]
 pub(crate) struct Revealed {
-    /// Earlier values are forgotten.
+    /// The start of the window. Values that were replaced before this time are discarded.
     from: Time,
     services: Services,
     stored: BTreeMap<Service, (KeyTable, Track)>,
-    /// By client: the body of the request for which it awaits a reply.
+    /// The body of each client's latest request, by client number.
     requests: BTreeMap<u64, Box<RawValue>>,
     nodes: Vec<Seen>,
 }
@@ -35,7 +35,7 @@ pub(crate) struct Revealed {
 struct Seen {
     contents: Contents,
     track: Track,
-    /// When it will be killed, latest first.
+    /// The times of the node's remaining kills, latest first.
     kills: Vec<Time>,
 }
 
@@ -108,12 +108,12 @@ impl Revealed {
         track.forget_before(self.from);
     }
 
-    /// What a service holds. For `lin-tso`, that is the last timestamp that it has issued.
+    /// A service's contents over time. For `lin-tso`, the value is the last timestamp that it has issued.
     pub fn service(&self, service: Service) -> Track {
         self.stored.get(&service).map_or_else(|| initial(service), |(_, track)| track.clone())
     }
 
-    /// What a node has last revealed to a client.
+    /// A node's state over time, as far as its replies to clients reveal it.
     pub fn seen(&self, node: usize) -> Track {
         let Seen { track, kills, .. } = &self.nodes[node];
         let mut track = track.clone();

@@ -4,10 +4,10 @@ use std::ops::AddAssign;
 
 use serde_json::value::RawValue;
 
-/// The most bytes of a body that a replay keeps, about as many as a read of 1000 values has.
+/// A replay keeps at most this many bytes of a body, which is about enough for a read of 1000 values.
 pub(crate) const MAX_BODY_BYTES: usize = 4_000;
 
-/// A number of messages, and the bytes that a replay keeps of their bodies.
+/// A number of messages, and the total size of their bodies in a replay.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Volume {
     pub messages: usize,
@@ -15,7 +15,6 @@ pub(crate) struct Volume {
 }
 
 impl Volume {
-    /// The volume of one message with this body.
     pub fn of(body: &RawValue) -> Volume {
         Volume { messages: 1, bytes: body.get().len().min(MAX_BODY_BYTES) }
     }

@@ -5,13 +5,13 @@ use world::text::truncate;
 use world::time::Time;
 use world::workload::explanation::{Bar, Bars};
 
-/// The widths of the picture and of its label column, in units that fit a phone.
+/// The widths of the picture and of its label column, in SVG units. They are chosen to fit a phone.
 const WIDTH: f64 = 400.0;
 const WORDS: f64 = 140.0;
 
 const ROW: f64 = 20.0;
 
-/// The shortest bar that can be seen.
+/// The minimum width of a bar, so that it stays visible.
 const SHORTEST: f64 = 3.0;
 
 /// The maximum length of an operation's label.
@@ -32,7 +32,7 @@ struct BarRow {
     top: f64,
     left: f64,
     width: f64,
-    /// The x coordinate of its marked moment, if it has one.
+    /// The x coordinate of the moment that is marked on the bar, if any.
     moment: Option<f64>,
 }
 
@@ -82,7 +82,7 @@ mod tests {
             bar("last", 300, Some(300), Some(300)),
         ];
         let svg = draw(&Bars { note: "a & b".into(), bars });
-        // 257 units are 200 ms.
+        // The 200 ms of the timeline are 257 units wide.
         assert!(svg.contains(r#"x="140" y="4" width="131.5""#), "{svg}");
         assert!(svg.contains(r#"x="268.5" y="24" width="131.5""#), "{svg}");
         assert!(svg.contains(r#"x="397" y="44" width="3""#), "{svg}");

@@ -7,23 +7,22 @@ use world::text::{prefix, truncate};
 
 use crate::report::operations::ShownOperation;
 
-/// How many operations the table has.
+/// The maximum number of rows in the table.
 const ROWS: usize = 50_000;
 
-/// About how many characters of values, answers and errors the page holds.
+/// The approximate budget for all values, replies and errors on the page, in characters.
 const CHARACTERS: usize = 1_000_000;
 
-/// The longest that a value can be. With many rows, the limit is lower.
+/// The maximum length of a value. With many rows, the limit is lower.
 const MAX_TEXT_CHARS: usize = 600;
 
-/// The history of a run, for the page.
 #[derive(Debug)]
 pub struct HistoryTable {
     /// The rows, as JSON that is safe in a script element.
     pub json: String,
     /// The number of operations, including nemesis actions.
     pub operations: usize,
-    /// How many of them have no row.
+    /// How many operations were omitted from the table.
     pub left_out: usize,
     /// How many values, replies or errors were truncated.
     pub cut: usize,

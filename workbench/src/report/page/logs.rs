@@ -1,4 +1,4 @@
-//! What the nodes wrote to stderr: the end of each log.
+//! The nodes' logs on the report page: the last lines that each node wrote to stderr.
 
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
@@ -15,10 +15,10 @@ const LINES: usize = 100;
 /// How many characters of a line are shown.
 const WIDTH: usize = 400;
 
-/// How many bytes of a log are read, unless `ALL_BYTES` allows fewer.
+/// How many bytes are read from the end of each log, unless `ALL_BYTES` allows fewer.
 const BYTES: u64 = 16 * 1024;
 
-/// How many bytes of all logs together are read.
+/// The limit on the bytes read from all logs together.
 const ALL_BYTES: u64 = 512 * 1024;
 
 #[derive(Debug)]
@@ -35,7 +35,7 @@ pub struct Log {
     pub node: String,
     /// A note about what was truncated, or an empty string.
     pub cut: String,
-    /// Its last lines.
+    /// The last lines of the log.
     pub text: String,
     /// The number of lines, formatted.
     pub lines: String,

@@ -1,4 +1,4 @@
-//! `report.html`: one file that shows a run, without a network and without a server.
+//! `report.html`: a self-contained page about a run, which works offline and without a server.
 //!
 //! All node output is either escaped by a template (askama), or embedded as JSON that can't start a
 //! tag. In addition, the page's Content Security Policy allows only its own scripts.
@@ -38,14 +38,14 @@ use crate::output::run_info::RunInfo;
 use crate::run::rejections::Rejections;
 use crate::store::Store;
 
-/// How many explanations the page includes, and how many of them start unfolded.
+/// How many explanations the page includes, and how many of them are expanded at first.
 const EXPLAINED: usize = 30;
 const UNFOLDED: usize = 3;
 
 /// The maximum length of a sentence, which may quote long output from a node.
 const SENTENCE: usize = 1000;
 
-/// The colours of every page.
+/// The style sheet that defines the colours of all pages.
 pub const THEME: &str = include_str!("theme.css");
 
 /// The style sheet of the pages in a store.
@@ -65,13 +65,13 @@ pub struct Content<'a> {
     pub store: &'a Store,
     /// The run's settings and outcome.
     pub info: &'a RunInfo,
-    /// What the checks found; none if there is no verdict.
+    /// The results of the checks. `None` if the run has no verdict.
     pub results: Option<&'a Results>,
-    /// What went wrong.
+    /// The explanation of the run's violations.
     pub explanation: &'a Explanation,
     /// Every operation.
     pub operations: &'a [ShownOperation],
-    /// Every message, counted.
+    /// The message statistics.
     pub traffic: &'a Traffic,
     /// The plots.
     pub plots: &'a [Plot],
@@ -86,7 +86,7 @@ pub struct Content<'a> {
 /// A space-time diagram and its window.
 #[derive(Debug, Clone)]
 pub struct Diagram<'a> {
-    /// The part of the run.
+    /// The time interval that the diagram shows.
     pub window: Window,
     /// A description of the subject, if only some messages are shown.
     pub subject: Option<String>,
@@ -101,7 +101,6 @@ struct Page<'a> {
     styles: Vec<&'static str>,
     scripts: Vec<&'static str>,
     info: &'a RunInfo,
-    /// The run's title, if it has one.
     title: Option<String>,
     reproduce: Cow<'a, str>,
     verdict: VerdictWords,

@@ -23,7 +23,7 @@ pub struct Table {
     pub caption: &'static str,
     /// The column headings.
     pub head: Vec<&'static str>,
-    /// The rows, each as long as the head.
+    /// The rows, each with one cell per column heading.
     pub rows: Vec<Vec<String>>,
     /// A note on omissions or on how to read the table. May be empty.
     pub note: String,
@@ -31,10 +31,10 @@ pub struct Table {
     pub is_numeric: bool,
 }
 
-/// How many partitions, or protocol violations of a kind, a table lists.
+/// The maximum number of rows in the tables of partitions, outages and protocol violations.
 const MAX_LISTED: usize = 100;
 
-/// How much of a line is shown.
+/// How many characters of a node's output are shown.
 const MAX_LINE_CHARS: usize = 300;
 
 /// The headline figures.
@@ -123,7 +123,7 @@ fn messages(net: &NetResults, traffic: &Traffic) -> Table {
     let TrafficByKind { all, clients, servers } = &net.traffic;
     let kinds = [("all", all), ("with clients", clients), ("between servers", servers)];
     let rows = kinds.into_iter().zip(traffic.undelivered).map(|((words, counts), undelivered)| {
-        // As in Maelstrom's results, there is no such number for clients.
+        // Like Maelstrom, report no messages per operation for clients.
         let rate = net.messages_per_operation(counts).filter(|_| words != "with clients");
         let rate = rate.map_or("–".to_owned(), |rate| format!("{rate:.2}"));
         let counts = [counts.sent, counts.received, undelivered].map(|count| count.to_string());

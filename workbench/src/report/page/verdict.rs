@@ -10,7 +10,6 @@ use crate::report::verdict_sign::VerdictSign;
 /// How the run ended, for the top of the page.
 #[derive(Debug)]
 pub struct VerdictWords {
-    /// The verdict at a glance.
     pub sign: VerdictSign,
     /// A one-line explanation of the verdict.
     pub headline: String,
@@ -60,7 +59,7 @@ fn points(results: &Results) -> Vec<String> {
     }
     let values = results.workload.values();
     let mut missing = values.and_then(|values| incomplete(&values.incomplete));
-    // With outages, operations fail whatever the nodes do.
+    // If nodes were down, some operations were bound to fail, so list the missing values before the failures.
     points.extend(missing.take_if(|_| stats.unreachable.count() > 0));
     points.extend(failures(results));
     points.extend(missing);
@@ -82,11 +81,11 @@ fn points(results: &Results) -> Vec<String> {
     points
 }
 
-/// Describes how many operations failed. If they make the run invalid, the numbers are the availability check's.
+/// Describes how many operations failed. If that makes the run invalid, counts them as the availability check does.
 fn failures(results: &Results) -> Option<String> {
     let (stats, operations) = (&results.stats, results.net.operations);
     let (failed, excused, judgement) = if results.availability.verdict == Verdict::Invalid {
-        // This check also counts planned crashes, and operations cut off by the end of the run.
+        // The availability check also counts planned client crashes, and operations still open when the run ended.
         (operations - stats.total.ok, stats.unreachable.excused(), ", which is more than allowed")
     } else {
         (stats.failures.values().map(|failures| failures.count).sum(), 0, "")
@@ -115,5 +114,5 @@ fn incomplete(incomplete: &[(String, Vec<usize>)]) -> Option<String> {
     (!incomplete.is_empty()).then_some(words)
 }
 
-/// How many nodes a sentence names.
+/// The maximum number of nodes that a sentence names.
 const MAX_NODES: usize = 8;

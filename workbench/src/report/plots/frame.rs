@@ -22,7 +22,7 @@ const WIDTH: u32 = 400;
 /// A plot's height, excluding the title, note and legend.
 const HEIGHT: u32 = 230;
 
-/// The scale of a plot that is opened as a standalone file.
+/// The factor by which a plot is enlarged when it is opened as a standalone file.
 const ALONE: u32 = 2;
 
 /// The line heights of the note and of the legend.
@@ -41,7 +41,7 @@ pub struct Frame<'a> {
     pub title: &'static str,
     /// A note on omissions or on how to read the plot.
     pub note: String,
-    /// What the vertical axis counts, with its unit.
+    /// The label of the vertical axis, with its unit.
     pub unit: &'a str,
     /// The ticks of the vertical axis. The axis ends with the last of them.
     pub ticks: Vec<Tick>,
@@ -51,7 +51,7 @@ pub struct Frame<'a> {
 
 /// The kind of horizontal axis.
 pub enum Across<'a> {
-    /// The time of a run, with its faults.
+    /// The time since the start of the run. Faults are shaded along this axis.
     Time(&'a RunInfo),
     /// A numeric range, with its axis label.
     Numbers { words: &'static str, from: f64, to: f64 },
@@ -121,7 +121,7 @@ enum Sample {
 
 /// An element of a plot. Its coordinates are in the units of the axes.
 pub enum Item {
-    /// A bar from one corner to the opposite one, filled or only outlined.
+    /// A bar: its colour, whether it is filled, and two opposite corners.
     Bar(RGBColor, bool, [(f64, f64); 2]),
     Mark(Mark, (f64, f64)),
     Line(RGBColor, Vec<(f64, f64)>),
@@ -133,7 +133,7 @@ pub fn duration(info: &RunInfo) -> f64 {
     info.end.seconds().max(1.0)
 }
 
-/// Where an axis ends.
+/// The value at which an axis ends: the position of its last tick.
 pub fn end(ticks: &[Tick]) -> f64 {
     ticks.last().map_or(1.0, |tick| tick.at)
 }
@@ -263,7 +263,7 @@ impl Frame<'_> {
         Ok(())
     }
 
-    /// The faults, as shaded bands with an edge on either side.
+    /// Draws the faults as shaded bands, with a line at each edge.
     fn faults(&self, plane: &Plane) -> Drawn {
         let Across::Time(info) = self.across else { return Ok(()) };
         let (end, top) = (duration(info), end(&self.ticks));
@@ -303,7 +303,7 @@ impl Frame<'_> {
     }
 }
 
-/// How dark the shade of a fault is.
+/// The opacity of a fault's shading.
 const SHADE: f64 = 0.16;
 
 impl Item {

@@ -9,7 +9,6 @@ use crate::report::ticks::{round_up, whole_ticks};
 
 /// One statistic's values over the runs of a sweep.
 pub struct Histogram {
-    /// The name of the plot's file.
     pub file: &'static str,
     pub title: &'static str,
     /// The axis label, with its unit.

@@ -15,7 +15,7 @@ use crate::report::ticks::Tick;
 /// The shortest time that the axis distinguishes from zero, in milliseconds.
 const SHORTEST: f64 = 0.01;
 
-/// Draws the latency of each operation, against when it was invoked, on a logarithmic axis.
+/// Plots each operation's latency against its invocation time, on a logarithmic axis.
 pub fn plot(info: &RunInfo, operations: &[ShownOperation]) -> io::Result<Plot> {
     let mut groups: BTreeMap<(&str, &str), Vec<(f64, f64)>> = BTreeMap::new();
     let mut unanswered = 0;
@@ -67,7 +67,7 @@ pub fn plot(info: &RunInfo, operations: &[ShownOperation]) -> io::Result<Plot> {
 
 const OUTCOMES: [&str; 3] = ["ok", "fail", "info"];
 
-/// The marks of a workload's operations, in its order, by outcome.
+/// The mark for each kind of operation (rows, in the workload's order) and each outcome (columns).
 const MARKS: [[Mark; 3]; 4] = [
     [
         Mark { shape: MarkShape::Dot, colour: colour::BLUE },
@@ -91,18 +91,18 @@ const MARKS: [[Mark; 3]; 4] = [
     ],
 ];
 
-/// Whether clients had to wait at all. In virtual time without latency, every answer comes at once.
+/// Whether any operation had a measurable latency. In a simulation without latency, every reply is instant.
 pub fn any_wait(operations: &[ShownOperation]) -> bool {
     let mut latencies = operations.iter().filter_map(ShownOperation::latency);
     latencies.any(|latency| latency.as_secs_f64() * 1000.0 > SHORTEST)
 }
 
-/// The height of a latency, in powers of ten above the shortest.
+/// A latency's position on the logarithmic axis, in powers of ten above [`SHORTEST`].
 pub fn height(millis: f64) -> f64 {
     libm::log10(millis.max(SHORTEST) / SHORTEST)
 }
 
-/// Powers of ten up to the first above `highest`, and up to a millisecond at least.
+/// Ticks at powers of ten, up to the first one above `highest`. The axis always reaches at least 1 ms.
 pub fn axis(highest: f64) -> Vec<Tick> {
     let labels = ["≤ 0.01 ms", "0.1 ms", "1 ms", "10 ms", "100 ms", "1 s", "10 s", "100 s"];
     let count = (highest.floor() as usize + 2).clamp(3, labels.len());

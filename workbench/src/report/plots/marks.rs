@@ -75,7 +75,7 @@ impl Mark {
     }
 }
 
-/// A plot of more marks than this is slow to open, and no clearer.
+/// A plot with more marks than this is slow to open, and no clearer.
 const MAX_MARKS: usize = 1_200;
 
 /// Merges overlapping marks, if there are too many. Each occupied cell of a grid gets one mark, at

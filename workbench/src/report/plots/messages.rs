@@ -35,7 +35,7 @@ pub fn plot(info: &RunInfo, traffic: &Traffic) -> io::Result<Plot> {
             content.push(Item::Area(mark.colour, area));
         }
         content.push(Item::Line(mark.colour, line.clone()));
-        // Marks where something happened; a line at zero needs none.
+        // Draw marks only where the rate is above zero.
         let marked = line.into_iter().filter(|&(_, rate)| rate > 0.0);
         content.extend(marked.map(|place| Item::Mark(mark, place)));
     }

@@ -1,7 +1,7 @@
 //! The plots of a run or a sweep, as SVG. The same run always produces the same bytes.
 //!
-//! They come from plotters, whose SVG backend needs no fonts: it sets text by its anchor, and leaves
-//! its width to the viewer. So nothing here depends on measured text.
+//! They are drawn with plotters, whose SVG backend needs no fonts: it positions text by its anchor
+//! point, and lets the viewer determine the width. So no layout here depends on measuring text.
 
 mod frame;
 pub(super) mod histogram;
@@ -22,7 +22,7 @@ use crate::output::run_info::RunInfo;
 /// A plot, and the name of its file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Plot {
-    /// The name of its file in the store.
+    /// The name of the plot's file in the store.
     pub file: &'static str,
     /// The plot's description, for screen readers.
     pub label: &'static str,

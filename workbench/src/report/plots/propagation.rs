@@ -14,8 +14,8 @@ use crate::report::ticks::{Tick, ticks};
 const REACHED: Mark = Mark { shape: MarkShape::Dot, colour: colour::BLUE };
 const MISSED: Mark = Mark { shape: MarkShape::Cross, colour: colour::VERMILION };
 
-/// Draws the time until every node had each value, against when the value was broadcast. Values that
-/// some node never got are in a lane of their own at the top.
+/// Plots the time that each value took to reach every node, against the time of its broadcast.
+/// Values that never reached some node appear in a separate row at the top.
 pub fn plot(info: &RunInfo, propagation: &Propagation) -> io::Result<Plot> {
     let (mut reached, mut missed) = (vec![], vec![]);
     for value in 0..propagation.values() {
@@ -28,7 +28,7 @@ pub fn plot(info: &RunInfo, propagation: &Propagation) -> io::Result<Plot> {
         }
     }
     let slowest = reached.iter().map(|&(_, took)| took).fold(0.0, f64::max);
-    // Most runs take milliseconds or seconds: the axis has whichever is easier to read.
+    // Label the axis in milliseconds or in seconds, whichever is easier to read.
     let (unit, factor) = if slowest < 1.0 {
         ("until every node had it (ms)", 1000.0)
     } else {

@@ -1,4 +1,4 @@
-//! Message bodies in a trace, split into a shared shape and the values that fill it.
+//! Compresses message bodies for a trace. Each body is split into a *shape* (its type and field names) and its values.
 
 use std::borrow::Cow;
 
@@ -9,14 +9,14 @@ use world::json::fields::Fields;
 
 use crate::report::message_window::MAX_BODY_BYTES;
 
-/// The most digits of an integer that JavaScript always preserves exactly.
+/// JavaScript represents every integer with up to this many digits exactly.
 const DIGITS: usize = 15;
 
 /// A field of a shape: its name, and its value if all bodies of the shape share it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Field(String, Option<String>);
 
-/// `["msg_id"]`, or `["type","broadcast"]`.
+/// Serialises as `["msg_id"]` or, with a shared value, as `["type","broadcast"]`.
 impl Serialize for Field {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self {
@@ -55,7 +55,7 @@ fn fields(body: &RawValue) -> Option<Fields<'_>> {
     (fields.repeated().is_none() && fields.iter().next().is_some()).then_some(fields)
 }
 
-/// The value itself, or `{"": "its text"}` if JavaScript would alter it.
+/// Returns the value unchanged, or wrapped as `{"": "its text"}` if parsing it in JavaScript would alter it.
 fn exact(value: &RawValue) -> Cow<'_, RawValue> {
     let text = value.get();
     let looks_like_text = text.starts_with('{') && text.contains(r#""":"#);
@@ -90,7 +90,7 @@ fn has_plain_numbers(text: &str) -> bool {
     true
 }
 
-/// The text of a body as a JSON string, cut if it is too long.
+/// The text of a body as a JSON string, truncated if it is too long.
 fn text(body: &RawValue) -> Box<RawValue> {
     let text = body.get();
     let kept = (0..=MAX_BODY_BYTES).rev().find(|&end| text.is_char_boundary(end)).unwrap_or(0);

@@ -1,4 +1,4 @@
-//! The logs in a trace: which entries nodes have shown to clients, and in which message.
+//! The Kafka-style logs in a trace: which entries nodes have returned to clients, and in which message.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,17 +11,17 @@ use world::workload::{OffsetContent, ShownOffset};
 
 use crate::report::message_window::{Message, MessageWindow};
 
-/// How many characters of a message in a log are kept.
+/// How many characters of a log entry are kept.
 const MAX_CONTENT_CHARS: usize = 12;
 
 /// For each log, the entries that clients were shown, in order.
 pub(super) type TraceLogs = BTreeMap<String, Vec<Shown>>;
 
-/// The index of the message that first showed an entry (-1 if before the window), the node (-1 for
-/// an acknowledgement by any node), the offset, and the entry (`None` for a committed offset).
+/// An entry as `(message, node, offset, content)`. `message` is the index of the first reply with it, or -1
+/// before the window. `node` is -1 for an acknowledged send. `content` is `None` for a committed offset.
 type Shown = (i64, i64, i64, Option<String>);
 
-/// The logs that appear in `messages` or earlier. `messages` are the window's, ordered by end time.
+/// Collects the logs that clients saw during or before the window. `messages` must be in the trace's order.
 pub(super) fn logs(message_window: &MessageWindow, messages: &[&Message]) -> TraceLogs {
     let mut logs = TraceLogs::new();
     let Some(read) = message_window.info.workload.logs() else { return logs };

@@ -46,13 +46,13 @@ pub const STYLE: &str = include_str!("player/replay.css");
 /// A player on a page.
 #[derive(Debug, Clone, Copy)]
 pub struct Replay<'a> {
-    /// What it plays: a [`trace`](trace()).
+    /// The [`trace`](trace()) to play.
     pub trace: &'a str,
     /// A text description of the replay.
     pub label: &'a str,
     /// The initial time. Defaults to the start of the trace.
     pub at: Option<Time>,
-    /// The name of its clock. Players of a page with the same clock play together.
+    /// The name of the player's clock. Players on one page that share a clock play in sync.
     pub clock: Option<&'a str>,
     /// The captions, in time order.
     pub captions: &'a [Caption],
@@ -61,9 +61,9 @@ pub struct Replay<'a> {
 /// A caption for a moment of the replay.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Caption {
-    /// The moment.
+    /// The time that the caption describes.
     pub at: Time,
-    /// What happens then.
+    /// The caption's text.
     pub text: String,
 }
 
@@ -97,7 +97,7 @@ impl Replay<'_> {
     }
 }
 
-/// Writing to a String cannot fail.
+/// Appends formatted text. Writing to a `String` cannot fail, so there is no error to return.
 fn put(html: &mut String, text: std::fmt::Arguments) {
     let _ = html.write_fmt(text);
 }

@@ -8,8 +8,8 @@ pub enum Part<'a, T> {
     Gap(usize),
 }
 
-/// Shortens `lines` to at most `max` parts. It omits the middle of each run of lines that aren't notable, and keeps as
-/// much of both ends as fits. If that is not enough, it omits the middle of the whole list too.
+/// Shortens `lines` to at most `max` parts. In each sequence of lines that aren't notable, it omits the middle and
+/// keeps as much of both ends as fits. If that is not enough, it omits the middle of the whole list too.
 pub fn abridge<T>(lines: &[T], max: usize, is_notable: impl Fn(&T) -> bool) -> Vec<Part<'_, T>> {
     let keeping = |ends: usize| {
         let mut parts = vec![];
@@ -39,7 +39,7 @@ pub fn abridge<T>(lines: &[T], max: usize, is_notable: impl Fn(&T) -> bool) -> V
     })
 }
 
-/// Brings back the essential lines that the `parts` of `lines` omit.
+/// Restores the essential lines that fall into the gaps of `parts`, which is an abridged version of `lines`.
 pub fn restore<'a, T>(
     parts: Vec<Part<'a, T>>,
     mut lines: &'a [T],

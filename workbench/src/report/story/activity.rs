@@ -19,7 +19,7 @@ use crate::output::run_info::RunInfo;
 use crate::report::message_window::{Message, MessageWindow};
 use crate::run::rejections::Rejection;
 
-/// Returns a function that gives an entry's time and rank in the story.
+/// Returns a function that gives the time and rank at which an activity appears in the story.
 pub fn positions(message_window: &MessageWindow) -> impl Fn(&Activity) -> (Time, Rank) {
     let MessageWindow { info, messages, .. } = message_window;
     let is_set_up = |message: &Message| {
@@ -31,7 +31,8 @@ pub fn positions(message_window: &MessageWindow) -> impl Fn(&Activity) -> (Time,
         causes.filter_map(|message| Some((message.id, message.delivered()?))).collect();
     move |entry| {
         let cause = entry.last_message.filter(|id| arrivals.get(id) == Some(&entry.time));
-        // A kill has its planned time, but takes effect at the next whole millisecond.
+        // A kill is listed at its planned time, but takes effect at the next whole millisecond.
+        // Activity in between must still appear before the kill.
         match (killed(info, entry).filter(|killed| *killed <= entry.time), cause) {
             (Some(killed), _) => (killed, Rank::BeforeFaults),
             (None, Some(id)) => (entry.time, Rank::Message(id)),
@@ -40,7 +41,7 @@ pub fn positions(message_window: &MessageWindow) -> impl Fn(&Activity) -> (Time,
     }
 }
 
-/// What nodes load, save and write, and a remark about the disk operations that have no line.
+/// The lines for the nodes' disk reads and writes, and a remark about the disk operations that were omitted.
 pub fn disk_lines(
     activity: &[Activity],
     info: &RunInfo,
@@ -48,13 +49,13 @@ pub fn disk_lines(
     rules: &FoldRules,
     position: impl Fn(&Activity) -> (Time, Rank),
 ) -> (Vec<Line>, Option<String>) {
-    // Every disk starts out empty.
+    // Skip the first load of an empty disk, because every disk starts out empty.
     let is_news = |entry: &&Activity| {
         uses_disk(entry) && (entry.incarnation > 0 || entry.kind != ActivityKind::LoadedNothing)
     };
     let entries: Vec<(usize, &Activity)> = activity.iter().filter(is_news).enumerate().collect();
     let folded = rules.fold(entries, |&(index, entry)| {
-        // Two excerpts may be equal although their values aren't.
+        // Don't fold truncated values: they may look equal although they differ.
         let is_foldable =
             is_write(entry) && disk_value(entry).is_some_and(|value| !value.contains('…'));
         let unique = (!is_foldable).then_some(index);
@@ -102,7 +103,7 @@ pub fn disk_lines(
     (lines.collect(), (omitted > 0).then_some(remark))
 }
 
-/// The panics and rejections in nodes' logs.
+/// The lines for the panics and the rejected messages that nodes have logged.
 pub fn error_lines(
     activity: &[Activity],
     nodes: &NodeNames,
@@ -128,7 +129,7 @@ fn describe_error(activity: &Activity, node: &str) -> Option<String> {
     })
 }
 
-/// The text of an ordinary line of a node's log. The workbench's own notes start with dashes.
+/// The text of a node's log line, unless it is an error or one of the workbench's notes, which start with dashes.
 pub fn log_line(activity: &Activity) -> Option<&str> {
     let ActivityKind::Logged(line) = &activity.kind else { return None };
     (!line.starts_with("--- ") && describe_error(activity, "").is_none()).then_some(line)
@@ -143,12 +144,11 @@ fn disk_value(activity: &Activity) -> Option<&str> {
     }
 }
 
-/// When the incarnation of an entry was killed, if it was.
+/// The time of the kill that ended the incarnation that `entry` belongs to, if any.
 fn killed(info: &RunInfo, entry: &Activity) -> Option<Time> {
     kills(info, entry.node).nth(entry.incarnation).map(|kill| kill.from)
 }
 
-/// Whether the activity changes a disk.
 fn is_write(activity: &Activity) -> bool {
     matches!(activity.kind, ActivityKind::Saved(_) | ActivityKind::Wrote(_))
 }
@@ -159,13 +159,13 @@ pub fn kills(info: &RunInfo, node: usize) -> impl Iterator<Item = &Outage> {
     info.outages.iter().filter(is_kill).filter(move |kill| kill.node == info.nodes[node])
 }
 
-/// Whether nodes call a key-value service. Their state may be there, so an unused disk is no clue.
+/// Whether nodes call a key-value service. If so, they may keep their state there, and an unused disk is no surprise.
 pub fn stores_in_service(message_window: &MessageWindow) -> bool {
     let is_store = |end| matches!(end, Endpoint::Service(service) if service != Service::LinTso);
     message_window.messages.iter().any(|message| is_store(message.dest))
 }
 
-/// For each kill, given as a node and the incarnation that it ends: what the node had put on its disk before it.
+/// Describes what each node had last written to its disk before a kill. Each kill is a node and an incarnation.
 pub fn disk_notes(
     message_window: &MessageWindow,
     activity: &[Activity],

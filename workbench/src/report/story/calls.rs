@@ -9,7 +9,7 @@
 //! write key:txn-3 value:committed  the bug
 //! ```
 //!
-//! Nothing here knows how a node names its keys: it relies only on the numbers in them.
+//! This module doesn't know how a node names its keys. It relies only on the numbers that appear in them.
 
 use std::collections::BTreeSet;
 
@@ -19,7 +19,7 @@ use world::workload::Paragraph;
 
 use crate::report::message_window::Message;
 
-/// Which calls about the keys of a violation are shown.
+/// How much detail a story shows of the service calls that involve a violation's keys.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CallDetail {
     All,
@@ -30,10 +30,10 @@ pub enum CallDetail {
 }
 
 impl CallDetail {
-    /// The most detailed first.
+    /// All levels, the most detailed first.
     pub const LEVELS: [CallDetail; 3] = [Self::All, Self::Writes, Self::AppliedWrites];
 
-    /// What the omitted calls are.
+    /// Describes the calls that this level omits.
     pub fn omitted(self) -> &'static str {
         match self {
             CallDetail::All => "calls about other keys",
@@ -43,16 +43,15 @@ impl CallDetail {
     }
 }
 
-/// Decides which calls are shown.
 pub struct CallFilter<'a> {
     detail: CallDetail,
-    /// The service's keys that have to do with the violation. Empty if they are unknown.
+    /// The service's keys that are relevant to the violation. Empty if they are unknown.
     keys: BTreeSet<&'a str>,
 }
 
 impl<'a> CallFilter<'a> {
-    /// A filter for the calls among `messages`. A service's key is relevant if it holds one of `txn_keys`, or if a
-    /// value that is written to such a key refers to it.
+    /// A filter for the calls among `messages`. A service's key is relevant if its name or its
+    /// value mentions one of `txn_keys`, or if a value that is written to such a key refers to it.
     pub fn new(detail: CallDetail, messages: &[&'a Message], txn_keys: &[String]) -> Self {
         let calls = || messages.iter().filter_map(|&call| Some((key(call)?, call)));
         let holds_txn_key = |(key, call): &(&str, &Message)| {
@@ -69,7 +68,7 @@ impl<'a> CallFilter<'a> {
         CallFilter { detail, keys }
     }
 
-    /// Whether a request and its reply are shown. Those without a service's key always are.
+    /// Whether a request and its reply are shown. Messages other than calls to a key-value service are always shown.
     pub fn shows(&self, request: &Message, reply: Option<&Message>) -> bool {
         let Some(key) = key(request) else { return true };
         let is_error = |reply: &Message| {

@@ -33,16 +33,16 @@ use crate::report::violation::{Symptom, Violation, crash, leading_messages};
 /// The maximum number of events in a story.
 const MAX_LINES: usize = 40;
 
-/// The line limit for [`Style::Folded`]. A leader election alone takes several events.
+/// The maximum number of events in a [`Style::Folded`] story. It is higher, because one election takes several.
 const MAX_FOLDED_LINES: usize = 60;
 
-/// This many messages survive abridging before each of the last few symptoms. It is also the number of symptoms.
+/// Abridging always keeps this many messages before a symptom. It does so for this many of the last symptoms.
 const ESSENTIAL_MESSAGES: usize = 3;
 
-/// How much is shown of a fault, such as a partition of very many nodes, or of a crash.
+/// How many characters are shown of a crash, or of a fault such as a partition of very many nodes.
 const MAX_FAULT_CHARS: usize = 300;
 
-/// What a story is made from.
+/// The inputs of a story.
 struct Source<'a> {
     message_window: &'a MessageWindow,
     history: &'a History,
@@ -51,24 +51,24 @@ struct Source<'a> {
     /// The operations that are part of the violation, each by the index of its invocation.
     failing: Vec<usize>,
     symptoms: Vec<Symptom>,
-    /// Whether the violation is a missing value. Its cause is a message that never arrived, not the latest one.
+    /// Whether the violation is a missing value. If so, the cause is an undelivered message, not the latest messages.
     is_about_value: bool,
     /// The keys of the transactions that are part of the violation.
     txn_keys: Vec<String>,
     interruptions: Interruptions<'a>,
-    /// Set if only a part of the run is shown.
+    /// The part of the run that is shown, or `None` for the whole run.
     period: Option<ShownPeriod>,
 }
 
 /// A story before it is abridged.
 struct Draft {
     lines: Vec<Line>,
-    /// What the lines omit.
+    /// Notes about the events that have no line.
     remarks: Vec<String>,
     max_lines: usize,
 }
 
-/// The events of a run, in order of time.
+/// Tells the story of a run: a line for each event, in time order.
 pub fn story(message_window: &MessageWindow, history: &History) -> String {
     let info = &message_window.info;
     let Draft { lines, remarks, max_lines } = Source::new(message_window, history).best_draft();
@@ -99,7 +99,7 @@ impl<'a> Source<'a> {
         messages.retain(|message| message.is_between_servers());
         messages.sort_compact_by_key(|message| (message.sent, message.id));
         let results = (info.outcome == RunOutcome::Invalid).then(|| info.check(history));
-        // The journal would add causes, but the history alone says which operations are wrong.
+        // Pass an empty journal: it would add causes, but the history is enough to identify the failing operations.
         let explanation = results
             .as_ref()
             .and_then(|results| results.explain(&info.nodes, history, io::empty()).ok());
@@ -133,7 +133,7 @@ impl<'a> Source<'a> {
         self.period.as_ref().is_none_or(|period| period.contains(time))
     }
 
-    /// The most detailed draft that fits. If none does, the most folded one.
+    /// The most detailed draft that fits the line limit or, if none fits, the draft that folds the most events.
     fn best_draft(&self) -> Draft {
         if messages::listed_until(&self.messages, self.history).is_some() {
             return self.draft(Style::Plain, None);
@@ -157,11 +157,11 @@ impl<'a> Source<'a> {
             && self.messages.iter().any(|message| calls::key(message).is_some())
     }
 
-    /// A draft in that style. With a `detail`, it has only some of the calls to services.
+    /// Builds a draft in `style`. If `detail` is set, it filters the calls to services.
     fn draft(&self, style: Style, detail: Option<CallDetail>) -> Draft {
         let Source { message_window, history, failing, symptoms, .. } = self;
         let info = &message_window.info;
-        // Among the many events of a folded story, operations are landmarks.
+        // A folded story has many events, so its operations are marked as notable, to survive abridging.
         let (folding, end, max_lines, importance) = match style {
             Style::Plain => (Folding::Identical, Time::MAX, MAX_LINES, Importance::Ordinary),
             Style::Folded(folding) => {
@@ -170,7 +170,7 @@ impl<'a> Source<'a> {
         };
         let mut lines = faults(info, history, style);
         self.interruptions.make_essential(&mut lines);
-        // If even the writes may not fit, they matter more than the other operations.
+        // At the lowest level of detail, the service's writes matter more than operations outside the violation.
         let is_crowded = detail == Some(CallDetail::AppliedWrites);
         let importance = if is_crowded { Importance::Ordinary } else { importance };
         lines.extend(operations::lines(message_window, history, |invoked| {
@@ -205,7 +205,7 @@ impl<'a> Source<'a> {
         later.extend(activity::error_lines(activity, &info.nodes, &exact, &position));
         later.extend(claims::lines(activity, history.conflict(), &info.nodes, &position));
         later.extend(crash_line(info));
-        // Logs must not crowd out messages, so they get the remaining lines, or a few extra ones.
+        // Log lines must not crowd out messages, so they get only the remaining space, or a small minimum.
         let remaining = max_lines.saturating_sub(lines.len() + later.len());
         let logs = LogLines::new(all, end, &rules);
         let (logs, omitted_logs) = logs.lines(remaining, symptoms, &info.nodes, &position);
@@ -229,7 +229,7 @@ impl<'a> Source<'a> {
         rules: &FoldRules,
     ) -> (Vec<Line>, Option<String>) {
         let (all, nodes) = (&self.messages, &self.message_window.info.nodes);
-        // Final operations only reveal what went wrong earlier, so their messages don't displace a short list.
+        // If the earlier messages are few enough to list, don't add the messages that led to the final operations.
         let is_listed = messages::listed_until(all, self.history).is_some();
         let mut symptoms = if self.is_about_value { vec![] } else { self.symptoms.clone() };
         symptoms.retain(|symptom| !is_listed || symptom.invoked.is_none());
@@ -264,8 +264,7 @@ impl<'a> Source<'a> {
     }
 }
 
-/// The time after which nothing is relevant: the conflicting claim, or else the end of the last
-/// operation.
+/// The time after which no event is relevant: the second conflicting claim, or else the end of the last operation.
 fn end_of_failure(info: &RunInfo, history: &History) -> Time {
     let ends =
         history.pairs().map(|(_, _, completed)| completed.map_or(Time::MAX, |event| event.time));
@@ -284,7 +283,7 @@ fn sides_or_links(
     const MAX_LINKS: usize = 8;
     let pairs = blocked.iter().flat_map(|(to, senders)| senders.iter().map(move |from| (from, to)));
     let pairs = pairs.filter_map(|(from, to)| nodes.place(from).zip(nodes.place(to)));
-    // A link has at most two pairs, so these are enough to tell whether there are too many.
+    // A link accounts for at most two pairs, so this many pairs are enough to tell whether there are too many links.
     let links = describe_links(&pairs.take(2 * MAX_LINKS + 1).collect_compact(), nodes);
     match sides.contains('|') || links.len() > MAX_LINKS {
         true => sides.clone(),
@@ -292,7 +291,7 @@ fn sides_or_links(
     }
 }
 
-/// Partitions, holds, outages, what kills did to disks, and wrong clocks.
+/// The lines for partitions, holds, outages, disk damage from kills, and clock faults.
 fn faults(
     RunInfo { nodes, partitions, outages, .. }: &RunInfo,
     history: &History,
@@ -319,7 +318,7 @@ fn faults(
     faults.into_iter().map(line).collect()
 }
 
-/// The failure of a node that ended the run.
+/// The line for the node failure that ended the run, if any.
 fn crash_line(info: &RunInfo) -> Option<Line> {
     let RunOutcome::NoVerdict(error) = &info.outcome else { return None };
     let text = cut(error.lines().next()?, MAX_FAULT_CHARS);

@@ -1,7 +1,7 @@
 //! Folds the messages of nodes that communicate constantly, so that only changes remain.
 //!
-//! An *exchange* is a message with its reply, if it has one. An exchange that repeats the previous exchange of its
-//! type on its link is only counted. Then the copies of a message that went to several nodes share one event:
+//! An *exchange* is a message with its reply, if it has one. If an exchange repeats the previous exchange of the same
+//! type on the same link, it is only counted. The copies of a message that went to several nodes share one event:
 //!
 //! ```text
 //! 0.450 s  n0 -> n1, n2 heartbeat term:1
@@ -10,7 +10,7 @@
 //! 1.600 s  n0 -> n1, n2 heartbeat, as at 0.450 s (4 more times until 2.000 s)
 //! ```
 //!
-//! Nothing here knows a protocol: it relies only on `type`, `msg_id` and `in_reply_to`.
+//! This module doesn't know any protocol. It relies only on `type`, `msg_id` and `in_reply_to`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -29,13 +29,13 @@ use super::messages::{body, content, quoter};
 use super::quote::{Quoter, unquoted};
 use crate::report::message_window::Message;
 
-/// A message or a reply that takes longer is shown with its time of arrival.
+/// A message that takes longer than this is shown with its arrival time.
 const SLOW: Duration = Duration::from_millis(20);
 
-/// A message that takes this many times the median latency is not folded into a punctual one.
+/// A message that takes more than this many times the median latency is never folded into a message that was on time.
 const DELAYED: u32 = 4;
 
-/// How many of the last exchanges no filter omits. They show what a node that is stuck is waiting for.
+/// The last exchanges are shown regardless of the filter, because they reveal what a stuck node is waiting for.
 const LAST_EXCHANGES: usize = 2;
 
 /// A message, its reply, and the later exchanges that repeat them.
@@ -81,7 +81,7 @@ pub fn lines(
 /// Pairs each delivered request with its reply. Any other message is an exchange by itself.
 fn pair<'a>(messages: &[&'a Message]) -> Vec<Exchange<'a>> {
     let mut exchanges: Vec<Exchange> = vec![];
-    // By sender, receiver and `msg_id`. A request that the network duplicated is there twice.
+    // Keyed by sender, receiver and `msg_id`. A request that the network duplicated has two entries.
     let mut unanswered: BTreeMap<_, Vec<usize>> = BTreeMap::new();
     for &message in messages {
         let answered =
@@ -103,8 +103,8 @@ fn pair<'a>(messages: &[&'a Message]) -> Vec<Exchange<'a>> {
     exchanges
 }
 
-/// Folds each exchange into the previous one of its type on its link, if it repeats that. Calls to a service are
-/// folded for each key, because a node may poll several in turn.
+/// Folds each exchange that repeats the previous exchange of the same type on the same link. Calls
+/// to a service are folded separately for each key, because a node may poll several keys in turn.
 fn fold<'a>(exchanges: Vec<Exchange<'a>>, rules: &FoldRules) -> Vec<Exchange<'a>> {
     let overtaken = overtaken(&exchanges);
     let latency = |message: &Message| Some(message.delivered()?.since(message.sent));
@@ -145,8 +145,8 @@ fn overtaken(exchanges: &[Exchange]) -> BTreeSet<u64> {
     overtaken
 }
 
-/// The event for the copies of one message. Receivers with the same outcome share rows. `first_seen` has the time of
-/// each earlier event, so that a repeat after an operation or a fault takes only one row.
+/// The event for the copies of one message. Receivers with the same outcome share rows. `first_seen` records
+/// when each event first occurred, so that a later repeat can refer to that time and take only one row.
 fn line(
     copies: &[Exchange],
     nodes: &NodeNames,
@@ -196,7 +196,7 @@ fn line(
 /// A description of an exchange's outcome.
 #[derive(PartialEq)]
 struct Outcome {
-    /// What happened to the request, unless it arrived in time.
+    /// What went wrong with the request. `None` if it arrived on time.
     request: Option<String>,
     reply: Option<String>,
     repeats: String,
@@ -218,7 +218,7 @@ impl Outcome {
         Outcome { request: mishap(request), reply, repeats: repeats.in_words() }
     }
 
-    /// `to n1: arrives at 1.200 s`, `from n1: vote_ok granted:true, dropped by partition`
+    /// Formats rows such as `to n1: arrives at 1.200 s` or `from n1: vote_ok granted:true, dropped by partition`.
     fn rows(&self, receivers: &str, with_repeats: bool) -> Vec<String> {
         let Outcome { request, reply, repeats } = self;
         let repeats = if with_repeats { repeats.as_str() } else { "" };
@@ -233,7 +233,7 @@ impl Outcome {
     }
 }
 
-/// What happened to a message, unless it arrived in time.
+/// Describes a message's delay or loss. Returns `None` if the message arrived on time.
 fn mishap(message: &Message) -> Option<String> {
     match message.delivered() {
         Some(at) => (at.since(message.sent) > SLOW).then(|| format!("arrives at {at}")),
@@ -241,7 +241,7 @@ fn mishap(message: &Message) -> Option<String> {
     }
 }
 
-/// Why a message did not arrive, if it didn't.
+/// Why a message did not arrive, or `None` if it was delivered.
 fn loss(message: &Message) -> Option<&'static str> {
     match message.fate {
         Fate::Delivered { .. } => None,

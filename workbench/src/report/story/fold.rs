@@ -1,6 +1,6 @@
 //! Folds events that repeat, such as heartbeats, into the first of them.
 //!
-//! A fold ends at each operation and fault, because the same message means something else afterwards.
+//! A fold never spans an operation or a fault, because the same message may mean something else afterwards.
 
 use std::collections::BTreeMap;
 
@@ -8,18 +8,18 @@ use world::compact::SortCompact;
 use world::text::{counted, cut};
 use world::time::Time;
 
-/// How many events of one shape it takes to recognise a counter.
+/// A number is recognised as a counter only if at least this many events differ in nothing but their numbers.
 const MIN_SAMPLES: usize = 6;
 
-/// How much is shown of the difference between the first and the last event of a fold.
+/// How many characters are shown of the difference between the first and the last event of a fold.
 const MAX_DIFFERENCE_CHARS: usize = 60;
 
 /// Which events count as repeats.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Folding {
     Identical,
-    /// Also events that differ only in counters: numbers that change nearly every time, such as a heartbeat's sequence
-    /// number. A number that rarely changes, such as a term or an index, is news when it does.
+    /// Also folds events that differ only in counters: numbers that change nearly every time, such as a heartbeat's
+    /// sequence number. A change in a number that is usually stable, such as a term, still starts a new event.
     Similar,
 }
 
@@ -44,7 +44,7 @@ impl Repeats {
         }
     }
 
-    /// ` (3 more times until 1.500 s)`, or nothing.
+    /// Formats the repeats, as in ` (3 more times until 1.500 s)`. Empty if there are none.
     pub fn in_words(&self) -> String {
         match self {
             Repeats { count: 0, .. } => String::new(),
@@ -58,7 +58,7 @@ impl Repeats {
     }
 }
 
-/// What may be folded in one story.
+/// The rules that decide which events of a story may be folded.
 pub struct FoldRules {
     folding: Folding,
     /// The times of the operations and faults, in order.
@@ -71,8 +71,8 @@ impl FoldRules {
         FoldRules { folding, boundaries }
     }
 
-    /// Folds each event into the previous one of its stream, if it repeats that. `describe` returns an event's stream,
-    /// its time and its full text.
+    /// Folds each event that repeats the previous event of its stream. `describe` returns an
+    /// event's stream (any key that groups events, such as a link), its time and its full text.
     pub fn fold<T, K: Ord>(
         &self,
         events: Vec<T>,
@@ -85,7 +85,7 @@ impl FoldRules {
             blank_counters(described.iter().map(|(stream, ..)| stream), &mut essences);
         }
         let mut folded: Vec<(T, Repeats)> = vec![];
-        // For each stream, the first event of its latest fold: its index in `folded`, its text and what must match.
+        // For each stream's latest fold: its index in `folded`, its first text, and the key that a repeat must match.
         let mut latest = BTreeMap::<&K, (usize, &str, _)>::new();
         for ((event, (stream, time, text)), essence) in
             events.into_iter().zip(&described).zip(essences)
@@ -105,7 +105,7 @@ impl FoldRules {
     }
 }
 
-/// Splits a text into numbers and what is between them.
+/// Splits a text into alternating runs of digits and of other characters.
 fn tokens(mut text: &str) -> Vec<&str> {
     let mut tokens = vec![];
     while !text.is_empty() {
@@ -121,7 +121,7 @@ fn is_number(token: &str) -> bool {
     token.starts_with(|character: char| character.is_ascii_digit())
 }
 
-/// Blanks the numbers that change in more than three quarters of the events of their stream and shape.
+/// Blanks the counters: numbers that change more than three times out of four between similar events of a stream.
 fn blank_counters<K: Ord>(streams: impl Iterator<Item = K>, events: &mut [Vec<&str>]) {
     let mut groups = BTreeMap::<_, Vec<usize>>::new();
     for (index, (stream, tokens)) in streams.zip(events.iter()).enumerate() {
@@ -146,7 +146,7 @@ fn blank_counters<K: Ord>(streams: impl Iterator<Item = K>, events: &mut [Vec<&s
 mod tests {
     use super::*;
 
-    /// Folds one text per second, from 0 on.
+    /// Folds `texts` as events that are one second apart, starting at time 0.
     fn folded(boundaries: &[i64], texts: impl Iterator<Item = String>) -> Vec<String> {
         let second = |second: i64| Time::from_millis(1000 * second);
         let rules =

@@ -1,4 +1,4 @@
-//! Finds the kills and pauses that matter most: those that hit a node during an operation of the violation.
+//! Finds the kills and pauses that matter most: those that hit a node during one of the violation's operations.
 
 use world::compact::SortCompact;
 use world::record::history::{History, Kind};
@@ -12,7 +12,8 @@ use crate::report::violation::{Symptom, Violation};
 
 /// How the outages of a run relate to its violation.
 pub(crate) struct Interruptions<'a> {
-    /// The first outage that starts during each operation. Operations with an unknown outcome come first.
+    /// For each operation of the violation, the first outage of its node that starts during the
+    /// operation. Outages that hit an operation with an unknown outcome come first.
     pub outages: Vec<&'a Outage>,
     symptoms: Vec<Symptom>,
     info: &'a RunInfo,
@@ -36,7 +37,7 @@ impl<'a> Interruptions<'a> {
         Interruptions { outages, symptoms, info }
     }
 
-    /// Keeps the lines about these outages among `faults` from being abridged.
+    /// Marks the lines in `faults` that describe these outages as essential, so that abridging keeps them.
     pub(super) fn make_essential(&self, faults: &mut [Line]) {
         for line in faults {
             if self.outages.iter().any(|outage| outage.from == line.time) {
@@ -45,9 +46,9 @@ impl<'a> Interruptions<'a> {
         }
     }
 
-    /// The kills at which a disk's content may explain the violation, each as a node and the incarnation that it
-    /// ends. These are the kills that interrupt an operation. Without any, they are the latest kills before the
-    /// violation: of the nodes involved or, if none of them was killed, of the others.
+    /// The kills at which a disk's contents may explain the violation, each as a node and the incarnation
+    /// that ends. It prefers kills that interrupt an operation. Otherwise it takes the last kill before the
+    /// violation of each node involved or, if none of these was killed, of each other node.
     pub fn relevant_kills(&self) -> Vec<(usize, usize)> {
         let nodes = 0..self.info.nodes.count();
         let interrupting = nodes.clone().filter_map(|node| {

@@ -7,15 +7,15 @@ use world::time::Time;
 
 use super::fold::{FoldRules, Folding, Repeats};
 
-/// How much of a line fits next to its time.
+/// How many characters of text fit into a row, next to the time.
 const MAX_CHARS: usize = 66;
 
 /// A story's level of detail.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Style {
-    /// One line for each message that is listed, and for each write.
+    /// One line for each listed message and for each disk write.
     Plain,
-    /// Messages as exchanges, disks only around kills, and nothing after the failure.
+    /// Pairs requests with replies, shows disk operations only around kills, and stops at the failure.
     Folded(Folding),
 }
 
@@ -26,11 +26,11 @@ pub enum Rank {
     Fault,
     BeforeOperations,
     Operation,
-    /// The message with that ID, and whatever it causes.
+    /// The message with this ID, and the activity that it causes.
     Message(u64),
 }
 
-/// Which lines remain when a long story is abridged.
+/// Determines which lines remain when a long story is abridged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Importance {
     Ordinary,
@@ -40,7 +40,6 @@ pub enum Importance {
     Essential,
 }
 
-/// An event of the story.
 pub struct Line {
     pub time: Time,
     pub rank: Rank,
@@ -61,13 +60,13 @@ impl Line {
         Line { importance: Importance::Notable, ..Line::new(time, rank, text) }
     }
 
-    /// Folds the lines that have the same text. A timer repeats an event many times.
+    /// Folds lines that have the same text, such as an event that a timer repeats many times.
     pub fn counted(lines: Vec<Line>, rules: &FoldRules) -> Vec<Line> {
         let folded = rules.fold(lines, |line| (line.text.clone(), line.time, String::new()));
         folded.into_iter().map(|(line, repeats)| Line { repeats, ..line }).collect()
     }
 
-    /// The rows of the story for this event.
+    /// Formats the event: one row with its time and text, and then its details.
     pub fn rows(&self) -> String {
         let first = row(&self.time.to_string(), &(self.text.clone() + &self.repeats.in_words()));
         let details = self.details.iter().map(|text| indented_row("", "  ", text));
@@ -75,7 +74,7 @@ impl Line {
     }
 }
 
-/// Whether a story should distinguish two times. With real processes, everything takes a few microseconds.
+/// Whether `time` is at least 1 ms after `earlier`. Real processes always need a few microseconds, which is noise.
 pub fn is_later(time: Time, earlier: Time) -> bool {
     time.since(earlier) >= Duration::from_millis(1)
 }

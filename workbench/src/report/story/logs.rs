@@ -20,7 +20,7 @@ const MIN_LINES: usize = 12;
 /// A process's stderr and stdout are separate pipes, so a line may be read slightly after the reply that follows it.
 const PIPE_DELAY: Duration = Duration::from_millis(5);
 
-/// The log lines until some time, folded.
+/// The nodes' log lines up to the end of the story, with repeated lines folded.
 pub struct LogLines<'a>(Vec<((&'a Activity, &'a str), Repeats)>);
 
 impl<'a> LogLines<'a> {
@@ -46,7 +46,7 @@ impl<'a> LogLines<'a> {
             };
             symptoms.iter().map(to).min()
         };
-        // Many libraries log each message, which the story shows anyway.
+        // Many libraries log every message. The story already shows messages, so these lines have the lowest priority.
         let is_message = |text: &str| text.contains("\"msg_id\"") || text.contains("\"body\"");
         let mut entries: Vec<_> = self.0.into_iter().enumerate().collect();
         entries.sort_compact_by_key(|(_, ((entry, text), _))| {

@@ -20,18 +20,19 @@ use super::quote::{Quoter, unquoted};
 use crate::report::message_window::{Message, MessageWindow};
 use crate::run::rejections::Rejection;
 
-/// How many messages between servers are listed: all of them, or those before the final phase. If even those are
-/// too many, a plain story lists only messages that did not arrive exactly once, slow ones if there are few, and the
-/// last ones before the violation.
+/// A story lists every message between servers if there are at most this many, or at most this many
+/// before the final phase. Otherwise, a plain story lists only undelivered and duplicated messages,
+/// slow messages if there are few, and the last messages before the violation.
 pub const MAX_MESSAGES: usize = 12;
 
-/// If no body is longer than this, a plain story shows them as JSON.
+/// If no body is longer than this, a plain story shows the bodies as JSON.
 const MAX_JSON_CHARS: usize = 40;
 
-/// How much of a body with very many fields is shown.
+/// How many characters are shown of a body with very many fields.
 const MAX_BODY_CHARS: usize = 2_500;
 
-/// The time until which the messages are few enough to list: the end of the run, or the start of the final phase.
+/// The time before which there are at most [`MAX_MESSAGES`] messages: the end of the run, or else
+/// the start of the final phase. Returns `None` if there are too many even before the final phase.
 pub fn listed_until(messages: &[&Message], history: &History) -> Option<Time> {
     let final_phase = history.pairs().find(|(_, invoked, _)| invoked.is_final);
     let final_phase = final_phase.map_or(Time::MAX, |(_, invoked, _)| invoked.time);
@@ -39,8 +40,8 @@ pub fn listed_until(messages: &[&Message], history: &History) -> Option<Time> {
     [Time::MAX, final_phase].into_iter().find(|end| sent_before(*end) <= MAX_MESSAGES)
 }
 
-/// The messages between servers that are worth a line, and a remark about the others. `leading` has the IDs of the
-/// messages that led to the violation.
+/// The lines for the noteworthy messages between servers, and a remark about the omitted ones.
+/// `leading` has the IDs of the messages that led to the violation.
 pub fn lines(
     messages: &[&Message],
     nodes: &NodeNames,
@@ -91,7 +92,7 @@ fn describe(message: &Message, body: &str, nodes: &NodeNames) -> String {
     format!("{src} -> {dest} {body}{copy}{fate}")
 }
 
-/// The requests between nodes that were rejected before a handler saw them.
+/// The lines for requests between nodes that were rejected before they reached a handler.
 pub fn rejections(
     messages: &[&Message],
     nodes: &NodeNames,
@@ -112,7 +113,7 @@ pub fn rejections(
     Line::counted(lines, rules)
 }
 
-/// Lines that point out that a restarted node gets no topology.
+/// The lines that point out that a restarted node gets `init` again, but no topology.
 pub fn restarts(MessageWindow { info, messages, .. }: &MessageWindow) -> Vec<Line> {
     let is_restart = |message: &&Message| {
         info.workload.has_topology() && message.sent > Time::ZERO && is_request(message, "init")

@@ -10,8 +10,8 @@
 //! 0.100 s  n1 -> n0 {…}, n0 is down
 //! ```
 //!
-//! That works for a dozen messages. Nodes with heartbeats send hundreds even in the smallest run,
-//! so their story folds repeated events. A story that is still too long is abridged.
+//! This format works for a dozen messages. Nodes with heartbeats send hundreds even in the smallest run, so
+//! their story *folds* repeated events into one line. A story that is still too long is abridged.
 
 pub(crate) mod abridge;
 mod activity;

@@ -13,11 +13,11 @@ use super::line::{Importance, Line, Rank, is_later};
 use super::quote::Quoter;
 use crate::report::message_window::{Message, MessageWindow};
 
-/// How much of an error is shown. Its text may be the whole explanation.
+/// How many characters of an error are shown. The limit is high, because the text may explain the whole failure.
 const MAX_ERROR_CHARS: usize = 300;
 
-/// Each operation with its result, at the time of its invocation. `importance` is given the invocation, and
-/// returns `None` to omit the operation.
+/// A line for each operation and its result, at the time of its invocation. `importance` receives
+/// the invocation, and returns `None` to omit the operation.
 pub fn lines(
     message_window: &MessageWindow,
     history: &History,
@@ -30,7 +30,8 @@ pub fn lines(
     let quoter = Quoter::new(events.map(words));
     let first_probe = probes(history).next().map_or(usize::MAX, |(_, invoked, _)| invoked.index);
     let mut lines: Vec<Line> = vec![];
-    // For the operations that are counted if they repeat: the index of their line, and the times of the repeats.
+    // Repeated final operations and failed probes share one line. For each such line, this map has
+    // the line's index and the times of the repeats.
     let mut repeats = BTreeMap::<(bool, String), (usize, Vec<Time>)>::new();
     let mut requests: Vec<&Message> = message_window.messages.iter().collect();
     requests.retain(|message| message.src.is_client());
@@ -92,7 +93,7 @@ pub fn lines(
     lines
 }
 
-/// A failure of an operation named `f`, and what it means for the client.
+/// Describes why the operation `f` failed, and whether it may still have taken effect.
 fn describe(failure: &Failure, kind: Kind, f: &str) -> String {
     let effect = match (failure, kind) {
         // A read has no effect, whatever its outcome.

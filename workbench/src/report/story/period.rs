@@ -1,7 +1,7 @@
-//! The period that a story shows when a check of the steady state fails.
+//! Limits a story to the relevant period when a steady-state check, such as the downtime check, fails.
 //!
-//! Shrinking can't remove a check's probes, so even the smallest such run has up to a hundred operations, most of
-//! which go well. The story omits them, and keeps the main phase, all faults, and the moment of the violation.
+//! Shrinking can't remove a check's probe requests, so even the smallest such run has up to a hundred operations, most
+//! of which succeed. The story omits them, and keeps the main phase, all faults, and the moment of the violation.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -15,12 +15,12 @@ use world::time::Time;
 use super::line::{Importance, Line, Rank};
 use crate::report::violation::Symptom;
 
-/// How much of a downtime is shown. An election fits.
+/// How much of a downtime is shown: long enough for a leader election.
 const DOWNTIME_SHOWN: Duration = Duration::from_secs(1);
 
 /// The parts of a run that a story shows.
 pub struct ShownPeriod {
-    /// Everything before this time is shown: the main phase, unless it has no operation.
+    /// The start of the omitted part: the first probe, or time zero if the main phase has no operations.
     omitted_from: Time,
     shown: Range<Time>,
     /// Whether the violation is about what nodes write to their disks.

@@ -1,7 +1,7 @@
 //! Shortens long values without hiding the differences between them.
 //!
-//! A small object or list keeps all its parts. A large one, or a text, keeps both ends, and the position at which it
-//! first differs from the most similar other values of the story:
+//! A small object or list keeps all its parts. A large one, or a long text, keeps both of its ends. It also
+//! keeps the position at which it first differs from the most similar other values in the story:
 //!
 //! ```text
 //! [0, 1, … 15 more, 17, … 30 more, 48, 49]
@@ -28,7 +28,7 @@ const MAX_QUOTE_CHARS: usize = 1_000;
 const MAX_ELEMENTS: usize = 10;
 const MAX_FIELDS: usize = 16;
 
-/// How many parts a larger one keeps at each end.
+/// How many parts a larger list or object keeps at each end.
 const ENDS: usize = 2;
 
 /// How many characters are kept on each side of a difference.
@@ -106,7 +106,7 @@ impl Quoter {
         shown.collect()
     }
 
-    /// The other values that have the longest prefixes in common with this one.
+    /// The neighbours of `value` in sorted order, which share the longest prefixes with it.
     fn neighbours(&self, value: &str) -> impl Iterator<Item = &str> {
         let before = self.long.range::<str, _>((Unbounded, Excluded(value))).next_back();
         let after = self.long.range::<str, _>((Excluded(value), Unbounded)).next();
@@ -130,8 +130,8 @@ fn common_prefix<T: PartialEq>(one: &[T], other: &[T]) -> usize {
     one.iter().zip(other).take_while(|(one, other)| one == other).count()
 }
 
-/// JSON without the quotation marks around names and single words, which is easier to read. Strings that would look
-/// like something else, such as `"1"` and `"null"`, keep them.
+/// Removes the quotation marks around names and single words, to make JSON easier to read. Strings
+/// that could be mistaken for another type, such as `"1"` and `"null"`, stay quoted.
 pub fn unquoted(json: &str) -> String {
     let (mut shown, mut rest) = (String::new(), json);
     while let Some((before, string)) = rest.split_once('"') {

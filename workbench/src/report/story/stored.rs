@@ -1,4 +1,5 @@
-//! `story.txt`: the story of a small run that is invalid or ends in a crash. It is stored because the nodes' activity isn't.
+//! `story.txt`: the story of a small run that is invalid or ends in a crash. The store doesn't keep
+//! the nodes' activity, so the story can't be rebuilt later.
 
 use std::io::Write;
 
@@ -15,18 +16,18 @@ use crate::store::Store;
 
 const STORY: &str = "story.txt";
 
-/// The story of a larger run would be mostly gaps.
+/// Larger runs get no story, because it would be mostly gaps.
 const MAX_OPERATIONS: usize = 150;
 const MAX_MESSAGES: u64 = 20_000;
 
-/// Returns the story of a run, if it has one, and stores it unless the store has it already.
+/// Returns the story of a run, or `None` if the run doesn't qualify. Writes `story.txt` unless it already exists.
 ///
 /// Fails if the store cannot be read or written.
 pub(crate) fn store_story(run: &FinishedRun, store: &Store) -> Result<Option<String>, Error> {
     let FinishedRun { info, history, .. } = run;
     let operations = history.operations().len();
     let is_small = operations <= MAX_OPERATIONS && info.traffic.all.messages <= MAX_MESSAGES;
-    // Without a verdict, only a crash is worth a story: after an error of the workbench, the journal may be incomplete.
+    // A run without a verdict gets a story only if a node crashed. After other errors, the journal may be incomplete.
     if !is_small || info.outcome != RunOutcome::Invalid && crash(info).is_none() {
         return Ok(None);
     }

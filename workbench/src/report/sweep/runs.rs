@@ -19,33 +19,31 @@ const MAX_REASON_CHARS: usize = 200;
 
 /// The data about a sweep's runs that its page needs.
 pub struct SweepRuns {
-    /// The numbers of all runs.
+    /// The distribution of each statistic over all runs.
     pub histograms: [Histogram; 4],
-    /// The first of the failing runs.
+    /// The first [`MAX_LISTED`] failing runs.
     pub failing: Vec<FailingRun>,
-    /// What runs have in common.
+    /// The runs, grouped by their findings and faults.
     pub groups: RunGroups,
 }
 
 /// A failing run, formatted for display.
 pub struct FailingRun {
     pub seed: u64,
-    /// Its verdict at a glance.
     pub sign: VerdictSign,
-    /// Why it failed.
     pub reason: String,
-    /// Messages per operation; a dash if there is no such number.
+    /// Messages per operation, or a dash if the run wasn't measured.
     pub msgs_per_op: String,
     /// Maximum stable latency.
     pub latency: String,
-    /// The command that reproduces it.
+    /// The command that reproduces the run.
     pub command: String,
 }
 
 impl SweepRuns {
-    /// Reads a `runs.jsonl`, a line at a time: it may be large.
+    /// Reads `runs.jsonl` one line at a time, because it may be large.
     ///
-    /// Fails if it is damaged, or has fewer runs than the sweep.
+    /// Fails if the file is damaged, or has fewer runs than the sweep.
     pub fn read(info: &SweepInfo, file: impl BufRead) -> io::Result<SweepRuns> {
         let mut runs = SweepRuns {
             histograms: histograms(info),
@@ -84,7 +82,7 @@ impl SweepRuns {
     }
 }
 
-/// The empty histograms.
+/// Creates the four histograms, without any values yet.
 fn histograms(info: &SweepInfo) -> [Histogram; 4] {
     let empty = |file, title, words, resolution| Histogram {
         file,

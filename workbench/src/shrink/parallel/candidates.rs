@@ -1,7 +1,8 @@
-//! The candidates of a round.
+//! Generates the candidates for a round: simpler versions of the best case.
 //!
-//! Most come from a *dry run* of a pass, in which no candidate fails, so the pass lists everything that it would try.
-//! The others are [`guesses`], and combinations of simplifications that worked separately in the last round.
+//! Most candidates come from a *dry run* of a pass: every attempt is recorded and reported as
+//! passing, so the pass lists everything that it would try. The rest are [`guesses`], and
+//! combinations of edits that worked in the last round.
 
 use std::cmp::Reverse;
 
@@ -21,7 +22,7 @@ use crate::shrink::judge::{Attempt, Judge};
 use crate::shrink::passes::Pass;
 use crate::shrink::search::{Search, invocations};
 
-/// The most steps that the cases of one dry run may have together.
+/// A dry run stops once its cases have this many steps in total.
 const MAX_STEPS: usize = 100_000;
 
 /// Some passes repeat a candidate with many seeds. Only seeds up to this one are worth a real run.
@@ -30,22 +31,21 @@ const MAX_OTHER_SEED: u64 = 2;
 /// How many candidates a promising source contributes for each one from another source.
 const PROMISING: usize = 5;
 
-/// A case to run.
 #[derive(Clone)]
 pub struct Candidate {
     pub case: Case,
-    /// How it was derived, if a pass listed it.
+    /// The edit that produced the case, if it came from a pass.
     pub edit: Option<Edit>,
 }
 
-/// A simplification that can be applied to another case too: a pass, and an index into the cases that it lists.
+/// A simplification that can be applied to another case too: a pass, and an index into the pass's list of cases.
 #[derive(Clone, Copy)]
 pub struct Edit {
     pass: Pass<DryRun>,
     index: usize,
 }
 
-/// The judge of a dry run.
+/// A judge that collects cases without running them.
 #[derive(Default)]
 struct DryRun {
     cases: Vec<Case>,
@@ -78,8 +78,8 @@ impl<'a> Candidates<'a> {
         Candidates { search, run }
     }
 
-    /// The case without the steps after its failure, and then the candidates of that shorter case. There are none if no
-    /// step comes after the failure.
+    /// The case truncated after its failure, followed by the candidates of the truncated case.
+    /// Returns nothing if the case has no steps after the failure.
     pub fn cut_at_failure(&self) -> Vec<Candidate> {
         let (base, failure) = (&self.search.best, self.search.failure);
         let Some(end) = failure_time(self.run).filter(|_| !failure.is_after_faults()) else {
@@ -91,13 +91,13 @@ impl<'a> Candidates<'a> {
             return vec![];
         }
         let simpler = Candidates::new(&cut, failure, self.run).all(&[]);
-        // Their edits are indexes into the lists of the shorter case.
+        // Drop the edits: their indexes refer to the truncated case, not to the best case.
         let cases = [cut].into_iter().chain(simpler.into_iter().map(|new| new.case));
         cases.map(|case| Candidate { case, edit: None }).collect()
     }
 
-    /// All candidates, in an order in which any prefix has some from each source. `edits` are those that have just
-    /// worked.
+    /// All candidates, interleaved so that even a short prefix has some from each source. `edits`
+    /// are the simplifications that worked in the last round.
     pub fn all(&self, edits: &[Edit]) -> Vec<Candidate> {
         let base = &self.search.best;
         let mut passes: Vec<Pass<DryRun>> = vec![
@@ -142,8 +142,8 @@ impl<'a> Candidates<'a> {
         search.judge.cases
     }
 
-    /// Whether `new` takes the latency away from concurrent operations. If they race, they would then have to meet
-    /// within microseconds. That may work five times here, and never on another machine.
+    /// Whether `new` removes the latency from concurrent operations. A race between them would then need
+    /// timing that is exact to microseconds, so it might reproduce on this machine and never on another.
     fn narrows_race(&self, new: &Case) -> bool {
         let has_latency = |case: &Case| !case.options.latency.is_zero();
         self.uses_network()
@@ -157,7 +157,7 @@ impl<'a> Candidates<'a> {
         self.run.info.traffic.servers.sent > 0
     }
 
-    /// The candidates of a pass. Those with another seed come last.
+    /// The candidates of a pass. Candidates that change the seed come last.
     fn of_pass(&self, case: &Case, pass: Pass<DryRun>) -> Vec<Candidate> {
         let listed = self.list(case, pass).into_iter().enumerate();
         let listed =
@@ -171,7 +171,7 @@ impl<'a> Candidates<'a> {
     /// The case with all `edits` applied, then with one fewer, and so on.
     fn combined(&self, edits: &[Edit]) -> Vec<Case> {
         let mut edits = edits.to_vec();
-        // An edit may shift the later entries in its pass's list, so those go first.
+        // An edit may shift the later entries in its pass's list, so apply the highest indexes first.
         edits.sort_compact_by_key(|edit| Reverse(edit.index));
         let mut cases: Vec<Case> = vec![];
         for Edit { pass, index } in edits {
@@ -190,7 +190,7 @@ impl<'a> Candidates<'a> {
         interleave(clues.map(|clue| (2, guesses::from_clue(&pinned, &clue, faults))).collect())
     }
 
-    /// The cases that could show the same failure as fairly as the original does.
+    /// Keeps the cases that could show the same bug. A case may add latency only if that can't cause a new failure.
     fn admissible(&self, cases: Vec<Case>) -> Vec<Candidate> {
         let search = &self.search;
         let is_slower = |case: &Case| case.options.latency > search.best.options.latency;
@@ -201,7 +201,7 @@ impl<'a> Candidates<'a> {
     }
 }
 
-/// Merges lists by taking turns. Each list comes with the number of items that it contributes per turn.
+/// Merges lists round-robin. Each list comes with the number of items that it contributes per turn.
 fn interleave<T>(lists: Vec<(usize, Vec<T>)>) -> Vec<T> {
     let turns = lists.into_iter().flat_map(|(share, list)| {
         list.into_iter().enumerate().map(move |(index, item)| (index / share, item))

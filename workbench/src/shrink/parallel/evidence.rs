@@ -11,18 +11,18 @@ use crate::report::violation::is_in_focus;
 use crate::run::FinishedRun;
 use crate::shrink::search::invocations;
 
-/// How many violations are used. The first one may have been a close call.
+/// How many violations are used as clues. The first violation alone may depend on lucky timing.
 const MAX_CLUES: usize = 3;
 
-/// What the explanation of one violation points to.
+/// The operations and the time that the explanation of one violation points to.
 pub struct Clue {
-    /// The operations that it is about, by their positions in the order of invocation.
+    /// The operations involved, as indexes in the order of invocation.
     pub operations: Vec<usize>,
-    /// When things went wrong.
+    /// The time of the violation.
     pub at: Time,
 }
 
-/// The clues of the run's first violations. If it ended early, the clue is its last operation.
+/// A clue for each of the run's first violations. If the run ended early, the only clue is its last operation.
 pub fn clues(run: &FinishedRun) -> Vec<Clue> {
     if run.results.is_none() {
         let last = invocations(&run.history).into_iter().enumerate().next_back();

@@ -19,19 +19,19 @@ const POLL: Duration = Duration::from_millis(100);
 pub(super) trait Executor {
     type Run: CaseRun;
 
-    /// Abandons the current round, and starts another. If not all cases fit at once, the first ones go first.
+    /// Abandons the current round, and starts another. If the cases don't all fit at once, they start in order.
     fn start(&mut self, cases: Vec<Case>);
 
-    /// Waits briefly for a run to end. Returns the index of its case, and the run or why it says nothing about the nodes.
+    /// Waits briefly for a run to end. Returns the case's index, and the run or the error that prevented a verdict.
     fn next(&mut self) -> Option<(usize, Result<Self::Run, Error>)>;
 
     /// The time since the round started.
     fn elapsed(&self) -> Duration;
 }
 
-/// A run that is over.
+/// A finished run of a case.
 pub trait CaseRun {
-    /// How it failed, if it did.
+    /// How the run failed, or `None` if it passed.
     fn failure(&self) -> Option<FailureKind>;
 
     fn record(&self) -> FinishedRun<'_>;
@@ -47,10 +47,10 @@ impl CaseRun for ProcessRun {
     }
 }
 
-/// Runs cases as real processes. Once it is dropped, they have all ended.
+/// Runs cases as real processes. Dropping the executor stops them, and waits until they have exited.
 pub(super) struct ProcessExecutor {
     pool: ProcessPool,
-    /// The scope of the current round's runs.
+    /// A handle that cancels only the current round's runs.
     round: ProcessPool,
     started: Instant,
     ended: Receiver<(usize, Result<ProcessRun, Error>)>,

@@ -20,14 +20,14 @@ use crate::shrink::case::{Case, Span};
 /// A latency that is much longer than the scheduler's jitter, so that simultaneous operations always overlap.
 const RACE_LATENCY: Duration = Duration::from_millis(50);
 
-/// How many nearby operations are guessed to matter, besides those that a clue names.
+/// How many nearby operations a guess includes, in addition to the operations that its clue names.
 const NEIGHBOURS: [usize; 3] = [0, 2, 6];
 
-/// How many nearby operations are in an excerpt.
+/// How many nearby operations the last guess, an [`excerpt`] of the run, includes.
 const EXCERPT: usize = 16;
 
-/// The guesses for a clue, the most likely first. The operations of `case` must be at their nodes, in the order of
-/// their invocation. `message_faults` are those of its run.
+/// The guesses for a clue, the most likely first. The operations of `case` must be assigned to nodes, and be
+/// in the order of invocation. `message_faults` are the losses and duplicates of the failing run.
 pub fn from_clue(case: &Case, clue: &Clue, message_faults: &MessageFaults) -> Vec<Case> {
     let mut guesses = vec![];
     for count in NEIGHBOURS {
@@ -54,7 +54,7 @@ pub fn from_clue(case: &Case, clue: &Clue, message_faults: &MessageFaults) -> Ve
     guesses
 }
 
-/// The case on smaller clusters, without the nodes that get no operations.
+/// Versions of the case with smaller clusters. Only nodes without operations are removed.
 pub fn smaller_clusters(case: &Case) -> Vec<Case> {
     [2, 3, case.options.nodes.count() / 2].map(|count| case.with_nodes(count)).into()
 }
@@ -65,7 +65,7 @@ pub fn steadier(case: &Case) -> Vec<Case> {
     vec![calm.spaced(), calm.with_spacing(1_000), calm.racing(), calm.spaced().with_race_latency()]
 }
 
-/// The operations that a clue names, and the `count` others nearest to its time whose name `is_wanted`.
+/// The operations that a clue names, plus the `count` operations nearest in time whose name passes `is_wanted`.
 fn suspects(case: &Case, clue: &Clue, count: usize, is_wanted: fn(&str) -> bool) -> Vec<Step> {
     let operations = case.operations();
     let is_other = |position: &usize| {
@@ -94,7 +94,7 @@ fn kill_after(case: &Case, time: Time) -> Option<&Step> {
     later.find(|step| matches!(&step.action, Action::Nodes(fault) if fault.verb == Verb::Kill))
 }
 
-/// Those operations with their original timing, and without the partitions that end before them.
+/// A case with only these operations, at their original intervals. Partitions that end earlier are removed.
 fn excerpt(case: &Case, operations: &[Step]) -> Case {
     let start = operations.first().map_or(Time::ZERO, |step| step.at);
     let mut spans = case.spans();
@@ -125,14 +125,14 @@ impl Case {
         self.with_bursts(true).spaced().with_race_latency()
     }
 
-    /// The latency ends with the main phase, so that it doesn't slow down recovery.
+    /// Sets [`RACE_LATENCY`] for the main phase only, so that the latency doesn't slow down recovery.
     fn with_race_latency(mut self) -> Case {
         self.options.latency = RACE_LATENCY;
         self.options.latency_until = Some(self.scenario.end().since(Time::ZERO));
         self
     }
 
-    /// The node of each operation that is at a node.
+    /// The nodes to which operations are assigned, with one entry per operation.
     fn involved_nodes(&self) -> Vec<usize> {
         let nodes = self.scenario.steps.iter().filter_map(|step| match step.action {
             Action::Operation { assignment: Assignment::Node(node), .. } => Some(node),

@@ -1,8 +1,8 @@
 //! Shrinking with real processes, whose runs are slow and not deterministic.
 //!
-//! A real run takes its length plus ten seconds of recovery, but it mostly waits, so dozens fit on a machine at once.
-//! What counts is therefore the number of *rounds*. Each round runs many simplifications of the best case in parallel,
-//! and the simplest one that fails becomes the next best case:
+//! A real run lasts for its time limit plus ten seconds of recovery, but it mostly waits, so dozens fit on a
+//! machine at once. The search's duration therefore depends on the number of *rounds*. Each round runs many
+//! simplifications of the best case in parallel, and the simplest one that fails becomes the next best case:
 //!
 //! ```text
 //! round   best case                               runs
@@ -13,9 +13,9 @@
 //!
 //! The simplifications come from the passes of the sequential search: see `candidates`. `rank` compares cases.
 //!
-//! One failure may be chance, so the best case is repeated while the next round runs. If it rarely fails, `trials`
-//! falls back to a larger case. A flaky search ends with fresh repeats, and reports only those. Candidates keep the
-//! full recovery time, so that a slow node is never blamed.
+//! A single failure may be chance, so the next round also repeats the best case. If that case rarely fails, `trials`
+//! falls back to a larger one. If any case was flaky, the search ends with a fresh set of repeats, and reports only
+//! that set. Candidates keep the full recovery time, so that a node is never blamed for being slow.
 
 mod candidates;
 mod evidence;
@@ -45,14 +45,14 @@ use crate::run::check_scenario;
 /// The smallest case that was found, and how reliably it fails.
 pub(crate) struct Confirmed<R> {
     pub shrunk: Shrunk,
-    /// A run in which it failed.
+    /// A run in which the case failed.
     pub run: R,
     rounds: usize,
     repeats: Reliability,
 }
 
 impl<R: CaseRun> Confirmed<R> {
-    /// How reliably it fails, in a sentence.
+    /// Says in a sentence how reliably the case fails.
     pub fn reliability(&self) -> String {
         let Reliability { runs, failed } = self.repeats;
         match runs {
@@ -64,7 +64,7 @@ impl<R: CaseRun> Confirmed<R> {
         }
     }
 
-    /// What `workbench shrink` prints after `seconds`.
+    /// The output of `workbench shrink`, for a search that took `seconds`.
     pub fn describe(&self, seconds: f64) -> String {
         let reliability = self.reliability();
         let (runs, rounds) = (counted(self.shrunk.runs, "run"), counted(self.rounds, "round"));
@@ -75,8 +75,8 @@ impl<R: CaseRun> Confirmed<R> {
     }
 }
 
-/// Shrinks the run of `options` and `seed`, unless it only missed a target. `failing` is a run in which it failed, if
-/// there has been one. `should_continue` is called regularly, and ends the search if it returns false.
+/// Shrinks the run of `options` and `seed`, unless it only missed a target. `failing` is a failed run of that seed, if
+/// the caller has one. `should_continue` is called regularly, and ends the search if it returns false.
 ///
 /// Fails if the run doesn't fail in several attempts, or cannot be started.
 pub(crate) fn shrink_processes(

@@ -12,7 +12,7 @@ use crate::shrink::case::Case;
 /// in one run, and after them in the next.
 pub const MARGIN: Duration = Duration::from_millis(100);
 
-/// How much happens in a case. Earlier fields matter more.
+/// The size of a case. Sizes are compared field by field, in this order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Size {
     has_liveness_check: bool,
@@ -24,7 +24,7 @@ pub struct Size {
     message_faults: usize,
 }
 
-/// What makes a case of a given size harder to reproduce or to read. Earlier fields matter more.
+/// Details that make a case harder to reproduce or to read. They break ties between cases of equal size.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Clutter {
     has_tight_timing: bool,
@@ -32,7 +32,7 @@ pub struct Clutter {
     unpinned: usize,
     settings: usize,
     end: Time,
-    /// The scenario's length and text. Round times and small arguments come first in this order.
+    /// The length of the scenario's text, and the text. This favours round times and small arguments.
     text: (usize, String),
 }
 

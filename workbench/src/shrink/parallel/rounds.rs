@@ -11,32 +11,31 @@ use crate::shrink::case::Case;
 use crate::shrink::failure::FailureKind;
 use crate::shrink::search::Over;
 
-/// The most candidates in a round. Repeats come on top.
+/// The maximum number of candidates in a round, not counting the repeats of the best case.
 const WIDTH: usize = 28;
 
 /// After this many rounds, the search tries no new candidates and only confirms the best case.
 const MAX_ROUNDS: usize = 40;
 
-/// Like `MAX_ROUNDS`, for consecutive rounds that find no smaller case.
+/// The search also stops trying new candidates after this many consecutive rounds without a smaller case.
 const MAX_IDLE: usize = 5;
 
-/// After this many rounds without a smaller case, a candidate that is only tidier isn't worth the wait.
+/// After this many rounds without a smaller case, the search skips candidates that only have less clutter.
 const MAX_TIDYING: usize = 2;
 
-/// How long a round continues after a good candidate has failed. The other runs of that length end meanwhile.
+/// How long a round continues after a smaller case has failed, so that runs of a similar length can finish.
 const GRACE: Duration = Duration::from_secs(3);
 
-/// If failures are flaky, a round confirms this many cases at once, and runs each candidate up to this often.
+/// If failures are flaky, a round confirms this many cases at once, and runs each candidate up to this many times.
 const HEDGE: usize = 3;
 
-/// A case with more operations is likely to be replaced, so it is confirmed only when candidates run out.
+/// A case with more operations than this will probably be replaced, so it is repeated only if a round has room.
 const FEW_OPERATIONS: usize = 12;
 
-/// How far a search is.
+/// The progress of a search.
 pub struct Progress<'a> {
-    /// The best case so far.
     pub best: &'a Case,
-    /// The number of the round, from 1.
+    /// The number of the current round, starting at 1.
     pub round: usize,
     /// How many of the round's runs have ended.
     pub ended: usize,
@@ -59,7 +58,7 @@ pub(super) struct Rounds<R> {
 }
 
 impl<R: CaseRun> Rounds<R> {
-    /// A search that starts with `case`, which failed like that in `run`.
+    /// Starts a search from `case`, which failed with `failure` in `run`.
     pub fn new(case: &Case, failure: FailureKind, run: R) -> Rounds<R> {
         let trials = Trials::new(case, run);
         Rounds { failure, trials, edits: vec![], rounds: 0, idle: 0, runs: 1 }
@@ -88,8 +87,8 @@ impl<R: CaseRun> Rounds<R> {
         }
     }
 
-    /// If failures are flaky, the best case may be the best because its repeats were lucky. So it is repeated afresh,
-    /// and so is the simplest case, which wins unless the best one is clearly more reliable.
+    /// If failures are flaky, the best case may owe its rank to chance. This last round repeats both the best
+    /// case and the simplest case. The simplest case wins, unless the best case fails clearly more often.
     fn confirm(
         &mut self,
         executor: &mut impl Executor<Run = R>,
@@ -125,7 +124,7 @@ impl<R: CaseRun> Rounds<R> {
         };
         let steadier = flaky.map(|flaky| self.derive(flaky, |source| source.steadier()));
         let simpler = self.derive(best, |source| {
-            // If a round has found nothing smaller, later steps may matter after all.
+            // If a round has found nothing smaller, the steps after the failure may be needed after all.
             let cut = if self.idle == 0 { source.cut_at_failure() } else { vec![] };
             [cut, source.all(&self.edits)].concat()
         });
@@ -150,7 +149,7 @@ impl<R: CaseRun> Rounds<R> {
         list(&Candidates::new(&trial.case, self.failure, &trial.run.record()))
     }
 
-    /// The runs that confirm the best case, and its successors if it may turn out to be flaky.
+    /// The repeats that confirm the best case. If failures are flaky, the next best cases are repeated too.
     fn repeats(&self) -> impl Iterator<Item = Candidate> {
         let contenders = if self.trials.flaky().is_some() { HEDGE } else { 1 };
         self.trials.unconfirmed().take(contenders).flat_map(|trial| {
@@ -191,7 +190,8 @@ impl<R: CaseRun> Rounds<R> {
         }
         let best = self.trials.best();
         self.idle = if best.size < before { 0 } else { self.idle + 1 };
-        // An edit that removes operations means something else once the best case has lost some.
+        // Keep only the edits that removed no operation. Edits are indexes, so the others would
+        // remove different operations from the new best case.
         failed.retain(|other| {
             other.case != best.case && Size::of(&other.case).operations() == before.operations()
         });

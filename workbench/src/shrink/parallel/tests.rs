@@ -37,7 +37,7 @@ struct FakeExecutor {
     program: Program,
     /// Whether a case is lucky, given how often it has run before.
     is_lucky: fn(&Case, usize) -> bool,
-    /// The runs of this round, the next to end last.
+    /// The unfinished runs of this round. The last element is the next to end.
     running: Vec<(Duration, usize, Case)>,
     ended: Vec<Case>,
     elapsed: Duration,
@@ -50,7 +50,7 @@ impl FakeExecutor {
         FakeExecutor { program: Program::of::<H>(), is_lucky, running, ended, elapsed, total }
     }
 
-    /// The first seed that fails with those flags, and its run.
+    /// Finds the first seed that fails with `flags`. Returns its case and its run.
     fn sweep(&self, flags: &str) -> (Case, FakeRun) {
         let cases = (1..).map(|seed| Case::of_seed(&flags.parse().unwrap(), seed).unwrap());
         let mut runs = cases.map(|case| (self.simulate(&case, false), case));

@@ -11,7 +11,7 @@ pub const REPEATS: usize = 5;
 /// A case fails *rarely* if this many of its repeats pass.
 const RARE: usize = REPEATS - 1;
 
-/// The runs of a case after its first failure. That failure is why the case was chosen, so it would bias the count.
+/// Counts the repeats of a case. Its first failure is excluded: it is why the case was chosen, so it adds bias.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Reliability {
     pub runs: usize,
@@ -30,10 +30,10 @@ pub struct Trial<R> {
     pub case: Case,
     pub size: Size,
     clutter: Clutter,
-    /// The first run in which it failed.
+    /// The first run in which the case failed.
     pub run: R,
     pub repeats: Reliability,
-    /// Whether it has also passed.
+    /// Whether the case has also passed at least once.
     pub is_flaky: bool,
 }
 
@@ -46,7 +46,7 @@ impl<R> Trial<R> {
         self.repeats.runs - self.repeats.failed >= RARE
     }
 
-    /// The lower, the better. Size matters more than reliability, unless the case fails rarely.
+    /// The sort key: lower is better. Size matters more than reliability, unless the case fails rarely.
     fn rank(&self) -> (bool, Size, bool, &Clutter) {
         (self.fails_rarely(), self.size, self.is_flaky, &self.clutter)
     }
@@ -54,7 +54,7 @@ impl<R> Trial<R> {
 
 /// All cases that have been run.
 pub struct Trials<R> {
-    /// Never empty, and the best comes first.
+    /// The cases that have failed, best first. Never empty.
     failing: Vec<Trial<R>>,
     /// The cases that have never failed.
     passing: Vec<Case>,
@@ -68,7 +68,7 @@ impl<R> Trials<R> {
         trials
     }
 
-    /// Records a run of `case`: the run itself if it failed, and otherwise `None`.
+    /// Records a run of `case`. `failing_run` is `None` if the run passed.
     pub fn record(&mut self, case: &Case, failing_run: Option<R>) {
         match (self.failing.iter_mut().find(|trial| trial.case == *case), failing_run) {
             (Some(trial), run) => {
@@ -100,7 +100,7 @@ impl<R> Trials<R> {
         self.failing.swap_remove(0)
     }
 
-    /// The best case and, if it is another one, the simplest. There are none unless some case is flaky.
+    /// The best case, followed by the simplest case if that is a different one. Empty unless some case is flaky.
     pub fn finalists(&self) -> Vec<Case> {
         let simplest = self.failing.iter().min_by_key(|trial| (trial.size, &trial.clutter));
         let mut cases = vec![self.best().case.clone()];
@@ -109,7 +109,7 @@ impl<R> Trials<R> {
         if self.failing.iter().any(|trial| trial.is_flaky) { cases } else { vec![] }
     }
 
-    /// Keeps only one of the `finalists`, with its fresh `repeats`.
+    /// Picks the winner among the `finalists` by their fresh `repeats`, and discards all other failing cases.
     pub fn decide(&mut self, finalists: &[Case], repeats: &[Reliability]) {
         let last = finalists.len() - 1;
         let (best, simplest) = (repeats[0].failed, repeats[last].failed);
@@ -120,7 +120,7 @@ impl<R> Trials<R> {
         self.failing[0].repeats = repeats[winner];
     }
 
-    /// The cases that rank before every confirmed one, the best first.
+    /// The cases that rank above all confirmed cases and still need repeats, best first.
     pub fn unconfirmed(&self) -> impl Iterator<Item = &Trial<R>> {
         self.failing.iter().take_while(|trial| trial.missing_repeats() > 0)
     }

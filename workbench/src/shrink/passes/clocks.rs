@@ -38,9 +38,9 @@ impl Case {
     }
 }
 
-/// An error without drift, whose offset is rounded down to a multiple of `unit`.
+/// A clock error without drift, whose offset is `offset` rounded down to a multiple of `unit`.
 fn rounded(offset: f64, unit: f64) -> ClockError {
-    // A multiple of the unit must not be taken for slightly less.
+    // The 1e-6 stops floating-point error from rounding an exact multiple down by a whole unit.
     ClockError::in_seconds((offset / unit + 1e-6).floor() * unit, 0.0)
 }
 

@@ -14,7 +14,7 @@ impl<J: Judge> Search<J> {
     /// Tries the run without each kind of fault. One run can remove dozens of faults.
     pub fn drop_kinds_of_faults(&mut self) -> Result<(), Over> {
         self.keep_if_fails(self.best.with_faults(std::iter::empty()))?;
-        // If any one kind is enough, the easiest to understand should remain.
+        // The simplest kinds are removed last, so that they remain if any one kind is enough for the failure.
         for &kind in FaultKind::ALL.iter().rev() {
             self.keep_if_fails(self.best.without(kind))?;
         }
@@ -38,7 +38,7 @@ impl<J: Judge> Search<J> {
     }
 
     /// If few kills remain, tries to remove each one, with several seeds. A kill's effect on the disk is random, so an
-    /// earlier kill may be needed only because it advances the node's generator.
+    /// earlier kill may seem necessary only because it advances the node's random number generator.
     pub fn drop_kills_with_some_seed(&mut self) -> Result<(), Over> {
         const FEW: usize = 6;
         let is_kill = |span: &Span| matches!(&span[0].action, Action::Nodes(fault) if fault.verb == Verb::Kill);
@@ -52,7 +52,7 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Tries kills and pauses of fewer nodes.
+    /// Tries to remove single nodes from each kill and pause.
     pub fn spare_nodes(&mut self) -> Result<(), Over> {
         for place in 0..self.best.scenario.steps.len() {
             for node in (0..self.best.options.nodes.count()).rev() {
@@ -64,8 +64,8 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Tries partitions that cut off a single node, and partitions without a heal: the end of the main phase
-    /// heals them, too.
+    /// Tries to make each partition isolate a single node. Also tries to remove each heal, because
+    /// the network heals at the end of the main phase anyway.
     pub fn simplify_partitions(&mut self) -> Result<(), Over> {
         for place in (0..self.best.scenario.steps.len()).rev() {
             let case = self.best.clone();
@@ -104,7 +104,7 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Tries without latencies, with constant ones, and with the default topology.
+    /// Tries the run without latency, with a constant latency, and with the default topology.
     pub fn simplify_conditions(&mut self) -> Result<(), Over> {
         self.keep_if_fails(self.best.without_latency())?;
         let simpler: [fn(&mut Options); 3] = [

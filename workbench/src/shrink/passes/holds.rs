@@ -1,4 +1,4 @@
-//! Shrinks holds: fewer of them, shorter ones, and rounder times.
+//! Shrinks holds, which delay a link's messages until a given time: removes them, shortens them and rounds their times.
 
 use world::network::hold::Hold;
 use world::plan::scenario::{FaultKind, TimedStep};

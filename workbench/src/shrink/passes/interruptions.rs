@@ -1,13 +1,13 @@
 //! Shrinks a long run with random latencies, in which a kill or a pause interrupts an operation at the wrong moment.
 //!
-//! That moment depends on every slow message before it, and on every operation that got in the way. Each of them seems
-//! to be needed, so delta debugging gets nowhere. This pass looks for the same failure in an orderly run instead. It
-//! makes the latency constant, and replays the operations in rounds of four:
+//! The timing of that moment depends on every earlier slow message and competing operation. They all seem to
+//! be needed, so delta debugging makes no progress. This pass looks for the same failure in a regular
+//! schedule instead. It makes the latency constant, and replays the operations in rounds of four:
 //!
 //! ```text
 //! 0.000 s  operation at n0
 //! 0.025 s  pause n0         after a number of round trips that changes with each round
-//! 0.025 s  operation at n1  meets whatever n0 has left half done
+//! 0.025 s  operation at n1  finds whatever n0 has left half done
 //! 1.010 s  operation at n1  is in progress when n0 returns
 //! 1.025 s  resume n0
 //! 2.025 s  operation at n1  sees the result
@@ -29,15 +29,15 @@ use crate::shrink::failure::FailureKind;
 use crate::shrink::judge::Judge;
 use crate::shrink::search::{Over, Search};
 
-/// The ordinary passes can handle a run with this many operations.
+/// The ordinary passes can handle a run with up to this many operations.
 const MANAGEABLE: usize = 250;
 
-/// How many parts of the run are replayed, with each kind of outage.
+/// How many excerpts of the run's operations are replayed, with each kind of outage.
 const PARTS: usize = 100;
 
 const OPERATIONS_PER_PART: usize = 48;
 
-/// An operation is interrupted in one of its first this many round trips.
+/// An outage starts during one of the first `ROUND_TRIPS` round trips of an operation.
 const ROUND_TRIPS: u32 = 16;
 
 /// The usual length of an outage, and of the quiet periods after it.
@@ -81,8 +81,8 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Whether this and the search's failure are both anomalies of transactions. One bug causes many kinds of anomaly, and
-    /// the rare kinds need a large run.
+    /// Whether `failure` and the search's failure are both transaction anomalies. One bug causes many kinds
+    /// of anomaly, and the rare kinds appear only in large runs, so the search may switch to another kind.
     fn is_related_to(&self, failure: FailureKind) -> bool {
         let is_anomaly = |kind: FailureKind| {
             matches!(kind, FailureKind::Found(_))
@@ -94,7 +94,7 @@ impl<J: Judge> Search<J> {
             && is_anomaly(failure)
     }
 
-    /// The kinds of outage that the run has. Failed requests may need a long one.
+    /// The kinds of outage that occur in the run. If the failure is about failed requests, they may outlast a timeout.
     fn interruptions(&self) -> Vec<PlannedOutage> {
         let length = if self.failure.is_statistical() { LONG_OUTAGE } else { SECOND };
         let length = length.min(self.best.longest_outage());
@@ -109,7 +109,7 @@ impl<J: Judge> Search<J> {
 }
 
 impl Case {
-    /// Whether it is a long run of several nodes, with both outages and random latencies.
+    /// Whether the case is a long run of several nodes, with both outages and random latencies.
     pub(super) fn is_chaotic(&self) -> bool {
         self.operations().len() > MANAGEABLE
             && self.options.nodes.count() > 1
@@ -117,7 +117,7 @@ impl Case {
             && self.options.conditions().draws_latencies()
     }
 
-    /// Replaces the steps with rounds of these operations. The timing of a round follows from its number.
+    /// Replaces the steps with rounds of these operations. A round's number determines its timing.
     fn in_rounds(
         &self,
         operations: &[Step],

@@ -14,7 +14,7 @@ use crate::shrink::search::{Over, Search};
 const SLOW: Duration = Duration::from_millis(100);
 
 impl Case {
-    /// Removes all latency, except from messages that the scenario names.
+    /// Removes all latency, except the explicit latencies that the scenario gives to single messages.
     pub(crate) fn without_latency(&self) -> Case {
         let mut case = self.clone();
         case.options.latency = Duration::ZERO;
@@ -22,7 +22,7 @@ impl Case {
         case
     }
 
-    /// Replaces the latencies that the scenario names.
+    /// Replaces the scenario's explicit latencies with `delays`.
     pub(crate) fn with_delays(&self, delays: &[Delay]) -> Case {
         let mut case = self.clone();
         case.scenario.faults.set_latencies(delays.iter().map(|delay| (delay.place, delay.latency)));
@@ -39,8 +39,8 @@ impl Case {
 }
 
 impl<J: Judge> Search<J> {
-    /// Replaces random latencies with explicit ones: tries none, then a few, then all. Keeping all
-    /// is the last resort, because every operation then affects the timing of the others.
+    /// Replaces random latencies with explicit ones. Tries to delay no messages, then a few, then all. Delaying all
+    /// messages is the last resort, because every operation then affects the timing of the others.
     pub fn name_latencies(&mut self) -> Result<(), Over> {
         const ONE_IN: [usize; 4] = [101, 31, 11, 5];
         const TRIES: usize = 5;
@@ -61,19 +61,20 @@ impl<J: Judge> Search<J> {
         self.keep_first_that_fails(all.iter().map(|delays| case.with_delays(delays)))
     }
 
-    /// The latencies that the scenario names. Empty while latencies are random, since those are tied to positions.
+    /// The best run's explicit latencies. Empty while latencies are random, because a random
+    /// latency belongs to a position on a link, and can't follow its message into another run.
     fn named_delays(&self) -> Vec<Delay> {
         if self.best.options.conditions().draws_latencies() { vec![] } else { self.delays.clone() }
     }
 
-    /// Whether latencies may grow. Not if the failure is about failed requests: a new timeout could replace the real
-    /// cause.
+    /// Whether shrinking may increase latencies. It may not if the failure is about failed requests
+    /// or liveness, because a new timeout could then cause the same failure for a different reason.
     pub fn may_slow_down(&self) -> bool {
         !self.failure.is_statistical() && !self.failure.is_after_faults()
     }
 
-    /// Like `keep_if_fails`, but carries over the best run's slow messages, matched by departure. In a small run, it
-    /// also tries the messages sent just before them, and those at the same positions.
+    /// Like `keep_if_fails`, but delays the same messages as the best run, matched by link and send time. In a small
+    /// run, it also tries earlier messages of the same instant, and then matches by position on the link.
     pub fn keep_if_fails_as_slow(&mut self, case: Case) -> Result<bool, Over> {
         let mut delays = self.named_delays();
         if delays.is_empty() || case == self.best {

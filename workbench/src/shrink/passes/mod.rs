@@ -18,7 +18,7 @@ use crate::shrink::case::Case;
 use crate::shrink::judge::Judge;
 use crate::shrink::search::{Over, Search};
 
-/// How often the refinements are repeated at most.
+/// The maximum number of times that the refinements are repeated.
 const MAX_CYCLES: usize = 8;
 
 /// Tries simpler versions of the best run, and keeps those that fail.
@@ -51,7 +51,7 @@ impl<J: Judge> Search<J> {
         |search| search.keep_if_fails(Case { seed: 1, ..search.best.clone() }).map(drop),
     ];
 
-    /// Searches until there is nothing left to try. `first` is the record of the first run.
+    /// Searches until there is nothing left to try. `first` is the recording of the original run.
     ///
     /// Fails if the search was cut short.
     pub fn run(&mut self, first: Recording) -> Result<(), Over> {
@@ -60,14 +60,14 @@ impl<J: Judge> Search<J> {
         self.try_all(first.faults, MAX_CYCLES)
     }
 
-    /// Removes the checks after the main phase that did not fail, or turns them into ordinary steps.
+    /// Removes the liveness and steady-state checks that did not fail, or converts them to ordinary steps.
     fn replace_liveness_check(&mut self, history: &History) -> Result<(), Over> {
         let case = self.best.with_fewer_checks(self.failure, history);
         self.keep_first_that_fails(case)
     }
 
-    /// Runs the passes. Fails as soon as the budget is spent, because even listing the candidates
-    /// can take minutes. Also fails if the last of `cycles` still made progress.
+    /// Runs the passes. Fails as soon as the budget is spent, because even listing the candidates can take
+    /// minutes. Also fails if the refinements were still making progress after `cycles` repetitions.
     fn try_all(&mut self, faults: MessageFaults, cycles: usize) -> Result<(), Over> {
         const PATIENCE: usize = 200;
         self.keep_if_fails(self.best.with_faults_by_name(faults))?;

@@ -4,7 +4,7 @@ use crate::shrink::judge::Judge;
 use crate::shrink::search::{Over, Search};
 
 impl<J: Judge> Search<J> {
-    /// Tries the first few nodes alone, each with its own operations. Many bugs need no second node.
+    /// Tries each of the first few nodes as a one-node cluster with its own operations. Many bugs need only one node.
     pub fn try_single_nodes(&mut self) -> Result<(), Over> {
         const FEW: usize = 5;
         let case = self.best.clone();

@@ -8,7 +8,7 @@ use crate::shrink::minimize::{minimize, thin_out};
 use crate::shrink::search::{Over, Search};
 
 impl<J: Judge> Search<J> {
-    /// Binds operations to nodes instead of workers. Only then can a node be removed.
+    /// Assigns operations to nodes instead of workers, which is necessary before a node can be removed.
     pub fn pin_operations(&mut self) -> Result<(), Over> {
         let as_planned = self.best.with_operations_at_nodes();
         if as_planned != self.best && !self.keep_if_fails_as_slow(as_planned)? {
@@ -31,8 +31,8 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Finds the last operation that the failure needs, by binary search: later ones can't affect earlier ones. Then
-    /// removes as many of the others as it quickly can, while each remaining message keeps its latency.
+    /// Finds the last operation that the failure needs, by binary search: later operations can't affect earlier ones.
+    /// Then makes one quick pass to remove earlier operations. Each remaining message keeps its latency.
     pub fn narrow_to_failure(&mut self) -> Result<(), Over> {
         let (operations, spans) = (self.best.operations(), self.best.spans());
         let mut fails = |part: &[Step]| self.keep_if_fails_as_slow(self.best.with(part, &spans));
@@ -63,8 +63,8 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// If each operation shifts the random numbers of all later ones, hardly any can be removed. Then it is easier to
-    /// find the failure again in short parts of the run: with other seeds, or with all operations of a part at once.
+    /// Looks for the failure in short excerpts of the run, with other seeds or with all operations at once. This helps
+    /// when hardly any operation can be removed, because each removal changes all later random numbers.
     pub fn start_with_a_part_of(&mut self, whole: &Case) -> Result<(), Over> {
         const LENGTH: usize = 24;
         const TRIES: u64 = 60;
@@ -79,8 +79,8 @@ impl<J: Judge> Search<J> {
         self.name_latencies()
     }
 
-    /// Reduces a run that seems to need many operations. Proving that each of them is needed is expensive, so the
-    /// faults come first. Bursts then make a bug that depends on load less sensitive to timing.
+    /// Reduces a run that seems to need many operations. Testing each operation is expensive, so this removes faults
+    /// first. It then groups operations into bursts, which makes a load-dependent bug less sensitive to timing.
     pub fn reduce_long_run(&mut self) -> Result<(), Over> {
         if !self.is_long() {
             return Ok(());
@@ -99,7 +99,7 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Removes latencies and then operations, in at most that many runs. Returns whether they were enough.
+    /// Removes latencies, and then operations. Returns false if removing operations needs more than `runs` runs.
     pub fn drop_operations_within(&mut self, runs: usize) -> Result<bool, Over> {
         self.drop_delays()?;
         let (spans, last) = (self.best.spans(), self.runs + runs);
@@ -113,8 +113,8 @@ impl<J: Judge> Search<J> {
         }
     }
 
-    /// Removes single operations with other seeds, if several remain. With one request fewer, a service with
-    /// random replies gives different ones.
+    /// If several operations remain, tries to remove each one, with several seeds. Some services
+    /// reply at random, so removing one request changes the replies to later requests.
     pub fn drop_operations_with_some_seed(&mut self) -> Result<(), Over> {
         const ENOUGH: usize = 3;
         const MOST: usize = 12;

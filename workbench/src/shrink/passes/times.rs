@@ -50,7 +50,7 @@ impl Case {
 }
 
 impl<J: Judge> Search<J> {
-    /// Tries earlier and rounder times: of all steps at once, then of each by itself.
+    /// Tries earlier and rounder times, first for all steps at once and then for each step separately.
     pub fn simplify_times(&mut self) -> Result<(), Over> {
         const SPACINGS: [i64; 4] = [0, 100, 1000, 10];
         const UNITS: [i64; 5] = [i64::MAX, 1_000_000_000, 100_000_000, 10_000_000, 1_000_000];

@@ -13,11 +13,11 @@ use nix::sys::resource::{UsageWho, getrusage};
 use nix::sys::time::TimeValLike;
 use serde_json::Value as Json;
 
-/// How long to keep repeating the programs: for the comparison with peers, and for one challenge.
+/// How long the programs are repeated: for the comparison with other simulators, and for each challenge.
 const MESSAGES_TIME: Duration = Duration::from_secs(15);
 const VERDICTS_TIME: Duration = Duration::from_secs(4);
 
-/// The challenges, each with as many seeds as take about a second.
+/// The challenges, each with a number of seeds that takes about a second to run.
 const CHALLENGES: [(&str, u32); 16] = [
     ("echo", 1500),
     ("unique-ids", 16),
@@ -37,7 +37,7 @@ const CHALLENGES: [(&str, u32); 16] = [
     ("broadcast-restart", 160),
 ];
 
-/// What a program printed, and its mean processor seconds.
+/// A program's output, and its mean CPU time in seconds.
 struct Timed {
     output: String,
     seconds: f64,
@@ -60,8 +60,8 @@ fn main() {
     verdicts(&names, &programs);
 }
 
-/// On one core, the programs alternate every few milliseconds, so background load affects them
-/// equally. It also limits a sweep to one core, like its peers.
+/// Pins this process and its children to one core. They then alternate every few milliseconds, so background
+/// load affects them equally. It also limits a sweep to one core, like the other simulators.
 #[cfg(target_os = "linux")]
 fn keep_to_one_core() {
     use nix::sched::{CpuSet, sched_getcpu, sched_setaffinity};
@@ -70,7 +70,7 @@ fn keep_to_one_core() {
     sched_setaffinity(nix::unistd::Pid::from_raw(0), &cores).expect("a single core");
 }
 
-/// Uses different seeds from the timed runs.
+/// Runs every challenge once to collect a profile, with different seeds from the timed runs.
 fn train(program: &str) {
     for (challenge, seeds) in CHALLENGES {
         let flags = flags_of(challenge) + " --draw --seed 1000000";
@@ -85,7 +85,7 @@ fn messages(names: &[&str], programs: &[&str], latency: u32) {
         command.args([seeds, latency].map(|number| number.to_string()));
         command
     };
-    // Half of the operations are reads, which the peers are spared.
+    // Use twice the peers' rate, because half of these operations are reads, which the peers don't perform.
     let flags = format!(
         "-w broadcast --node-count 5 --time-limit 20 --rate 20 --latency {latency} --latency-dist uniform"
     );
@@ -179,7 +179,7 @@ fn seconds_of_children() -> f64 {
 }
 
 impl Timed {
-    /// The number of messages. A peer prints it, and a sweep prints a line of JSON for each run.
+    /// The number of messages. madsim and turmoil print it directly, and a sweep prints a line of JSON for each run.
     fn messages(&self) -> f64 {
         let of_line = |line| match serde_json::from_str(line).ok()? {
             Json::Number(messages) => messages.as_f64(),
@@ -189,7 +189,7 @@ impl Timed {
     }
 }
 
-/// The rate, and its ratio to the other one.
+/// Formats `rate`, and its ratio to `other`.
 fn compared(rate: f64, other: f64) -> String {
     format!("{rate:10.0} {:5.2}x", rate / other)
 }

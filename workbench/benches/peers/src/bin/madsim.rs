@@ -1,4 +1,4 @@
-//! The protocol under madsim. It needs `--cfg madsim`.
+//! Runs the broadcast protocol under madsim. It needs `--cfg madsim`.
 
 use std::net::SocketAddr;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! The protocol under turmoil, whose clock steps through every millisecond.
+//! Runs the broadcast protocol under turmoil, whose clock steps through every millisecond.
 
 use std::net::SocketAddr;
 use std::time::Duration;

@@ -1,19 +1,19 @@
-//! The trace of a run: what the replay player plays, in compact JSON.
+//! The trace of a run: the input of the replay player, as compact JSON.
 //!
-//! It is an object with these fields. Times are in units of 100 µs since the start of the main
-//! phase, rounded down. A list of differences holds its first number, followed by each number minus
-//! the previous one. The same window always produces the same bytes.
+//! A trace is an object with the fields below. Times are in units of 100 µs since the start of the main
+//! phase, rounded down. A list marked "differences" is delta-encoded: it holds the first number, and then
+//! each number minus the previous one. The same window always produces the same bytes.
 //!
 //! | field | what |
 //! |---|---|
 //! | `workload`, `seed` | the run's workload and seed |
-//! | `nodes` | how many there are |
-//! | `names` | their names, unless they are n0, n1, … |
+//! | `nodes` | the number of nodes |
+//! | `names` | the nodes' names, unless they are n0, n1, … |
 //! | `services` | the names of the services that send or receive a message, if any |
 //! | `from`, `to` | the window |
 //! | `partitions` | objects with `number`, `shape`, `sides` (as text), `from`, `until` (`null`: never healed), `blocked`: for each node, the nodes that it can't receive from |
 //! | `outages` | if nodes were killed or paused: objects with `node`, `kind` (`killed` or `paused`), `from`, `until` (`null`: to the end) |
-//! | `shapes` | the shapes of bodies: each a list of fields, in order, each of them `[name]`, or `[name, value]` where all bodies of the shape have that value |
+//! | `shapes` | the shapes of message bodies. A shape lists the fields in order, each as `[name]`, or as `[name, value]` if all bodies of the shape share the value |
 //! | `routes` | `[src, dest, shape]`: nodes are numbered from 0, `services` follow the last node, and clients c0, c1, … are -1, -2, … |
 //! | `route` | for each message, ordered by end time: the index of its route |
 //! | `ended` | for each message: when it was delivered, dropped or lost; differences |
@@ -22,12 +22,12 @@
 //! | `duplicates` | the messages that are second copies (`--duplicate`); differences |
 //! | `fields` | the values that fill each message's shape, concatenated |
 //! | `values` | the values that clients had broadcast by the end; differences |
-//! | `told` | by node, the values that it had received before the window; differences |
-//! | `copies` | by value, the messages for nodes that carry it; differences |
-//! | `logs` | the logs that clients have seen, if there are any: by name, `[message, node, offset, content]` for each first time that a node showed something. The message is -1 before the window; the node is -1 if a client's message was acknowledged; the content is `null` if clients have committed up to there |
-//! | `states` | if anything is known of the state of nodes, disks or services: objects with `of` (a node or a service, as in `routes`), `kind`, `changes` and `after`; see `states.rs` |
+//! | `told` | for each node: the values that it had received before the window; differences |
+//! | `copies` | for each value: the indexes of the messages that carry it to a node; differences |
+//! | `logs` | the logs that clients have seen, if any. Each log's name maps to a list of `[message, node, offset, content]`, one for the first time that a node returned each entry. `message` is -1 before the window, `node` is -1 for an acknowledged send, and `content` is `null` for a committed offset |
+//! | `states` | the known state of nodes, disks and services, if any: objects with `of` (a node or a service, as in `routes`), `kind`, `changes` and `after`; see `states.rs` |
 //! | `violation` | the run's first violation, if it is complete in the window; see `violation.rs` |
-//! | `left_out` | how many messages there were after the last one |
+//! | `left_out` | how many later messages were omitted |
 //!
 //! A value that JavaScript would alter, such as a number of 20 digits, is stored as `{"": "its
 //! text"}`. A body without a usable shape has the shape `[]` and one value: its text, truncated if
@@ -111,7 +111,7 @@ struct TraceOutage {
     until: Option<i64>,
 }
 
-/// From, to, and the number of a shape.
+/// A message's sender, its receiver, and the index of its shape.
 type Route = (i64, i64, usize);
 
 /// The messages of a window, in the order in which its trace numbers them.
@@ -140,7 +140,7 @@ pub fn trace(message_window: &MessageWindow) -> String {
     let services: BTreeSet<Service> = services.collect_compact();
     let number = |end| match end {
         Endpoint::Node(index) => index as i64,
-        // No client has a number that large, though a node may send to one.
+        // A node may send to a client that doesn't exist, whose number may not fit into an `i64`.
         Endpoint::Client(number) => i64::try_from(number).map_or(i64::MIN, |number| -1 - number),
         Endpoint::Service(service) => {
             (info.nodes.count() + services.range(..service).count()) as i64

@@ -1,21 +1,21 @@
 //! The `states` of a trace: what nodes, disks and services hold over time.
 //!
-//! A track's `changes` are pairs of an absolute time and a value, which holds until the next change. The first change
-//! may be before the window. `null` means nothing or unknown, as after a kill.
+//! A *track* is the history of one such value. Its `changes` are pairs of an absolute time and the new value. The first
+//! change may be before the window. `null` means that the value is absent or unknown, as after a kill.
 //!
 //! | kind | value |
 //! |---|---|
-//! | `shown` | the object that a server shows; `role` is in lower case, and `log` has a term and a label for each entry |
+//! | `shown` | the state that a server exposes; `role` is in lower case, and `log` has a term and a label per entry |
 //! | `held` | what a read would return: an array for a set, a number for a sum, or an object of keys |
-//! | `seen` | the same, but only as far as the node has revealed it to clients |
-//! | `disk` | its contents or an excerpt as `text`, and whether it is `synced` or `torn` |
+//! | `seen` | like `held`, but only as far as the node's replies to clients reveal it |
+//! | `disk` | the disk's contents or an excerpt as `text`, and whether it is `synced` or `torn` |
 //! | `logged` | one more line of the node's log; `null` if later lines are omitted |
 //! | `service` | an object of keys, or the last timestamp of `lin-tso` |
 //!
 //! A track with `after` can change several times in one instant. For each change, `after` has the index of the
 //! message that the node had just read, or -1. A track without `after` has only the last value of each instant.
 //!
-//! Large values are [abridged](world::json::abridge), and more so in a long run.
+//! Large values are [abridged](world::json::abridge). In a long run, they are abridged further.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,13 +29,12 @@ use world::time::Time;
 use super::units::units;
 use crate::report::message_window::{Message, MessageWindow};
 
-/// The size limit for all tracks of one kind. A track that exceeds its share is unknown from then on.
+/// The size limit for all tracks of one kind. Once a track exceeds its share, its value becomes unknown.
 const MAX_BYTES_PER_KIND: usize = 2 * 1024 * 1024;
 
-/// In `after`: the change comes before all messages of its instant.
+/// The value in `after` for a change that comes before all messages of its instant.
 const NO_MESSAGE: i64 = -1;
 
-/// One track of a trace.
 #[derive(Serialize)]
 pub(super) struct TraceTrack {
     of: usize,
@@ -80,7 +79,7 @@ pub(super) fn states(
     for (node, track) in held {
         add(*node, "held", track, &[]);
     }
-    // Replies to clients are the last resort.
+    // Fall back to the state that replies to clients reveal, for nodes that have no better source.
     let is_shown = states.iter().any(|track| track.kind == StateKind::Shown);
     let is_held = |node| held.iter().any(|(of, track)| *of == node && track.last() != UNKNOWN);
     for node in (0..nodes).filter(|node| !is_shown && !is_held(*node)) {
@@ -97,7 +96,7 @@ fn index_of(copy: Option<MessageCopy>, indexes: &BTreeMap<MessageCopy, i64>) -> 
 }
 
 impl TraceTrack {
-    /// Adds the values of `track` that hold between two times, as far as they fit into `budget` bytes.
+    /// Adds the values that `track` has between `from` and `to`, until `budget` bytes are used up.
     fn fill(&mut self, track: &Track, after: &[i64], [from, to]: [Time; 2], mut budget: usize) {
         let changes = track.changes();
         let is_past = |time: Time| time < from || (time == from && after.is_empty());
@@ -127,7 +126,7 @@ impl TraceTrack {
     /// Adds a change, unless the value stays the same. Returns how many bytes it has added.
     fn push(&mut self, time: i64, after: Option<i64>, json: String) -> usize {
         let is_same_instant = self.changes.last().is_some_and(|(last, _)| *last == time);
-        // A window may omit the message, but the change still follows the previous one.
+        // If the window omits the message that caused this change, keep the change after the previous one.
         let after = after.max(self.after.last().copied().filter(|_| is_same_instant));
         if self.kind != "logged" {
             if is_same_instant && after == self.after.last().copied() {

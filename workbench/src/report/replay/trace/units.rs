@@ -2,7 +2,7 @@
 
 use world::time::Time;
 
-/// The nanoseconds of one unit.
+/// The length of one unit, in nanoseconds.
 const UNIT: i64 = 100_000;
 
 /// A time in whole units, rounded down.

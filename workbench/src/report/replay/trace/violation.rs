@@ -1,14 +1,14 @@
-//! The `violation` of a trace: where and when a run's first violation shows.
+//! The `violation` of a trace: where and when a run's first violation becomes visible.
 //!
 //! Its `marks` are in order of time. Each has a `node` and a time `at`, and is one of these:
 //!
-//! | mark | has |
+//! | mark | additional field |
 //! |---|---|
 //! | the end of an operation | `invoked`, the time of its request |
 //! | one of two conflicting claims | `claim`, the key and the value, both as text |
-//! | a crash | neither |
+//! | a crash | none |
 //!
-//! If the operations are reads that are missing a value, the violation has that as `missing`.
+//! If the marked operations are reads that are missing a value, the violation's field `missing` is that value.
 
 use serde::Serialize;
 use world::time::Time;
