@@ -111,7 +111,7 @@ fn with_causes(
     let candidates: Vec<&Message> = candidates.map(|message| message.message).collect();
     let leading = leading_messages(&candidates, &symptoms, MIN_MESSAGES - own.len() / 2);
     if !leading.is_empty() {
-        subject.words += ", and the latest ones that led there";
+        subject.words += ", and the latest messages that led to the violation";
     }
     subject.messages = own.iter().map(|message| message.id).chain(leading).collect();
     let shown = messages.iter().filter(|message| subject.messages.contains(&message.id));

@@ -65,7 +65,7 @@ pub fn plot(info: &RunInfo, propagation: &Propagation) -> io::Result<Plot> {
         ),
     };
     if info.outages.iter().any(|outage| outage.kind == OutageKind::Killed) {
-        note += " A node that was killed may have lost it again.";
+        note += " A node that was killed may have lost a value after receiving it.";
     }
     let frame = Frame {
         across: Across::Time(info),

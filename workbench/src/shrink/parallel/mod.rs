@@ -142,7 +142,7 @@ fn reproduce<E: Executor>(
         Error::Asked(format!(
             "this run did not fail in {REPEATS} attempts, so there is nothing to shrink. Real processes are not \
              deterministic: try again, or omit the seed and the scenario to search for a failing run. \
-             Failed operations that a correct server may have too don't count here"
+             Failed operations don't count here if they could also fail with a correct server"
         ))
     }))
 }
