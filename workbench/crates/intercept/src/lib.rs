@@ -36,7 +36,7 @@ use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
 
-/// Handles a thread's intercepted calls. Its own calls are not intercepted.
+/// Handles a thread's intercepted calls. Calls that these methods make are not intercepted.
 pub trait System {
     /// The time of `Instant::now()`.
     fn monotonic_time(&self) -> Duration;
@@ -87,7 +87,8 @@ thread_local! {
     static IS_ENABLED: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Gives this thread its system, unless it has one. Calls go there while interception is [enabled](set_enabled).
+/// Installs this thread's [`System`], unless the thread already has one. The system handles calls
+/// while interception is [enabled](set_enabled).
 pub fn install(system: Rc<dyn System>) {
     SYSTEM.with(|installed| drop(installed.set(system)));
 }

@@ -70,7 +70,7 @@ replace! {
         unsafe { fill_random(buffer, length) }.map(|()| 0)
     }
 
-    // The crate `getrandom` calls this one.
+    // The `getrandom` crate calls this function.
     #[cfg(target_os = "macos")]
     fn getentropy(buffer: *mut c_void, length: usize) -> c_int {
         // SAFETY: The caller provides `length` bytes.
@@ -145,8 +145,8 @@ unsafe extern "C" fn exit(status: c_int) -> ! {
     unsafe { mem::transmute::<*mut c_void, Original>(original(&ORIGINAL, "exit\0"))(status) }
 }
 
-/// The address of the C library's function with that zero-terminated name. This takes no lock once
-/// the address is cached, because signal handlers call `write`.
+/// Looks up the C library's function called `name`, which must be zero-terminated. This takes no
+/// lock once the address is cached, because signal handlers call `write`.
 fn original(cache: &AtomicPtr<c_void>, name: &str) -> *mut c_void {
     let mut address = cache.load(Ordering::Relaxed);
     if address.is_null() {
@@ -194,9 +194,9 @@ fn monotonic_time(system: &dyn System) -> std::time::Duration {
     system.monotonic_time()
 }
 
-/// mimalloc reads the clock to decide when to return memory to the operating system. Every reading advances the
-/// simulated clock a little, so what a node sees would depend on the state of the heap. Tokio reads the clock while
-/// it builds a runtime, so this happens before any node runs.
+/// mimalloc reads the clock to decide when to free memory. Every read advances the simulated clock
+/// a little, so a node's time would depend on the state of the heap. This function runs before any
+/// node does, because tokio reads the clock while it builds a runtime.
 #[cfg(feature = "mimalloc")]
 fn stop_allocator_from_reading_the_clock() {
     use mimalloc as _;

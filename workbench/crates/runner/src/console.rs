@@ -26,7 +26,7 @@ pub struct Status {
     pub info: u64,
     /// Messages sent.
     pub messages: u64,
-    /// The partition in force, as in `n1 n4 | n0 n2 n3`.
+    /// The current partition, as in `n1 n4 | n0 n2 n3`.
     pub partition: Option<String>,
     /// The nodes that are down or paused, as in `n1 down`.
     pub outages: Vec<String>,
@@ -38,9 +38,9 @@ pub enum Phase {
     /// Each node receives `init`, and its topology.
     #[default]
     SetUp,
-    /// Operations and partitions.
+    /// Clients send requests while faults are injected.
     Main,
-    /// No partition, and no operations.
+    /// The network has healed, and clients send no requests.
     Recovery,
     /// The last operation of every worker.
     Final,
@@ -57,7 +57,7 @@ impl fmt::Display for Phase {
     }
 }
 
-/// `12.3 s  main phase  ok 61  fail 0  info 0  messages 1402  n1 n4 | n0 n2 n3`
+/// For example: `12.3 s  main phase  ok 61  fail 0  info 0  messages 1402  n1 n4 | n0 n2 n3`
 impl fmt::Display for Status {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Status { phase, elapsed, ok, fail, info, messages, partition, outages } = self;
@@ -81,12 +81,12 @@ pub struct Console {
 impl Console {
     /// How often the live line is updated.
     pub const LIVE: Duration = Duration::from_millis(100);
-    /// Work that takes longer than this is announced.
+    /// How long `patiently` waits before it prints its first message.
     const PATIENCE: Duration = Duration::from_secs(1);
     /// How often a plain line is added.
     const PLAIN: Duration = Duration::from_secs(5);
 
-    /// The process's own stderr, for a run in real time.
+    /// A console that shows progress on stderr, for a run in real time.
     pub fn stderr() -> Console {
         if !std::io::stderr().is_terminal() {
             return Console { interval: Some(Console::PLAIN), ..Console::default() };
@@ -118,7 +118,7 @@ impl Console {
         }
     }
 
-    /// Adds a line, above the live one if there is one.
+    /// Prints a line. On a terminal, it appears above the live line.
     pub fn line(&self, line: &str) {
         match &self.live {
             Some(bar) => bar.suspend(|| print_stderr(line)),
@@ -153,7 +153,7 @@ impl Console {
     }
 }
 
-/// A progress bar on stderr, which is hidden where stderr is not a terminal.
+/// A progress bar on stderr. The bar is hidden if stderr is not a terminal.
 pub fn progress_bar(length: Option<u64>, template: &str) -> ProgressBar {
     let bar = ProgressBar::with_draw_target(length, ProgressDrawTarget::stderr());
     match ProgressStyle::with_template(template) {
@@ -162,7 +162,7 @@ pub fn progress_bar(length: Option<u64>, template: &str) -> ProgressBar {
     }
 }
 
-/// A path to show: on a terminal, a URL to click.
+/// Formats a path for display. On a terminal, the result is a clickable `file://` URL.
 pub fn link(path: &Path, is_terminal: bool) -> String {
     match std::path::absolute(path) {
         Ok(whole) if is_terminal => format!("file://{}", percent_encoded(&whole)),

@@ -1,17 +1,17 @@
-//! What the workbench can tell about a node's disk from the outside.
+//! Observes a node's disk from outside the node.
 #![expect(clippy::disallowed_types, reason = "the files of real processes have real times")]
 
 use std::fs;
 use std::path::Path;
 use std::time::SystemTime;
 
-/// The size of a disk, and enough about its history to notice a write: two values differ if there was one in between.
+/// A disk's size and a record of its writes. Comparing two values reveals any write in between.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct DiskUsage {
     pub bytes: u64,
     /// How often a simulated disk has been written.
     pub writes: u64,
-    /// When a file of a process was last modified.
+    /// For a real process: when any of its files was last modified.
     pub modified: Option<SystemTime>,
 }
 

@@ -1,4 +1,5 @@
-//! Replaces `processes` on a platform that has none. Its types have no values, so its methods are never called.
+//! Replaces `processes` on a platform without processes. The types here are uninhabited, so their
+//! methods are never called.
 
 #![expect(missing_docs, reason = "see `processes`")]
 

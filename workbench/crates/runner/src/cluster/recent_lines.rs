@@ -7,8 +7,8 @@ use std::time::Duration;
 use common::{Mutex, excerpt_of};
 use tokio::time::Instant;
 
-/// The last 32 lines of a node's stdout or stderr, as many as Maelstrom shows, plus any unfinished
-/// line. Clones share them.
+/// The last 32 lines of a node's stdout or stderr (as many as Maelstrom shows), plus any unfinished
+/// line. Clones share the same buffer.
 #[derive(Debug, Clone, Default)]
 pub struct RecentLines(Arc<Mutex<Recent>>);
 
@@ -17,7 +17,7 @@ struct Recent {
     lines: VecDeque<String>,
     /// The start of the unfinished line.
     pending: Vec<u8>,
-    /// Its total length.
+    /// The full length of the unfinished line.
     pending_bytes: usize,
     /// When the unfinished line started.
     pending_since: Option<Instant>,
@@ -38,7 +38,7 @@ impl RecentLines {
     /// Enough bytes for an excerpt.
     const MAX_PENDING_BYTES: usize = 1024;
 
-    /// Adds a line, truncated by the caller, and drops the oldest one.
+    /// Adds a line that the caller has truncated. Drops the oldest line if the buffer is full.
     pub fn push(&self, line: String) {
         let mut recent = self.0.lock();
         if recent.lines.len() == RecentLines::MAX_LINES {
@@ -82,8 +82,8 @@ impl RecentLines {
         (bytes > 0).then(|| Pending { bytes, text: excerpt_of(&recent.pending, bytes) })
     }
 
-    /// The unfinished line, if its newline is overdue. Many programs write a line in several pieces, so a recent one is
-    /// normal.
+    /// The unfinished line, if it has waited too long for its newline. A short wait is normal,
+    /// because many programs write a line in several pieces.
     pub(super) fn overdue(&self) -> Option<Pending> {
         const PATIENCE: Duration = Duration::from_millis(500);
         let since = self.0.lock().pending_since?;

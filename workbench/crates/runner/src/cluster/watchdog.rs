@@ -1,5 +1,5 @@
-//! The watchdog of a run: shows another thread whether the event loop is making progress, and records the
-//! workbench's own problems, for which no node may be blamed.
+//! The watchdog of a run. It lets another thread see whether the event loop is making progress, and
+//! records the workbench's own problems, so that nodes aren't blamed for them.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -35,15 +35,15 @@ pub struct Watchdog {
     failed_start: Arc<Mutex<Option<Error>>>,
 }
 
-/// A delay of a run with real processes.
+/// A delay that the workbench or the machine caused in a run with real processes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Delay {
     /// How long the delay was.
     pub time: Duration,
-    /// If true, messages waited that long because the nodes sent them faster than the workbench could handle them. The
-    /// run's clock counted that time: otherwise, a node that never stops sending would stop the clock. If false, the
-    /// workbench or a node could not run, and the clock discounted the time.
+    /// True if the nodes sent messages faster than the workbench could handle them. The run's clock
+    /// keeps running during such a backlog, or a node that never stops sending would stop it. False
+    /// if the workbench or a node was starved of CPU, in which case the clock skips the delay.
     pub is_backlog: bool,
 }
 
@@ -59,11 +59,11 @@ impl Watchdog {
 
     /// Records the start of an event loop iteration.
     pub fn tick(&self) {
-        // No other thread writes it.
+        // No atomic increment is needed, because only this thread writes the counter.
         self.ticks.store(self.ticks() + 1, Ordering::Relaxed);
     }
 
-    /// Stops expecting iterations, because the run is over. Writing a long history is not a stall.
+    /// Turns stall detection off at the end of the run, when writing the history may take a while.
     pub fn end(&self) {
         self.over.store(true, Ordering::Relaxed);
     }
@@ -109,7 +109,7 @@ impl Watchdog {
         self.current_node.load(Ordering::Relaxed).checked_sub(1)
     }
 
-    /// Waits while the process of a node has its turn.
+    /// Calls `wait`, and records meanwhile that the simulation is waiting for `process`.
     pub(crate) fn waiting_for<T>(&self, process: u32, wait: impl FnOnce() -> T) -> T {
         self.turns.fetch_add(1, Ordering::SeqCst);
         self.current_process.store(process, Ordering::SeqCst);
@@ -147,7 +147,7 @@ impl Watchdog {
         self.is_set_up.load(Ordering::Relaxed)
     }
 
-    /// Records that the main phase starts, and forgets the delay of the set-up.
+    /// Records the start of the main phase, and clears any delay from the set-up.
     pub(crate) fn end_set_up(&self) {
         *self.delay.lock() = None;
         self.is_set_up.store(true, Ordering::Relaxed);
@@ -171,7 +171,7 @@ impl Watchdog {
         self.has_called_service.store(true, Ordering::Relaxed);
     }
 
-    /// Records why a node is about to end without ever having run.
+    /// Records why the workbench failed to start a node.
     pub(crate) fn set_failed_start(&self, error: Error) {
         self.failed_start.lock().get_or_insert(error);
     }

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value as Json;
 use serde_json::value::RawValue;
 
-/// The clients of a run: `c0`, `c1`, … in the order in which they were opened. `P` is the purpose of a
-/// request, which comes back with the reply.
+/// The clients of a run, named `c0`, `c1`, … in the order in which they were opened. Each request
+/// has a *purpose* of type `P`, which is handed back to the caller when the reply arrives.
 #[derive(Debug)]
 pub struct Clients<P> {
     opened: u64,
@@ -27,7 +27,7 @@ struct Connection<P> {
 pub enum Answer<P> {
     /// The awaited reply, with the purpose of its request.
     Awaited(P),
-    /// Too late, which is not an error: the request has timed out.
+    /// A reply to a request that has already timed out. This is not an error.
     Late,
     /// A second reply to the same request.
     Repeated,
@@ -38,11 +38,11 @@ pub enum Answer<P> {
 /// A request, ready to be sent.
 #[derive(Debug)]
 pub struct Sending {
-    /// The node that it is for.
+    /// The index of the destination node.
     pub node: usize,
-    /// The message id that its reply will name.
+    /// The ID that the reply must have in `in_reply_to`.
     pub msg_id: u64,
-    /// Its body, `msg_id` included.
+    /// The body, including `msg_id`.
     pub body: Box<RawValue>,
 }
 
@@ -67,13 +67,13 @@ impl<P> Clients<P> {
         self.open.remove(&number);
     }
 
-    /// Whether there is, or was, a client of that number.
+    /// Whether the client with this number has ever been opened.
     pub fn exists(&self, number: u64) -> bool {
         number < self.opened
     }
 
-    /// Makes a request from `body`, a JSON object without `msg_id`; none if the client is closed. The
-    /// client then waits for the reply to this request only.
+    /// Makes a request from `body`, a JSON object without `msg_id`. The client then waits for the
+    /// reply to this request only. Returns `None` if the client is closed.
     pub fn request(&mut self, number: u64, mut body: Json, purpose: P) -> Option<Sending> {
         let client = self.open.get_mut(&number)?;
         client.last_msg_id += 1;
@@ -84,7 +84,7 @@ impl<P> Clients<P> {
         Some(Sending { node: client.node, msg_id, body })
     }
 
-    /// Whether a client still waits for the reply to that request.
+    /// Whether a client is still waiting for the reply to the request `msg_id`.
     pub fn awaits(&self, number: u64, msg_id: u64) -> bool {
         let awaited = self.open.get(&number).and_then(|client| client.awaited.as_ref());
         awaited.is_some_and(|(awaited, _)| *awaited == msg_id)

@@ -1,8 +1,8 @@
 //! The clock of a run with real processes: wall time, minus the time in which the run could not make progress.
 //!
-//! Every deadline of a run is on this clock: operations, faults, client timeouts, `init` and the recovery period. So
-//! is every time in the history and the journal. If Ctrl-Z stops the workbench while a reply is on its way, the
-//! client therefore doesn't time out:
+//! All deadlines use this clock: operations, faults, client timeouts, `init` and the recovery
+//! period. So do the history and the journal. As a result, a client doesn't time out if Ctrl-Z
+//! stops the workbench while a reply is on its way:
 //!
 //! ```text
 //! wall time   run time   event
@@ -12,12 +12,12 @@
 //!   12.10 s     2.15 s   `fg`: the workbench reads the reply
 //! ```
 //!
-//! Two rules find the time to discount:
+//! Two rules decide how much time to *discount*, that is, to leave out of the run time:
 //!
 //! - The event loop reads the clock at least once per [`HEARTBEAT`]. A much longer gap between two readings means
 //!   that the workbench was stopped, starved or blocked, and counts only as [`MAX_STEP`].
-//! - Once per [`WINDOW`], the event loop reports how long the most starved thread, of the workbench or of any node,
-//!   could not run. The clock then falls back so far that this thread could run for half of the time that counts.
+//! - Once per [`WINDOW`], the event loop reports how long the most starved thread (in the workbench
+//!   or a node) had no CPU. The window then counts for at most twice the remaining time.
 //!
 //! The nodes' own clocks don't stop, so a long delay can still trigger their timeouts and retries. The total is
 //! therefore reported, and considered when the run is judged.
@@ -26,7 +26,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// The longest that the event loop sleeps.
+/// The longest time for which the event loop sleeps.
 const HEARTBEAT: Duration = Duration::from_millis(20);
 
 /// The most that the clock advances between two readings.
@@ -43,18 +43,17 @@ const MAX_SLOWDOWN: u32 = 20;
 pub struct RunClock {
     /// The latest reading, in run time.
     now: Instant,
-    /// The wall time of that reading.
+    /// The wall time of the latest reading.
     read_at: Instant,
     /// How far run time is behind wall time.
     offset: Duration,
-    /// The part of the offset that was discounted rather than skipped.
+    /// The part of `offset` that is reported as a delay. Skipped time is not included.
     delay: Duration,
     /// The wall time and the offset at the start of the current window.
     window: (Instant, Duration),
 }
 
 impl RunClock {
-    /// A clock that starts at wall time.
     pub fn new(wall: Instant) -> RunClock {
         let zero = Duration::ZERO;
         RunClock { now: wall, read_at: wall, offset: zero, delay: zero, window: (wall, zero) }
@@ -68,8 +67,8 @@ impl RunClock {
         self.now
     }
 
-    /// Skips the time since the latest reading, which the workbench spent on work that is meant to be instant, such as
-    /// a kill. This is not a delay, unless it took longer than a window.
+    /// Omits the time since the latest reading. Use this after work that should appear instant,
+    /// such as a kill. Only the part that exceeds one [`WINDOW`] counts as a delay.
     pub fn skip(&mut self, wall: Instant) {
         let gap = wall - std::mem::replace(&mut self.read_at, wall);
         self.offset += gap;
@@ -98,7 +97,7 @@ impl RunClock {
         self.window = (self.read_at, self.offset);
     }
 
-    /// Ends a window in which some thread could not run for `starved`.
+    /// Ends a window in which the most starved thread had no CPU for `starved`.
     pub fn end_window(&mut self, starved: Duration) {
         let (length, offset) = (self.window(), self.window.1);
         let counted = length.saturating_sub(self.offset - offset);
@@ -107,7 +106,7 @@ impl RunClock {
         self.window = (self.read_at, self.offset);
     }
 
-    /// How much time has been discounted, apart from what was skipped.
+    /// The total discounted time, excluding skipped time.
     pub fn delay(&self) -> Duration {
         self.delay
     }
@@ -126,7 +125,7 @@ mod tests {
         Duration::from_millis(millis)
     }
 
-    /// The run time, in milliseconds, after 10 s in which a thread was `starved` for so long in each window.
+    /// The run time in milliseconds after 10 s of wall time, with `starved` lost in each window.
     fn after_ten_seconds(starved: Duration) -> u128 {
         let start = Instant::now();
         let mut clock = RunClock::new(start);

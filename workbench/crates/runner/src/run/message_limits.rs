@@ -10,7 +10,7 @@ use crate::cluster::max_messages_at_once;
 /// Counts messages, and reports when there are too many: in the whole run, or at one instant. In
 /// virtual time, an endless exchange would otherwise stop the clock forever.
 ///
-/// From the outside, heavy work looks like an endless exchange. But useful work is bounded: at
+/// Heavy but useful work can look like an endless exchange. However, useful work is bounded: at
 /// worst, a node fetches every key for each client request. So the limits grow with the number of
 /// requests, and with the number of keys that the services hold.
 #[derive(Debug)]
@@ -20,7 +20,7 @@ pub struct MessageLimits {
     first_max_at_once: u64,
     /// How many clients may wait for a reply at the same time.
     workers: u64,
-    /// How many requests clients have sent. Each may have added a key to fetch.
+    /// How many requests clients have sent. Each request may have created a key.
     requests: u64,
     max_in_total: u64,
     moment: Option<Instant>,
@@ -28,17 +28,17 @@ pub struct MessageLimits {
     in_total: u64,
     /// How many bytes are in flight.
     under_way: usize,
-    /// Messages beyond a limit.
+    /// Messages that exceeded a limit, to show in the error.
     examples: Vec<String>,
-    /// How many messages beyond a limit were replies, and so are not among the examples.
+    /// How many replies were skipped while collecting `examples`.
     replies: u64,
 }
 
 impl MessageLimits {
     const MAX_EXAMPLES: usize = 8;
-    /// Replies say little about a storm, so this many are skipped in favour of requests.
+    /// Requests make better examples of a storm, so up to this many replies are skipped.
     const MAX_SKIPPED_REPLIES: u64 = 1000;
-    /// The messages needed to fetch one key from a service through another node: two requests, two replies.
+    /// Fetching a key from a service via another node takes two requests and two replies.
     const FETCH: u64 = 4;
     const MAX_BYTES_IN_FLIGHT: usize = 1024 * 1024 * 1024;
 
@@ -67,7 +67,7 @@ impl MessageLimits {
         fetched.max(self.first_max_at_once)
     }
 
-    /// Raises the limits for a client request, given how many `keys` the services hold.
+    /// Raises the limits after a client request. `keys` is the number of keys in the services.
     pub fn asked(&mut self, keys: usize) {
         self.requests += 1;
         self.max_in_total = self.max_in_total.saturating_add(MessageLimits::FETCH * keys as u64);
@@ -156,7 +156,7 @@ mod tests {
             limits.in_total = 0;
             sent
         };
-        // The error comes with the eighth example.
+        // The error is returned once eight examples have been collected.
         assert_eq!(sent_until_storm(&mut limits, Duration::ZERO), Some(100_080 + 8));
         assert_eq!(sent_until_storm(&mut limits, Duration::from_millis(1)), Some(301_600 + 8));
         (0..10_000).for_each(|_| limits.asked(50));

@@ -5,11 +5,11 @@ use std::collections::{BinaryHeap, VecDeque};
 
 use tokio::time::Instant;
 
-/// Scheduled events. Those due at the same moment come out in the order in which they were added.
+/// Scheduled events. Events that are due at the same time come out in insertion order.
 #[derive(Debug)]
 pub struct EventQueue<T> {
     entries: BinaryHeap<Entry<T>>,
-    /// Timeouts arrive in order and are nearly all cancelled, so they are kept out of the heap.
+    /// Timeouts are added in order and mostly cancelled, so a queue is cheaper than the heap.
     timeouts: VecDeque<Entry<T>>,
     next_sequence: u64,
 }
@@ -27,7 +27,6 @@ impl<T> EventQueue<T> {
         EventQueue { entries: BinaryHeap::new(), timeouts: VecDeque::new(), next_sequence: 0 }
     }
 
-    /// Schedules `event` for the moment `due`.
     pub fn add(&mut self, due: Instant, event: T) {
         let entry = self.entry(due, event);
         self.entries.push(entry);
@@ -40,14 +39,13 @@ impl<T> EventQueue<T> {
         self.timeouts.push_back(entry);
     }
 
-    /// Cancels the oldest timeouts, up to the first that is still needed.
+    /// Cancels timeouts, oldest first, for as long as `is_needless` returns true.
     pub fn cancel_timeouts_while(&mut self, is_needless: impl Fn(&T) -> bool) {
         while self.timeouts.front().is_some_and(|entry| is_needless(&entry.event)) {
             self.timeouts.pop_front();
         }
     }
 
-    /// When the next event is due, if there is one.
     pub fn next_due(&self) -> Option<Instant> {
         self.entries.peek().max(self.timeouts.front()).map(|entry| entry.due)
     }
@@ -60,7 +58,7 @@ impl<T> EventQueue<T> {
         entry.map(|entry| *entry.event)
     }
 
-    /// Takes everything that is left, in no particular order.
+    /// Takes all remaining events, in no particular order.
     pub fn drain(&mut self) -> impl Iterator<Item = T> {
         self.entries.drain().chain(self.timeouts.drain(..)).map(|entry| *entry.event)
     }

@@ -20,7 +20,7 @@ pub struct RunSettings {
     pub operations: u64,
     /// What the network does to messages.
     pub conditions: Conditions,
-    /// When latency ends, relative to the start of the main phase.
+    /// When the network stops adding latency, relative to the start of the main phase.
     pub latency_until: Option<Duration>,
     /// The topology to send to nodes, if the workload has one.
     pub topology: Topology,

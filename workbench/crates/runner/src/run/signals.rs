@@ -12,8 +12,7 @@ use world::error::Error;
 use super::ctrl_c::CtrlC;
 
 impl CtrlC {
-    /// Receives the signals of Ctrl-C, `kill` and a closing terminal. Under `nohup`, the last one stays
-    /// ignored.
+    /// Listens for `SIGINT` (Ctrl-C), `SIGTERM` and, except under `nohup`, `SIGHUP`.
     ///
     /// Fails if the signal handlers can't be installed.
     pub fn of_process() -> Result<CtrlC, Error> {
@@ -22,7 +21,7 @@ impl CtrlC {
     }
 
     fn listen() -> io::Result<CtrlC> {
-        // A runtime of its own, because the clock of a simulation's runtime is paused.
+        // Use a separate runtime, because a simulation's runtime has a paused clock.
         let runtime = Builder::new_current_thread().enable_io().build()?;
         let listening = runtime.enter();
         let (sender, requests) = mpsc::channel(1);
@@ -43,7 +42,7 @@ impl CtrlC {
     }
 }
 
-/// Whether the signal of a closing terminal is ignored. A child inherits that, and then survives the signal.
+/// Whether `SIGHUP` is ignored. Children inherit the setting, so we try the signal on a child.
 fn ignores_hangup() -> bool {
     let child = Command::new("/bin/sh").args(["-c", "kill -HUP $$"]).status();
     child.is_ok_and(|status| status.success())

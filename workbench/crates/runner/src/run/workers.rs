@@ -15,7 +15,7 @@ pub struct Workers {
     /// The number of workers, excluding any that were added because the others were busy.
     planned: usize,
     busy: usize,
-    /// Operations that are due, each with the worker whose turn it is.
+    /// Operations that are due, each with its preferred worker.
     queue: VecDeque<(usize, Request)>,
 }
 
@@ -53,27 +53,24 @@ impl Workers {
         Workers { planned: workers.len(), workers, busy: 0, queue: VecDeque::new() }
     }
 
-    /// Whether a worker waits for a reply.
     pub fn any_busy(&self) -> bool {
         self.busy > 0
     }
 
-    /// Whether that worker waits for a reply.
     pub fn is_busy(&self, worker: usize) -> bool {
         self.workers[worker].busy
     }
 
-    /// The node that a worker talks to.
     pub fn node(&self, worker: usize) -> usize {
         self.workers[worker].node
     }
 
-    /// Queues an operation for that worker, or the next free one after it.
+    /// Queues an operation for `worker`. If that worker is busy, the next free worker takes it.
     pub fn enqueue(&mut self, worker: usize, request: Request) {
         self.queue.push_back((worker, request));
     }
 
-    /// Whether at most as many operations are queued as there are workers.
+    /// Whether another operation may be queued. The limit is about one per worker.
     pub fn has_room(&self) -> bool {
         self.queue.len() <= self.workers.len()
     }
@@ -83,7 +80,7 @@ impl Workers {
         self.queue.clear();
     }
 
-    /// The next queued operation and a free worker for it, if there are both.
+    /// Takes the next queued operation and picks a free worker for it. `None` if either is missing.
     pub fn take_turn(&mut self) -> Option<(usize, Request)> {
         let (turn, _) = self.queue.front()?;
         let count = self.workers.len();
@@ -131,7 +128,7 @@ impl Workers {
         clients: &mut Clients<P>,
     ) {
         let process = match self.workers.len() == self.planned {
-            // Maelstrom counts like this.
+            // This is how Maelstrom numbers processes.
             true => self.workers[worker].process + self.planned as u64,
             false => self.new_process(),
         };
@@ -144,7 +141,6 @@ impl Workers {
         }
     }
 
-    /// An unused process number.
     fn new_process(&self) -> u64 {
         self.workers.iter().map(|worker| worker.process + 1).max().unwrap_or_default()
     }

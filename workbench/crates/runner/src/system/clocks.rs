@@ -1,8 +1,8 @@
 //! The clocks that simulated nodes read.
 //!
 //! Virtual time stands still while a node computes, but programs expect two readings of a clock to
-//! differ. So each reading is a little later than the one before, on any node. Without faults, the
-//! nodes therefore agree on the time as processes on one machine do.
+//! differ. So each reading is a little later than the previous reading on any node. Without faults,
+//! the nodes agree on the time, just as processes on one machine do.
 
 use std::time::Duration;
 
@@ -12,8 +12,8 @@ use world::clock::ClockError;
 /// What the wall clock shows when a simulation starts: 2030-01-01T00:00:00Z.
 const EPOCH: Duration = Duration::from_secs(1_893_456_000);
 
-/// What the monotonic clock shows then. A blocking wait with a timeout, such as `recv_timeout`, polls this clock until
-/// its deadline. Each reading adds only a nanosecond, so such a wait is usually reported as a stall.
+/// What the monotonic clock shows when a simulation starts. A blocking wait such as `recv_timeout`
+/// polls this clock, and each reading adds only a nanosecond, so the wait tends to look stalled.
 const UPTIME: Duration = Duration::from_secs(1);
 
 /// The least difference between two readings of the wall clock.
@@ -24,11 +24,11 @@ const WALL_TICK: Duration = Duration::from_micros(1);
 pub struct Clocks {
     /// Virtual time since the simulation started.
     elapsed: Duration,
-    /// Each reading adds a nanosecond for good, so that a sleep never seems shorter than it was.
+    /// Each reading permanently adds a nanosecond, so that a sleep never seems shorter than it was.
     monotonic_readings: u64,
-    /// The last reading of the wall clock, without any node's error. Virtual time catches up with it.
+    /// The last wall clock reading, before adding a node's error. It may be ahead of `elapsed`.
     last_wall: Duration,
-    /// By node: the error of its wall clock, and when that was set.
+    /// For each node, the error of its wall clock and the time when the error was set.
     errors: Vec<(ClockError, Duration)>,
 }
 
@@ -45,7 +45,7 @@ impl Clocks {
         self.elapsed = elapsed;
     }
 
-    /// Makes a node's wall clock wrong from now on.
+    /// Sets the error of a node's wall clock from now on.
     pub fn set_error(&mut self, node: usize, error: ClockError) {
         self.errors.resize(self.errors.len().max(node + 1), Default::default());
         self.errors[node] = (error, self.elapsed);
@@ -65,7 +65,7 @@ impl Clocks {
         UPTIME + self.elapsed + Duration::from_nanos(self.monotonic_readings)
     }
 
-    /// Reads a node's wall clock, or the true time. Both count from the Unix epoch.
+    /// Reads a node's wall clock, or the true time if `node` is `None`, since the Unix epoch.
     pub fn read_wall(&mut self, node: Option<usize>) -> Duration {
         self.last_wall = self.elapsed.max(self.last_wall + WALL_TICK);
         let (time, offset) =
@@ -79,13 +79,13 @@ impl Clocks {
         ClockState { elapsed, last_wall, offset_nanos: self.offset_nanos(node) }
     }
 
-    /// Continues from that state, as node 0.
+    /// In a node's own process: adopts the simulation's clocks. There, the node's index is 0.
     pub fn resume_from(&mut self, state: ClockState) {
         (self.elapsed, self.last_wall) = (state.elapsed, state.last_wall);
         self.set_error(0, ClockError::new(state.offset_nanos, 0));
     }
 
-    /// Takes account of the readings that led to that state.
+    /// In the simulation: accounts for the clock readings that a node's own process has made.
     pub fn catch_up_with(&mut self, state: ClockState) {
         self.last_wall = self.last_wall.max(state.last_wall);
     }

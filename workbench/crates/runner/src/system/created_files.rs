@@ -1,7 +1,7 @@
 //! Removes the files that simulated nodes create in the working directory, which is usually a repository.
 //!
-//! Only paths that did not exist before a node wrote to them are removed. A file with an absolute
-//! path stays, because its author chose the place.
+//! Only paths that did not exist before a node wrote to them are removed. Files with absolute paths
+//! are kept, because the node's author chose that location deliberately.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -17,7 +17,7 @@ struct CreatedFiles {
 
 static CREATED: Mutex<CreatedFiles> = Mutex::new(CreatedFiles { paths: BTreeSet::new(), users: 0 });
 
-/// Keeps the files while a simulation runs. The last simulation to end removes them.
+/// A guard that each simulation holds. Dropping the last guard removes the created files.
 pub struct InUse(());
 
 impl InUse {
@@ -44,7 +44,7 @@ pub fn note_if_new(path: &Path) {
     }
 }
 
-/// Notes that a node is about to rename a file. A file that existed before the run stays, under any name.
+/// Notes that a node is about to rename a file. Files from before the run are never removed.
 pub fn note_rename(from: &Path, to: &Path) {
     let is_created = CREATED.lock().paths.contains(&normalised(from));
     if is_created {
@@ -63,18 +63,18 @@ pub fn note_created(paths: impl IntoIterator<Item = PathBuf>) {
     CREATED.lock().paths.extend(paths);
 }
 
-/// Takes the paths, for another process to remove.
+/// Takes the recorded paths, so that another process can remove the files.
 pub fn take_created_files() -> Vec<PathBuf> {
     std::mem::take(&mut CREATED.lock().paths).into_iter().collect()
 }
 
-/// Removes the files that simulated nodes have created. Call this before the process exits while simulations run.
+/// Removes the files that simulated nodes have created. Call this before exiting mid-simulation.
 pub fn remove_created_files() {
     CREATED.lock().remove();
 }
 
 impl CreatedFiles {
-    /// A directory is removed after its contents, and only if that leaves it empty.
+    /// Removes files before their directories, and keeps a directory that is still not empty.
     fn remove(&mut self) {
         for path in std::mem::take(&mut self.paths).iter().rev() {
             let _ = fs::remove_file(path).or_else(|_| fs::remove_dir(path));

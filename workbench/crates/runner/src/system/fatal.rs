@@ -1,8 +1,8 @@
 //! Explains why the whole program ends when a simulated node aborts or exits.
 //!
-//! Rust reports a stack overflow or a failed allocation on stderr, without a panic, and aborts. A sweep discards what
-//! nodes write there, so the end of that text is kept. The code here may run in a signal handler or without free
-//! memory, so it neither allocates nor takes a lock.
+//! Rust reports a stack overflow or a failed allocation on stderr and aborts without a panic. A
+//! sweep discards the nodes' stderr, so this module keeps the last part to print it. The code may
+//! run in a signal handler or without free memory, so it neither allocates nor takes a lock.
 
 use std::fmt::Arguments;
 use std::io::Write;
@@ -12,18 +12,18 @@ const KEPT_BYTES: usize = 1024;
 /// What a simulation is for.
 #[derive(Clone, Copy)]
 pub enum Purpose {
-    /// The run with that seed.
+    /// A run with this seed.
     Run(u64),
-    /// Anything else, such as the trial for statics.
+    /// Anything else, such as the state leak probe.
     Trial,
 }
 
-/// The end of what a simulation's nodes wrote to stderr while it was discarded.
+/// The last bytes that a simulation's nodes wrote to stderr while stderr was muted.
 pub struct DiscardedStderr {
     bytes: [u8; KEPT_BYTES],
     length: usize,
     is_cut: bool,
-    /// With `RUST_BACKTRACE`, a backtrace follows the cause, and would push it out.
+    /// A backtrace is not kept, because it would push the error message out of the buffer.
     is_in_backtrace: bool,
 }
 
@@ -45,7 +45,7 @@ impl DiscardedStderr {
         self.bytes[old..self.length].copy_from_slice(new);
     }
 
-    /// Prints the text, and then that a node did `what`.
+    /// Prints the kept text, followed by a message that a node did `what`.
     pub fn print_with(&self, purpose: Purpose, what: Arguments) {
         let mut buffer = [0; 200];
         let mut rest = &mut buffer[..];

@@ -3,32 +3,32 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU16, Ordering};
 
-/// Something that a simulated node did, and that its author should know about.
+/// A system feature that a simulated node used, and that its author may need a warning about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Use {
-    /// It read the wall clock.
+    /// The node read the wall clock.
     WallClock,
-    /// A task from `tokio::spawn` read the wall clock while clocks were wrong. Such a task belongs to no node, so it
-    /// saw the true time.
+    /// A task from `tokio::spawn` read the wall clock during clock faults. Such a task belongs to
+    /// no node, so it saw the true time.
     WallClockInStrayTask,
-    /// It started a thread.
+    /// The node started a thread.
     Thread,
-    /// It wrote to its simulated disk from another thread.
+    /// The node wrote to its simulated disk from another thread.
     DiskInThread,
-    /// It wrote to a file.
+    /// The node wrote to a file.
     File,
-    /// It read the process ID.
+    /// The node read the process ID.
     ProcessId,
-    /// It wrote to stderr.
+    /// The node wrote to stderr.
     Stderr,
-    /// It ran in a separate process.
+    /// The node ran in a separate process.
     OwnProcess,
-    /// It sent a message to a service.
+    /// The node sent a message to a service.
     Service,
 }
 
-/// A set of uses. Clones share it, so it covers all runs of a program, on all threads.
+/// A set of [`Use`]s. Clones share the set, so it covers all runs of a program, on all threads.
 #[derive(Debug, Clone, Default)]
 pub struct Uses(Arc<AtomicU16>);
 
@@ -47,7 +47,7 @@ impl Uses {
     }
 
     pub fn add_bits(&self, bits: u16) {
-        // Writing only what is new keeps a sweep's threads from competing for the cache line.
+        // Skip needless writes, which would make a sweep's threads compete for the cache line.
         if bits & !self.bits() != 0 {
             self.0.fetch_or(bits, Ordering::Relaxed);
         }

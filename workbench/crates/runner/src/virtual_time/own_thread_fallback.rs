@@ -1,5 +1,5 @@
-//! Replaces `own_thread` on a platform without threads. Nothing detects a stall there, so whoever starts the program
-//! has to end it if a node blocks.
+//! Replaces `own_thread` on a platform without threads. Stalls aren't detected there, so the caller
+//! has to end the program if a node blocks.
 
 use std::io;
 

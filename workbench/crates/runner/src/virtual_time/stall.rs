@@ -1,15 +1,14 @@
-//! Notices that a simulation makes no progress, or hardly any, because a node blocks its thread.
+//! Detects stalls: a node blocks the simulation's thread, so the run makes little or no progress.
 
 use std::time::Duration;
 
 use super::thread_time::is_hardly_any;
 
-/// How long a simulation may loop or sleep without progress. On a busy machine, waiting for a processor does not
-/// count.
+/// How long a simulation may loop or sleep without progress, excluding waits for a processor.
 pub const PATIENCE: Duration = Duration::from_secs(5);
 
-/// If the system can't distinguish sleeping from waiting for a processor, time is divided by this,
-/// and counts only while there is no progress at all. Load alone can't cause such a stall.
+/// If the system can't distinguish sleeping from waiting for a processor, idle time without
+/// progress is divided by this factor, so that a busy machine isn't mistaken for a stall.
 const UNSURE: u32 = 10;
 
 /// One sample of a simulation's progress.
@@ -21,7 +20,7 @@ pub struct Look {
     pub worked: Duration,
     /// Whether the thread is asleep, if the system reports that.
     pub is_asleep: Option<bool>,
-    /// Whether it is waiting for the process of a node. The other fields then describe that process.
+    /// Whether the thread is waiting for a node's process, which the other fields then describe.
     pub is_in_process: bool,
     /// Whether stall detection is off, for example because the run is over.
     pub is_over: bool,
@@ -49,7 +48,7 @@ impl StallDetector {
         let counts = match look.is_asleep {
             Some(true) => Self::INTERVAL,
             Some(false) => worked,
-            // Without `/proc`, the work of another process is unknown.
+            // Without `/proc`, we can't read another process's CPU time, so count it all.
             None if look.is_in_process => Self::INTERVAL,
             None => worked.max(Self::INTERVAL / UNSURE),
         };
@@ -69,7 +68,7 @@ mod tests {
         (1..=100).find(|&number| detector.finds_a_stall(look(number)))
     }
 
-    /// A thread that starts one iteration and works for `millis` between samples.
+    /// Samples of a thread that does one iteration, in `millis` of CPU time, per sample.
     fn works(millis: u64) -> impl Fn(u64) -> Look {
         move |number| Look {
             rounds: number,

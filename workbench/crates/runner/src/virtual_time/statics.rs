@@ -1,5 +1,5 @@
-//! Decides whether simulated nodes need processes of their own. As tasks, all nodes and runs share every `static`, and
-//! a kill clears none, so they would pass where real nodes fail. As processes, they are far slower.
+//! Decides whether each simulated node needs its own process, which is far slower than a task.
+//! Tasks share every `static` and a kill doesn't clear it, so they can pass where real nodes fail.
 
 use world::error::Error;
 use world::plan::Plan;
@@ -16,7 +16,7 @@ const SAVES_IN_THREAD: &str = "It uses node.disk() in spawn_blocking or std::thr
 
 /// How the nodes of a run are hosted.
 pub struct Hosting {
-    /// The program that starts them that way.
+    /// The program that starts the nodes, as tasks or as processes.
     pub program: Program,
     /// If the nodes run in separate processes, a paragraph that tells the server's author why.
     pub note: Option<String>,
@@ -48,7 +48,8 @@ pub fn hosting(program: &Program, settings: &RunSettings, plan: &Plan) -> Result
     Ok(Hosting { program, note })
 }
 
-/// A static may be just a logger or a lookup table. Without kills, it justifies processes only if it affects replies.
+/// Why the nodes need processes, if they do. A static may be just a logger or a lookup table, so in
+/// a run without kills, it matters only if it affects replies.
 fn why_processes(program: &Program, settings: &RunSettings, plan: &Plan) -> Option<String> {
     match (program.server.as_ref()?.own_static(), plan.has_kills()) {
         (Some(name), true) => Some(format!("A kill has to clear the static {name}.")),

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use rustix::time::{ClockId, clock_gettime};
 
-/// A thread that works for less than this fraction of the time that it could have worked is blocked.
+/// A thread counts as blocked if it uses less than this fraction of the CPU time available to it.
 const LEAST_SHARE: f64 = 0.05;
 
 /// Whether `worked` is so small a share of `could_work` that the thread must have been blocked.
@@ -24,7 +24,7 @@ pub fn tells_sleep_from_waiting() -> bool {
 /// How often [`time_stopped`] must be called while a simulation runs.
 pub const HEARTBEAT: Duration = Duration::from_millis(50);
 
-/// How long this process has been stopped so far, for example by Ctrl-Z: the sum of the long gaps between calls.
+/// How long this process has been suspended in total, as by Ctrl-Z. Long gaps between calls count.
 pub fn time_stopped() -> Duration {
     static LAST_CALL_AND_SUM: Mutex<(Duration, Duration)> =
         Mutex::new((Duration::ZERO, Duration::ZERO));
@@ -55,7 +55,7 @@ impl SleepMeter {
         SleepMeter { files, started, worked: read(ClockId::ThreadCPUTime), waited, stopped }
     }
 
-    /// How long the thread has slept since, if it hardly worked. Zero if it worked, waited for a processor or was stopped.
+    /// How long the thread was blocked since `start`. Zero unless it was nearly always blocked.
     pub fn slept(self) -> Duration {
         let elapsed = (real_time() - self.started).saturating_sub(time_stopped() - self.stopped);
         let worked = read(ClockId::ThreadCPUTime) - self.worked;
@@ -78,20 +78,17 @@ fn read(clock: ClockId) -> Duration {
     Duration::new(time.tv_sec.unsigned_abs(), time.tv_nsec as u32)
 }
 
-/// The files in which Linux reports on a thread, readable by other threads. Other systems have none.
+/// A thread's files in Linux's `/proc`, which other threads can read. Other systems have none.
 #[derive(Debug)]
 pub struct ThreadFiles {
-    /// Its folder in `/proc`.
     folder: Option<PathBuf>,
 }
 
 impl ThreadFiles {
-    /// The files of the calling thread.
     pub fn of_this_thread() -> ThreadFiles {
         ThreadFiles { folder: fs::read_link("/proc/thread-self").ok() }
     }
 
-    /// The files of a process's main thread.
     pub fn of_process(id: u32) -> ThreadFiles {
         ThreadFiles { folder: Some(id.to_string().into()) }
     }
@@ -99,7 +96,7 @@ impl ThreadFiles {
     /// Whether the thread is asleep, as opposed to running or waiting for a processor or a disk.
     pub fn is_asleep(&self) -> Option<bool> {
         let stat = self.text("stat")?;
-        // `number (name) state …`. A name may contain anything, also parentheses.
+        // `id (name) state …`. A name may contain anything, including parentheses.
         let (_, state) = stat.rsplit_once(") ")?;
         Some(state.starts_with('S'))
     }
@@ -115,7 +112,7 @@ impl ThreadFiles {
     }
 
     fn nanoseconds(&self, field: usize) -> Option<Duration> {
-        // `worked waited turns`
+        // The fields are CPU time, waiting time and the number of time slices.
         let schedstat = self.text("schedstat")?;
         schedstat.split_whitespace().nth(field)?.parse().ok().map(Duration::from_nanos)
     }

@@ -18,7 +18,7 @@ pub fn real_time() -> Duration {
     Duration::ZERO
 }
 
-/// Whether a thread that sleeps can be told from one that waits for a processor.
+/// Whether this system distinguishes a sleeping thread from one that is waiting for a processor.
 pub fn tells_sleep_from_waiting() -> bool {
     false
 }

@@ -14,7 +14,7 @@ const MAX_BUFFERED_BYTES: usize = 32 * 1024 * 1024;
 /// The size of an event, excluding its text.
 const OVERHEAD_BYTES: usize = 256;
 
-/// An event, when it was sent, and the capacity that it occupies.
+/// An event, the time when it was sent, and a permit for the capacity that it occupies.
 type Waiting = (NodeEvent, Instant, Option<OwnedSemaphorePermit>);
 
 /// Creates a channel.
@@ -62,7 +62,7 @@ pub struct Receiver {
 }
 
 impl Receiver {
-    /// The next event; none if there will be no more.
+    /// The next event, or `None` if there will be no more.
     pub async fn recv(&mut self) -> Option<NodeEvent> {
         let (event, sent, _permit) = self.events.recv().await?;
         self.longest_wait = self.longest_wait.max(sent.elapsed());

@@ -1,8 +1,9 @@
-//! Signals the processes that nodes have started, including those that have left their process group. This needs `/proc`:
-//! without it, as on macOS, only the groups are reached.
+//! Signals a node's child processes, even if they have left the node's process group. Finding them
+//! requires `/proc`. Without `/proc`, as on macOS, only the process groups are signalled.
 //!
-//! A child inherits two marks: an environment variable, and a unique value for its file lock limit. A program may clear
-//! its environment, but none touches that limit, which Linux has ignored since 2.4.
+//! Children are recognised by two inherited *marks*: an environment variable, and a unique file
+//! lock limit. A program may clear its environment, but has no reason to change the limit, which
+//! Linux has ignored since 2.4.
 
 use std::ffi::OsString;
 use std::ops::RangeInclusive;
@@ -14,7 +15,7 @@ use rustix::process::{Pid, Signal, kill_process, kill_process_group, test_kill_p
 
 use super::proc_stat::Stat;
 
-/// Identifies the processes of some nodes: a process belongs to them if it has any of these marks.
+/// The marks of a set of nodes. A process that has any of these marks belongs to one of the nodes.
 pub struct Marks {
     pub groups: Vec<Pid>,
     pub variable: &'static str,
@@ -32,8 +33,8 @@ pub fn limits_of_run(mark: &str) -> RangeInclusive<u64> {
     number & !NODES..=number | NODES
 }
 
-/// Held while a process is started. A limit belongs to the whole workbench, so a process that another run started at the
-/// same moment would inherit the wrong mark, and be killed with the wrong nodes.
+/// Held while a process is started. The file lock limit is shared by all threads, so without this
+/// lock, a process of another run could inherit the wrong mark and be killed by mistake.
 static STARTING: Mutex<()> = Mutex::new(());
 
 /// Calls `start`, so that the processes it starts inherit no node's mark.
@@ -61,14 +62,14 @@ pub fn with_limit<T>(_limit: u64, start: impl FnOnce() -> T) -> T {
 }
 
 impl Marks {
-    /// Sends a signal to all marked processes. The groups come first, because finding the others takes time.
+    /// Signals all marked processes. Process groups go first, because scanning `/proc` is slow.
     pub fn signal(&self, signal: Signal) {
         self.signal_groups(signal);
         self.signal_each(signal);
     }
 
-    /// Kills all marked processes, and waits until they have exited, and so have released their locks and ports. Gives
-    /// up eventually, because a process that is stuck in the kernel may never exit.
+    /// Kills all marked processes, and waits until they have exited and released their locks and
+    /// ports. The wait has a timeout, because a process that is stuck in the kernel may never exit.
     pub fn kill(&self) {
         const MAX_POLLS: usize = 5000;
         self.signal_groups(Signal::KILL);
@@ -93,9 +94,9 @@ impl Marks {
         }
     }
 
-    /// Scans all processes, and signals the marked ones. Returns those that it could signal.
+    /// Scans all processes and signals the marked ones. Returns the processes that were signalled.
     fn signal_each(&self, signal: Signal) -> Vec<Pid> {
-        // Most processes started before the workbench, so reading one file rules them out.
+        // A process that is older than the workbench can't be marked, and that is cheap to check.
         let own_start = Stat::read("/proc/self").map_or(0, |own| own.started);
         let is_marked = |&process: &Pid| {
             living(process).is_some_and(|stat| {
@@ -111,7 +112,8 @@ impl Marks {
             .collect()
     }
 
-    /// On macOS, a group can be signalled until all its processes have exited. Linux also counts zombies.
+    /// On macOS, signalling a group succeeds until all its processes have exited. The test is
+    /// useless on Linux, where it also succeeds for zombies.
     fn has_living_group(&self) -> bool {
         cfg!(target_vendor = "apple")
             && self.groups.iter().any(|&group| test_kill_process_group(group).is_ok())

@@ -88,9 +88,9 @@ pub struct Folders {
 }
 
 impl Processes {
-    /// Starts a node for each name. What they write to stderr also goes to the console, if one is given.
+    /// Starts a node for each name. The nodes' stderr is copied to `console`, if there is one.
     ///
-    /// If one cannot be started, this fails and kills the others.
+    /// If a node cannot be started, this kills the other nodes and fails.
     pub fn start(
         program: &NodeCommand,
         names: &NodeNames,
@@ -123,7 +123,7 @@ impl Processes {
         Ok((processes, logs))
     }
 
-    /// The most files that the workbench has open for a run with that many nodes.
+    /// The most files that the workbench keeps open for a run with `nodes` nodes.
     pub fn max_open_files(nodes: usize) -> u64 {
         // Each node has three pipes, a log and a process handle, and needs more while it starts.
         8 * nodes as u64 + 16
@@ -141,7 +141,7 @@ impl Processes {
             std::path::absolute(&folders.disks).map_err(Error::path("find", &folders.disks))?;
         open_files::raise_limit(Processes::max_open_files(names.count()) + 48);
         let mut own_starvation = StarvationMeter::default();
-        // Waits before this run don't count.
+        // Take a baseline sample, so that starvation before this run isn't counted.
         own_starvation.of_this_thread();
         let (sender, events) = channel();
         let shared_folder = match working_directory::needs_temporary_folder(program) {
@@ -240,7 +240,7 @@ impl Processes {
         if self.folders.run_in_own { self.disk(node) } else { self.shared_folder.clone() }
     }
 
-    /// The limit that marks the processes of a node.
+    /// The file lock limit that marks the processes of a node.
     fn limit(&self, node: usize) -> u64 {
         self.first_limit + node as u64
     }
@@ -250,14 +250,14 @@ impl Processes {
         self.kill_together(&[node]);
     }
 
-    /// Kills nodes, and waits for all their processes to exit: the next incarnations must find their locks free.
+    /// Kills nodes and waits for all their processes to exit, which releases their file locks.
     pub(super) fn kill_together(&mut self, nodes: &[usize]) {
         nodes.iter().for_each(|&node| self.nodes[node].expect_kill());
         let marks = self.marks(nodes);
         marks.kill();
         for group in marks.groups {
-            // Without `/proc`, this may be the only wait. It leaves the exit status to the supervisor, and fails if
-            // the supervisor has already taken it.
+            // Without `/proc`, `marks.kill()` may not have waited. `NOWAIT` leaves the exit status
+            // for the supervisor task. An error means that the supervisor has already taken it.
             let _ = waitid(WaitId::Pid(group), WaitIdOptions::EXITED | WaitIdOptions::NOWAIT);
             if let Some(reaper) = &mut self.reaper {
                 reaper.forget(group.as_raw_pid());
@@ -292,15 +292,15 @@ impl Processes {
         }
     }
 
-    /// The longest time since the previous call that the workbench, or a node that should be running, could not run.
+    /// The longest CPU starvation of the workbench or of a running node since the last call.
     pub(crate) fn starved(&mut self, should_run: impl Fn(usize) -> bool) -> Duration {
         let nodes = self.nodes.iter_mut().map(NodeProcess::starved).enumerate();
         let running = nodes.filter_map(|(node, starved)| should_run(node).then_some(starved));
         running.fold(self.own_starvation.of_this_thread(), Duration::max)
     }
 
-    /// The resources used in the last `window`. `starved` is the latest result of [`Processes::starved`].
-    /// Returns `None` on a system that doesn't report it.
+    /// The resources used in the last `window`, or `None` if the system doesn't report them.
+    /// `starved` is the latest result of [`Processes::starved`].
     pub(crate) fn usage(&self, window: Duration, starved: Duration) -> Option<Usage> {
         let nodes = self.nodes.iter().map(|node| &node.starvation);
         let ran = self.own_starvation.ran + nodes.clone().map(|node| node.ran).sum::<Duration>();
@@ -359,7 +359,7 @@ impl Processes {
         !self.nodes[node].stdout.lines().is_empty()
     }
 
-    /// Paragraphs about a node that has exited: its last input and, if it never started, a possible reason.
+    /// Describes a node that has exited: its last input, or a hint if it failed to start.
     pub(crate) fn describe_exit(&self, node: usize) -> String {
         let NodeProcess { input, stderr, .. } = &self.nodes[node];
         let has_started = self.has_written(node) || self.restarts[node] > 0;
@@ -377,8 +377,8 @@ impl Processes {
         self.nodes[node].stdout.overdue()
     }
 
-    /// Closes every node's stdin, and gives those that are running a moment to exit, so that their exit handlers run.
-    /// Whatever they do now is not part of the run.
+    /// Closes every node's stdin, and gives running nodes a moment to run their exit handlers.
+    /// Anything that the nodes do from now on is not part of the run.
     pub(crate) async fn close_stdin(&mut self, is_running: impl Fn(usize) -> bool) {
         self.is_run_over.store(true, Ordering::Relaxed);
         self.nodes.iter_mut().for_each(NodeProcess::close_stdin);
@@ -408,10 +408,10 @@ impl Processes {
     }
 
     fn kill_all(&mut self) {
-        // Only once, because the system may reuse the process IDs.
+        // Kill only once, because the system may reuse the process IDs.
         if let Some(reaper) = self.reaper.take() {
             reaper.reap();
-            // This fails for a folder that has files.
+            // `remove_dir` removes only empty folders, so the nodes' files are kept.
             (0..self.names.count()).for_each(|node| drop(fs::remove_dir(self.disk(node))));
             let _ = fs::remove_dir(working_directory::shared_folder(&self.folders.disks));
             let _ = fs::remove_dir(&self.folders.disks);

@@ -12,7 +12,7 @@ pub fn raise_limit(needed: u64) {
     }
 }
 
-/// Raises the limit as far as possible, for when the number of nodes is not known.
+/// Raises the limit as far as possible. Use this when the number of nodes is unknown.
 pub fn maximise_limit() {
     // macOS may reject more than 10,240, even if there is no hard limit.
     [10_240, 1 << 20].into_iter().for_each(raise_limit);

@@ -6,7 +6,7 @@ use std::path::Path;
 /// The fields of `stat` that the workbench uses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Stat {
-    /// `R` if it is running or waiting for a processor, `S` if it is asleep, `T` if it is stopped, `Z` if it has exited.
+    /// `R`: running or waiting for a processor. `S`: asleep. `T`: stopped. `Z`: exited.
     pub state: char,
     /// The id of its process group.
     pub group: i32,

@@ -31,13 +31,13 @@ pub struct NodeProcess {
     /// The process ID, which is also its process group's ID.
     pub group: Pid,
     pub stdin: mpsc::UnboundedSender<String>,
-    /// How many bytes it has yet to read.
+    /// How many bytes are queued for the process's stdin.
     pub backlogged: Arc<AtomicUsize>,
     pub input: RecentInput,
     pub stdout: RecentLines,
     pub stderr: RecentLines,
     supervisor: JoinHandle<()>,
-    /// The task that reads its stdout.
+    /// The task that reads stdout.
     reader: AbortHandle,
     is_killed: Arc<AtomicBool>,
     pub starvation: StarvationMeter,
@@ -74,7 +74,7 @@ impl NodeProcess {
                 Ok(()) = &mut read => match within(LAST_OUTPUT_LIMIT, child.wait()).await {
                     Some(status) => status,
                     None => {
-                        // It is still running, but can no longer answer.
+                        // The process is still running, but can no longer reply.
                         let reason = "it closed its stdout, so it can no longer answer".into();
                         let invalid = NodeEvent::InvalidLine { node: index, reason, line: String::new() };
                         events.send_now(invalid);
@@ -82,14 +82,15 @@ impl NodeProcess {
                     }
                 },
             };
-            // Report its last output before its exit. One of its children may keep the streams open.
+            // Report the last output before the exit. The wait has a timeout, because a child of
+            // the node may keep the streams open.
             for stream in [&mut read, &mut logged] {
                 if !stream.is_finished() && within(LAST_OUTPUT_LIMIT, &mut *stream).await.is_none()
                 {
                     stream.abort();
                 }
             }
-            // A node that crashed just before it was to be killed has still crashed.
+            // Ignore only our own `SIGKILL`. A node that crashed just before the kill is reported.
             let signal = status.as_ref().ok().and_then(ExitStatus::signal);
             if was_killed.load(Ordering::Relaxed) && signal == Some(Signal::KILL.as_raw()) {
                 return;
@@ -111,17 +112,17 @@ impl NodeProcess {
         })
     }
 
-    /// The longest time since the previous call that one of its threads could not run.
+    /// The longest time that any of the process's threads was starved of CPU since the last call.
     pub fn starved(&mut self) -> Duration {
         self.starvation.of_process(self.group)
     }
 
-    /// Closes its stdin, after the lines that are queued.
+    /// Closes stdin once the queued lines have been written.
     pub fn close_stdin(&mut self) {
         self.stdin = mpsc::unbounded_channel().0;
     }
 
-    /// Waits until it has ended, and its last output has been read.
+    /// Waits until the process has exited and its last output has been read.
     pub async fn ended(&mut self) {
         if !self.supervisor.is_finished() {
             let _ = (&mut self.supervisor).await;
@@ -135,7 +136,7 @@ impl NodeProcess {
     }
 }
 
-/// Like [`timeout`], but in short steps, so that it doesn't expire just because the workbench was stopped.
+/// Like [`timeout`], but waits in short steps, so that Ctrl-Z uses up only one step.
 pub async fn within<T>(limit: Duration, future: impl Future<Output = T>) -> Option<T> {
     const STEPS: u32 = 20;
     let mut future = pin!(future);
@@ -147,7 +148,7 @@ pub async fn within<T>(limit: Duration, future: impl Future<Output = T>) -> Opti
     None
 }
 
-/// `exited with status 1`, `was killed by signal 9`
+/// Describes an exit, as in `exited with status 1` or `was killed by signal 9`.
 pub fn describe(status: io::Result<ExitStatus>) -> String {
     let status = match status {
         Ok(status) => status,

@@ -12,7 +12,7 @@ use world::error::Error;
 /// The command that starts a node.
 #[derive(Debug, Clone)]
 pub struct NodeCommand {
-    /// The file to run. A name without a slash is searched for on the PATH if there is no such file here.
+    /// The file to run. A bare name is looked up in the current directory, then on the PATH.
     pub file: PathBuf,
     /// Its arguments.
     pub arguments: Vec<String>,
@@ -49,7 +49,7 @@ impl NodeCommand {
     }
 }
 
-/// The result of looking for a program. If none was found, starting it fails.
+/// The result of looking for a program. If the program wasn't found, `start` fails.
 #[derive(Debug)]
 pub struct Executable<'a> {
     command: &'a NodeCommand,
@@ -59,7 +59,7 @@ pub struct Executable<'a> {
 
 impl Executable<'_> {
     /// Starts the program with `start`. A script without a shebang runs under `/bin/sh`, as it does
-    /// under Maelstrom. Only some systems do that by themselves.
+    /// under Maelstrom. Not every operating system has this fallback built in.
     pub fn start(&self, start: impl Fn(&mut Command) -> io::Result<Child>) -> io::Result<Child> {
         let Executable { command: NodeCommand { arguments, .. }, file, .. } = self;
         match start(Command::new(file).args(arguments)) {
@@ -70,7 +70,7 @@ impl Executable<'_> {
         }
     }
 
-    /// A suffix for the description of an exit. It names the file, if that was found on the PATH.
+    /// A suffix for the description of an exit, which names the file if it was found on the PATH.
     pub fn note(&self) -> String {
         match self.is_on_the_path {
             true => format!(" (it ran {}, found on the PATH)", self.file.display()),
@@ -78,14 +78,14 @@ impl Executable<'_> {
         }
     }
 
-    /// The file's path, with advice on how to fix the `failure` to start it.
+    /// The file's path, followed by advice on how to fix `failure`.
     pub fn in_words(&self, failure: &io::Error) -> String {
         let hint = self.without_arguments(failure);
         let hint = hint.unwrap_or_else(|| hint_about(&self.file, failure).into());
         format!("{}{hint}", self.file.display())
     }
 
-    /// The hint if `--bin` names a program and its arguments.
+    /// A hint for users who passed both a program and its arguments to `--bin`.
     fn without_arguments(&self, failure: &io::Error) -> Option<String> {
         let text = self.command.file.to_string_lossy();
         let mut words = text.split_whitespace();
@@ -107,7 +107,7 @@ impl Executable<'_> {
     }
 }
 
-/// The first program of that name on the PATH.
+/// The first executable called `name` on the PATH.
 fn on_the_path(name: &Path) -> Option<PathBuf> {
     let is_program = |path: &PathBuf| {
         path.metadata().is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
@@ -121,7 +121,7 @@ fn is_unknown_format(failure: &io::Error) -> bool {
     Errno::from_io_error(failure) == Some(Errno::NOEXEC)
 }
 
-/// Whether a file may be a script. Like a shell, this checks its start for a zero byte.
+/// Whether a file may be a script. Like a shell, this treats a zero byte as a sign of a binary.
 fn is_text(file: &Path) -> bool {
     !first_bytes(file).contains(&0)
 }
@@ -135,7 +135,7 @@ fn program_with_carriage_return(file: &Path) -> Option<String> {
     line.split_whitespace().last().map(str::to_owned)
 }
 
-/// The first bytes of a file; none if it cannot be read.
+/// The first bytes of a file. The result is empty if the file cannot be read.
 fn first_bytes(file: &Path) -> Vec<u8> {
     let mut bytes = vec![];
     // If reading fails, the bytes read so far are enough.
@@ -163,7 +163,7 @@ fn hint_about(file: &Path, failure: &io::Error) -> &'static str {
 mod tests {
     use super::*;
 
-    /// Systems differ in what they do with such a file, so it is not run here.
+    /// The test doesn't run the foreign binary, because the result depends on the system.
     #[test]
     fn a_program_for_another_system_is_not_mistaken_for_a_script() {
         let folder = tempfile::tempdir().unwrap();

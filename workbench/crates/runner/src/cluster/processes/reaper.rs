@@ -17,8 +17,8 @@ use super::marks::{Marks, limits_of_run, without_limit};
 /// The argument that makes this program a reaper. The next argument is the run's mark.
 pub const ARGUMENT: &str = "reap";
 
-/// The environment variable of a node that holds the mark of its run. Children inherit it, even those
-/// that leave their process group.
+/// The environment variable that holds the mark (a unique ID) of a node's run. A node's children
+/// inherit the variable, even if they leave its process group.
 pub const VARIABLE: &str = "WORKBENCH_RUN";
 
 /// The workbench's handle on a reaper.
@@ -41,7 +41,7 @@ impl Reaper {
         Ok(Reaper { process, groups, mark })
     }
 
-    /// The mark of the nodes: the value of their [`VARIABLE`].
+    /// The run's mark, which each node has in the environment variable [`VARIABLE`].
     pub fn mark(&self) -> &str {
         &self.mark
     }
@@ -83,8 +83,9 @@ pub(crate) fn this_program() -> io::Result<PathBuf> {
     if running.exists() { Ok(running) } else { std::env::current_exe() }
 }
 
-/// The reaper's main function. Reads process group IDs, one per line; a minus sign removes a group. Its input closes
-/// when the workbench finishes or dies. It then kills the groups, and every process with the mark.
+/// The reaper's main function. Reads one process group ID per line from stdin; a negative ID
+/// removes the group. Stdin closes when the workbench finishes or dies, and the reaper then kills
+/// the groups and every process that has the run's mark.
 pub fn main(mark: &str) {
     let lines = io::stdin().lock().lines().map_while(Result::ok);
     let mut groups = BTreeSet::new();
@@ -97,6 +98,6 @@ pub fn main(mark: &str) {
     let groups = groups.into_iter().filter_map(Pid::from_raw).collect();
     let (values, limits) = (vec![mark.into()], vec![limits_of_run(mark)]);
     Marks { groups, variable: VARIABLE, values, limits }.kill();
-    // A run that is stored has no such folder.
+    // A stored run has no temporary folder, so ignore errors.
     let _ = fs::remove_dir_all(temporary_folder(mark));
 }

@@ -12,7 +12,7 @@ const COMMON_LINE_LIMIT: usize = 64 * 1024;
 pub struct RecentInput {
     /// Oldest first.
     lines: VecDeque<Line>,
-    /// The last request from a client before those lines.
+    /// The most recent client request that is older than `lines`.
     earlier_request: Option<Line>,
     /// The size of the first line above [`COMMON_LINE_LIMIT`], and how many lines have followed it.
     first_long_line: Option<(usize, usize)>,
@@ -32,10 +32,10 @@ impl Line {
 }
 
 impl RecentInput {
-    /// More than one, because further lines may be sent before an exit is noticed.
+    /// The last line alone isn't enough: more lines may be sent before an exit is noticed.
     const MAX_LINES: usize = 3;
 
-    /// If a process is still running this many lines after a long line, that line did it no harm.
+    /// A long line isn't blamed for an exit once this many further lines have been sent.
     const LINES_UNTIL_SURVIVED: usize = 32;
 
     /// Adds a line, without its newline.
@@ -56,7 +56,7 @@ impl RecentInput {
         }
     }
 
-    /// Paragraphs for the report of an exit, each after an empty line.
+    /// Describes the recent input for an exit report. Each paragraph starts with an empty line.
     pub fn describe(&self) -> String {
         if self.lines.is_empty() {
             return String::new();

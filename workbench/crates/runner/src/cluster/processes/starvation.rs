@@ -1,5 +1,5 @@
-//! Measures how long threads could not run, because they were stopped or waiting for a processor. The same
-//! samples show what the threads have used.
+//! Measures CPU starvation: how long threads were stopped or waiting for a processor. The same
+//! samples also give the threads' CPU time and memory use.
 //!
 //! This needs Linux's `/proc`. On other systems, the result is always zero.
 
@@ -13,12 +13,12 @@ use rustix::process::Pid;
 use super::proc_stat::Stat;
 use super::usage::resident_memory;
 
-/// Compares each sample of some threads with the previous one.
+/// Samples a set of threads, and compares each sample with the previous one.
 #[derive(Debug, Default)]
 pub struct StarvationMeter {
     /// The previous sample, by the thread's folder in `/proc`.
     threads: BTreeMap<PathBuf, Sample>,
-    /// How long the threads ran between the previous two samples, together.
+    /// The threads' total CPU time between the last two samples.
     pub ran: Duration,
     /// The resident memory of their processes, in bytes.
     pub memory: u64,
@@ -92,7 +92,7 @@ impl Sample {
     fn starved_since(self, previous: Sample) -> Duration {
         match self.state {
             'T' => Duration::MAX,
-            // Linux adds a wait to the total only when it ends.
+            // Still waiting for a processor. Linux adds a wait to `waited` only when it ends.
             'R' if previous.state == 'R' && self.ran == previous.ran => Duration::MAX,
             _ => self.waited.saturating_sub(previous.waited),
         }

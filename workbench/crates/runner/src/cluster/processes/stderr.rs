@@ -16,7 +16,7 @@ use crate::cluster::NodeEvent;
 use crate::cluster::recent_lines::RecentLines;
 use crate::console::Console;
 
-/// How much is logged after the end of the run. Some programs report the end of their input in an endless loop.
+/// How much is logged after the run ends. Some programs print errors forever once stdin closes.
 const MAX_BYTES_AFTER_RUN: usize = 64 * 1024;
 
 /// Where a node's stderr goes.
@@ -32,7 +32,8 @@ pub struct StderrLog {
 }
 
 impl StderrLog {
-    /// Writes every byte to the file and every line to the console, and records the lines of node number `index`.
+    /// Reads the stderr of node `index` until it closes. Copies the output to the log file and the
+    /// console, and records each line as a claim or as activity.
     pub async fn keep(
         self,
         index: usize,
@@ -72,7 +73,7 @@ impl StderrLog {
     }
 }
 
-/// Returns a function that appends to a log, and marks where the run ended if anything follows.
+/// Returns a function that appends to a log. Output after the run gets an `END_OF_RUN` line first.
 fn copy_to(mut file: File, is_run_over: Arc<AtomicBool>) -> impl FnMut(&[u8]) {
     let (mut remaining, mut is_mid_line) = (None, false);
     move |mut bytes| {

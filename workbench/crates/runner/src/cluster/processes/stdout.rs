@@ -43,8 +43,8 @@ pub async fn read_stdout(
     }
 }
 
-/// Reads a line up to the end of its first JSON value, as Maelstrom does. Returns the message, what
-/// is wrong with the line, or both.
+/// Parses the first JSON value on a line, as Maelstrom does. Returns the message, a description of
+/// what is wrong with the line, or both.
 fn read(line: &[u8]) -> (Option<Message>, Option<String>) {
     let without_mark = line.strip_prefix(BYTE_ORDER_MARK);
     let mark =
@@ -73,8 +73,8 @@ fn first_value(line: &[u8]) -> Result<(&RawValue, &[u8]), String> {
     }
 }
 
-/// Parses a message. If a field appears twice, its last value counts and its name is returned too.
-/// Unknown fields are errors (Maelstrom protocol, Messages).
+/// Parses a message. If a field appears twice, the last value is used and a warning is returned
+/// too. Unknown fields are errors (Maelstrom protocol, Messages).
 fn message(value: &RawValue) -> Result<(Message, Option<String>), String> {
     let kind = match value.get().as_bytes()[0] {
         b'{' => None,

@@ -10,7 +10,7 @@ use rustix::process::{Resource, getrlimit};
 
 use super::open_files;
 
-/// What a run used during one window of its main phase, or later.
+/// The resources that a run used during one measurement window after its set-up.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 #[non_exhaustive]
 pub struct Usage {
@@ -24,11 +24,11 @@ pub struct Usage {
     pub starved: f64,
 }
 
-/// What this process and its children can still take.
+/// The resources that are still available to this process and its children.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Limits {
-    /// Processors, after the quota of a container.
+    /// The number of processors, taking a container's CPU quota into account.
     pub processors: u64,
     /// Available memory, in bytes.
     pub memory: u64,
@@ -46,7 +46,7 @@ impl Limits {
         open_files::raise_limit(10_240);
         let limit = |resource| getrlimit(resource).current.unwrap_or(u64::MAX);
         let memory = available_memory().or_else(macos_memory).unwrap_or(GUESSED_MEMORY);
-        // This limit is for one user, so the threads of other users make the estimate too low.
+        // The limit is per user, but we subtract all users' threads, so the estimate may be low.
         let threads = limit(Resource::Nproc).saturating_sub(existing_threads().unwrap_or(0));
         let memory_v1 = left_in_cgroups("memory", "memory.limit_in_bytes", "memory.usage_in_bytes");
         Limits {
@@ -60,7 +60,6 @@ impl Limits {
     }
 }
 
-/// The resident memory of a process, in bytes.
 pub(super) fn resident_memory(process: &str) -> u64 {
     number_after("VmRSS:", Path::new(&format!("/proc/{process}/status"))).unwrap_or(0) * 1024
 }
@@ -76,14 +75,14 @@ fn macos_memory() -> Option<u64> {
     Some(String::from_utf8(output.stdout).ok()?.trim().parse::<u64>().ok()? / 2)
 }
 
-/// The fourth field of `loadavg` is `running/existing`.
+/// The number of threads on the system. The fourth field of `loadavg` is `running/existing`.
 fn existing_threads() -> Option<u64> {
     let load = fs::read_to_string("/proc/loadavg").ok()?;
     load.split_once('/')?.1.split(' ').next()?.parse().ok()
 }
 
-/// The least that is left of a `limit` in this process's cgroup and its ancestors. Version 2 of cgroups has one
-/// hierarchy for all controllers, whose name is empty.
+/// The smallest headroom (`limit` minus `used`) among this process's cgroup and its ancestors. For
+/// cgroups v2, which has a single hierarchy, `controller` is empty.
 fn left_in_cgroups(controller: &str, limit: &str, used: &str) -> u64 {
     let is_memory = limit.starts_with("memory");
     let left = |group: &Path| {
@@ -104,7 +103,7 @@ fn own_cgroup(controller: &str) -> Option<PathBuf> {
     Some(Path::new("/sys/fs/cgroup").join(controller).join(path))
 }
 
-/// The number on the first line of a file that starts with `key`.
+/// Finds the first line of `file` that starts with `key`, and parses the number after the key.
 fn number_after(key: &str, file: &Path) -> Option<u64> {
     let text = fs::read_to_string(file).ok()?;
     text.lines().find_map(|line| line.strip_prefix(key))?.split_whitespace().next()?.parse().ok()

@@ -12,8 +12,8 @@ pub fn shared_folder(disks: &Path) -> PathBuf {
     disks.join("_shared")
 }
 
-/// Whether an argument refers to something in the system's temporary folder. Maelstrom runs nodes there, so such a
-/// command works, and must run there too.
+/// Whether an argument is a path relative to the system's temporary folder. Maelstrom runs nodes in
+/// that folder, so the workbench must do the same for such a command to work.
 pub fn needs_temporary_folder(program: &NodeCommand) -> bool {
     let temporary = env::temp_dir();
     let is_started_there = env::current_dir().ok() == temporary.canonicalize().ok();
@@ -30,8 +30,8 @@ fn relative_paths(program: &NodeCommand) -> impl Iterator<Item = &Path> {
     words.map(Path::new).filter(|path| path.is_relative())
 }
 
-/// Advice for a program that failed to start in `folder`, if its arguments or its `stderr` name something that is in
-/// the workbench's working directory instead.
+/// Advice for a program that failed to start in `folder`. There is advice only if the arguments or
+/// `stderr` name a file that exists in the workbench's working directory instead.
 pub fn hint(program: &NodeCommand, folder: &Path, stderr: &[String]) -> Option<String> {
     let here =
         env::current_dir().ok().filter(|here| Some(here) != folder.canonicalize().ok().as_ref())?;

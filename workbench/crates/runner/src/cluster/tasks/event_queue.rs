@@ -12,7 +12,7 @@ use tokio::task::coop;
 pub struct NodeEventQueue<T> {
     events: VecDeque<T>,
     reader: Option<Waker>,
-    /// The capacity. Without one, a handler that sends in an endless loop would exhaust memory.
+    /// Without a limit, a handler that sends in an endless loop would exhaust memory.
     capacity: usize,
 }
 
@@ -43,7 +43,6 @@ pub struct Reader<T> {
 }
 
 impl<T> Reader<T> {
-    /// Creates an empty queue, and returns its reader.
     pub fn new(capacity: usize) -> Reader<T> {
         let unread = NodeEventQueue { events: VecDeque::new(), reader: None, capacity };
         Reader { unread: Arc::new(Mutex::new(unread)), taken: VecDeque::new() }
@@ -62,7 +61,7 @@ impl<T> Reader<T> {
         self.taken.pop_front()
     }
 
-    /// Polls for the next event. Like tokio's channels, this uses one unit of the task's budget.
+    /// Polls for the next event. Like tokio's channels, this takes part in cooperative scheduling.
     pub fn poll_pop(&mut self, context: &mut Context) -> Poll<T> {
         let budget = ready!(coop::poll_proceed(context));
         if self.taken.is_empty() {

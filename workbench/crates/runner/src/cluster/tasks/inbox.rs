@@ -18,7 +18,7 @@ pub const MAX_INBOX_MESSAGES: usize = 100_000;
 /// The messages for a node.
 pub type Inbox = mpsc::Receiver<Message>;
 
-/// Adds a message to an inbox. Fails if that is full.
+/// Adds a message to an inbox. Fails if the inbox is full.
 pub type Deliver = Box<dyn Fn(Message) -> Result<(), Backlogged> + Send + Sync>;
 
 /// Creates an inbox, and the function that delivers to it.

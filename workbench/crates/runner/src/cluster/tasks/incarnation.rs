@@ -39,7 +39,7 @@ pub type Outbox = Box<dyn Fn(Output) + Send + Sync>;
 /// A running node. The future completes when the node exits.
 pub type NodeFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
 
-/// Creates a node from an outbox and a seed. Returns a function that delivers to it, and its future.
+/// Creates a node from an outbox and a seed. Returns the node's `Deliver` function and its future.
 pub type StartNode = dyn Fn(Outbox, u64) -> (Deliver, NodeFuture) + Send + Sync;
 
 /// The environment of one incarnation of a node.
@@ -85,30 +85,30 @@ pub struct Incarnation {
     task: JoinHandle<()>,
 }
 
-/// All of an incarnation's I/O goes through here. A task from `tokio::spawn` can't be killed or
-/// paused, but its I/O can be blocked.
+/// All of an incarnation's I/O goes through here. We can't kill or pause a task that the node
+/// started with `tokio::spawn`, but we can block the task's I/O.
 struct Ports {
     wiring: Wiring,
     runtime: Handle,
     is_killed: AtomicBool,
     /// Whether the node has run since it was last inspected.
     has_run: Arc<AtomicBool>,
-    /// Whether the node has ever been paused or has saved. If not, sending can skip the lock on `held`.
+    /// Set by the node's first pause or save. Until then, sending skips the lock on `held`.
     may_hold: AtomicBool,
     held: Mutex<Held>,
 }
 
-/// Messages and claims that cannot leave yet.
+/// Messages and claims that are held back until a pause ends or a disk sync completes.
 #[derive(Default)]
 struct Held {
-    /// Each message, with the time at which the sync that it waits for completes.
+    /// Each message is paired with the end time of the disk sync that it waits for.
     messages: VecDeque<(Option<Instant>, Message)>,
     /// Claims that wait for the disk. They have a separate queue, so they don't crowd out messages.
     claims: VecDeque<(Option<Instant>, Claim)>,
     /// When the sync in progress completes, if there is one. A real node would block until then.
     sync_end: Option<Instant>,
     is_paused: bool,
-    /// Whether the log has [`STRAY_TASK`].
+    /// Whether the [`STRAY_TASK`] warning has been logged.
     has_warned: bool,
 }
 
@@ -120,7 +120,6 @@ impl Held {
 }
 
 impl Incarnation {
-    /// Starts an incarnation of a node.
     pub fn begin(
         wiring: &Wiring,
         restarts: u32,
@@ -153,12 +152,11 @@ impl Incarnation {
         Subject { name: name.into(), host, has_run, unread: VecDeque::new() }
     }
 
-    /// Adds a message to the inbox. Fails if that is full.
+    /// Adds a message to the inbox. Fails if the inbox is full.
     pub fn deliver(&self, message: Message) -> Result<(), Backlogged> {
         (self.deliver)(message)
     }
 
-    /// Pauses or resumes the node.
     pub fn set_paused(&self, is_paused: bool) {
         self.ports.hold().is_paused = is_paused;
         if is_paused {
@@ -174,7 +172,7 @@ impl Incarnation {
         self.ports.is_killed.store(true, Ordering::Relaxed);
         self.ports.held.lock().messages.clear();
         self.ports.held.lock().claims.clear();
-        // Tasks that are ready would run once more before they are dropped.
+        // Pause first, or tasks that are ready would run once more before they are dropped.
         self.host.pause();
         self.stop();
     }
@@ -196,14 +194,14 @@ impl Ports {
         }
     }
 
-    /// Locks `held`, for a change that may hold messages back.
+    /// Locks `held` and sets `may_hold`. Use this for any change that may hold messages back.
     fn hold(&self) -> MutexGuard<'_, Held> {
         self.may_hold.store(true, Ordering::Relaxed);
         self.held.lock()
     }
 
     fn put(&self, output: Output) {
-        // The host does not observe a task from `tokio::spawn`.
+        // The host doesn't see tasks from `tokio::spawn` run, so output also counts as running.
         self.has_run.store(true, Ordering::Relaxed);
         match output {
             _ if self.is_killed() => {}
@@ -233,7 +231,7 @@ impl Ports {
         }
     }
 
-    /// Publishes a claim, or holds it like a message.
+    /// Publishes a claim, or holds it back during a pause or a disk sync.
     fn claim(&self, claim: Claim) {
         let held = &mut *self.held.lock();
         if !held.is_blocked() {

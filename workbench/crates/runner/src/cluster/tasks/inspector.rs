@@ -1,15 +1,16 @@
 //! Records the state of simulated servers, each time that virtual time is about to advance.
 //!
-//! At that moment all tasks are waiting, so no lock is held and no task's turn can be disturbed. The inspector
-//! visits only the nodes that have run since its last visit. It has two ways to learn a server's state:
+//! At that moment all tasks are waiting, so no lock is held and the inspector can't affect
+//! scheduling. It visits only the nodes that have run since its last visit, and has two ways to
+//! learn a server's state:
 //!
 //! - It asks the server to *show* its state. That has no effect on the run.
-//! - It *probes* the server: it passes a client's read straight to the handler, and records the reply. That works for
-//!   any server, but a read may have effects. So the caller probes only a second simulation of a seed, and trusts the
-//!   replies only if both journals are equal.
+//! - It *probes* the server, by passing a client's read straight to the handler. That works for any
+//!   server, but a read may have side effects. So probes are made only in a second simulation of
+//!   the seed, and their replies are used only if both simulations have the same journal.
 //!
-//! A server also shows its state just before it reads a message, when its previous handler has finished or is waiting.
-//! That separates the effects of messages that arrive in the same instant.
+//! A server also shows its state just before it reads each message. This separates the effects of
+//! messages that arrive at the same instant.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -22,7 +23,7 @@ use world::record::states::{MessageCopy, StateKind, StateLog, UNKNOWN};
 
 use super::recorder::Recorder;
 
-/// How many bytes servers may show in one run, including those that have not changed.
+/// The most bytes of state that servers may show in one run. Unchanged states count too.
 const MAX_SHOWN_BYTES: usize = 512 * 1024 * 1024;
 
 /// A probe's fixed cost, expressed as an equivalent number of request or reply bytes.
@@ -34,13 +35,13 @@ const CONFIRMED_BYTES: usize = 16 * 1024;
 /// A client name that no run uses.
 const PROBING_CLIENT: &str = "c1000000";
 
-/// Which state a simulation with a journal records.
+/// Which node state a simulation records, if it keeps a journal.
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub enum Inspection {
-    /// None.
+    /// No state.
     Off,
-    /// Disks, and what servers show.
+    /// Disks, and the state that servers show.
     #[default]
     Show,
     /// Disks, and the servers' replies to probes. The probes may change the run.
@@ -52,7 +53,7 @@ pub enum Inspection {
     },
 }
 
-/// One incarnation of a node.
+/// An incarnation of a node, as the inspector sees it.
 pub struct Subject {
     pub name: String,
     pub host: Host,
@@ -68,7 +69,7 @@ pub struct Inspector {
     /// Indexed by node. `None` while the node is down.
     subjects: Vec<Option<Subject>>,
     log: Recorder<StateLog>,
-    /// The work so far, in bytes.
+    /// The cost of all inspections so far, in bytes.
     spent: usize,
 }
 
@@ -112,7 +113,7 @@ impl Inspector {
             let subject = self.subjects[node].as_ref();
             if subject.is_some_and(|subject| subject.has_run.load(Ordering::Relaxed)) {
                 self.inspect(node);
-                // Only now, because a probe counts as running.
+                // Clear the flag after inspecting, because a probe sets it again.
                 if let Some(subject) = &self.subjects[node] {
                     subject.has_run.store(false, Ordering::Relaxed);
                 }
@@ -138,7 +139,7 @@ impl Inspector {
         }
     }
 
-    /// Records what a server shows. Returns the cost.
+    /// Records the state that a server shows. Returns the cost in bytes.
     fn show(&self, node: usize, subject: &Subject) -> usize {
         // Reading a simulated clock would advance it.
         let Some(json) = intercept::suspended(|| subject.host.show()) else { return 0 };
@@ -146,7 +147,7 @@ impl Inspector {
         json.len()
     }
 
-    /// Records a server's replies. Returns the cost.
+    /// Records a server's replies to the probes. Returns the cost in bytes.
     fn probe(&self, node: usize, subject: &Subject, requests: &[Box<RawValue>]) -> usize {
         let probe_all = || {
             let reply = |body: &RawValue| {
@@ -158,7 +159,7 @@ impl Inspector {
             replies.map_or(UNKNOWN.to_owned(), |replies| format!("[{}]", replies.join(",")))
         };
         let replies = probe_all();
-        // A read that changes the next read's result has an effect, even if no message reveals it.
+        // Probe twice. If the replies differ, reads have side effects, so discard the states.
         let is_new = self.record(node, StateKind::Replies, &replies);
         if is_new && self.spent < CONFIRMED_BYTES && probe_all() != replies {
             self.log.with(StateLog::discard);
@@ -166,7 +167,7 @@ impl Inspector {
         replies.len() + requests.iter().map(|body| body.get().len() + PROBE_OVERHEAD).sum::<usize>()
     }
 
-    /// Returns whether the state has changed.
+    /// Records a state, and returns whether it differs from the previous one.
     fn record(&self, node: usize, kind: StateKind, json: &str) -> bool {
         self.log.with(|log| log.set(node, kind, Instant::now(), json)) == Some(true)
     }

@@ -63,8 +63,8 @@ pub struct Tasks {
     spare_names: Vec<[String; 2]>,
 }
 
-// Released programs rely on these, and the compiler cannot infer them through `dyn Fn` and
-// `dyn Storage`. Nodes run in their own tasks, so a panic of the caller cannot interrupt them.
+// These impls are part of the released API, but the compiler can't infer them through `dyn Fn` and
+// `dyn Storage`. They hold because a panic in the caller can't interrupt a node's own task.
 impl UnwindSafe for Tasks {}
 impl RefUnwindSafe for Tasks {}
 
@@ -176,7 +176,7 @@ impl Tasks {
         let subjects = nodes.map(|(node, name)| node.incarnation.subject(name));
         let inspector =
             Inspector::new(self.program.inspection.clone(), subjects, self.states.clone());
-        // The thread outlives the run, and must not keep its nodes.
+        // Use a weak reference: the thread's callbacks outlive the run, and would leak its nodes.
         let inspector = Arc::downgrade(self.inspector.get_or_init(|| Mutex::new(inspector).into()));
         let when_idle = inspector.clone();
         system::on_idle(move || {
@@ -223,7 +223,7 @@ impl Tasks {
         self.events.unread.lock().allow(most);
     }
 
-    /// Adds a message to a node's inbox. Fails if that is full.
+    /// Adds a message to a node's inbox. Fails if the inbox is full.
     pub fn deliver(&mut self, node: usize, envelope: Envelope) -> Result<(), Backlogged> {
         self.recorder.with(|log| log.delivered(node, envelope.id));
         if let Some(inspector) = self.inspector.get() {

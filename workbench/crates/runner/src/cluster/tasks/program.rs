@@ -19,20 +19,20 @@ use crate::system::{self, Use, Uses};
 #[derive(Clone)]
 pub struct Program {
     start: Arc<StartNode>,
-    /// `None` for a closure, whose nodes are free to share state.
+    /// `None` if the node is a closure. Such nodes are allowed to share state.
     pub(crate) server: Option<Arc<ServerType>>,
-    /// Whether this executable can be started again as one of its own nodes. A test binary can't.
+    /// Whether this executable can be started again to run a single node. A test binary can't.
     is_main: bool,
     /// Whether each incarnation of a node is a process.
     pub(crate) has_processes: bool,
     pub(super) uses: Uses,
-    /// Counts the turns of those processes.
+    /// Counts the turns that node processes have taken.
     turns: Arc<AtomicU64>,
     pub(super) inspection: Inspection,
 }
 
 impl Program {
-    /// Servers of type `H`.
+    /// A program whose nodes are servers of type `H`.
     pub fn of<H: Handler>() -> Program {
         let program = Program::starting(Arc::new(|outbox, seed| {
             let (deliver, inbox) = inbox::queue();
@@ -66,8 +66,8 @@ impl Program {
         }
     }
 
-    /// Implements a `main` function. Calls `simulate` with a program whose nodes can run in
-    /// separate processes. In one of those processes, runs the node instead.
+    /// Implements a `main` function. Normally, this calls `simulate` with a program whose nodes can
+    /// run in separate processes. If this process is such a node, it runs the node instead.
     pub fn main(self, simulate: fn(Program) -> ExitCode) -> ExitCode {
         if !own_process::is_a_node() {
             let status = simulate(Program { is_main: true, ..self });
@@ -83,7 +83,7 @@ impl Program {
         self.is_main.then(|| Program { has_processes: true, ..self.clone() })
     }
 
-    /// A copy whose nodes hold `mark` for as long as they can still send messages.
+    /// A copy whose nodes each hold a clone of `mark` for as long as they can send messages.
     pub fn marked(&self, mark: Arc<()>) -> Program {
         let start = self.start.clone();
         let start = Arc::new(move |outbox: Outbox, seed| {
@@ -97,7 +97,7 @@ impl Program {
         Program { start, ..self.clone() }
     }
 
-    /// Whether any node with this server type has used the facility, in any simulation so far.
+    /// Whether any node of this server type has used the given system feature in any simulation.
     pub fn has_used(&self, used: Use) -> bool {
         self.uses.contains(used)
     }
@@ -107,8 +107,8 @@ impl Program {
         self.server.as_ref()?.own_static()
     }
 
-    /// A copy that measures work without a clock. If nodes run in separate processes, each turn
-    /// adds one to `turns`, and each start adds its cost in turns.
+    /// A copy that counts its work in `turns`, if nodes run in separate processes. Each turn adds
+    /// one, and starting a process adds a fixed cost.
     pub fn counting_turns(&self, turns: Arc<AtomicU64>) -> Program {
         Program { turns, ..self.clone() }
     }

@@ -4,7 +4,7 @@ use std::sync::{Arc, OnceLock};
 
 use common::Mutex;
 
-/// A log that all nodes of a run share. Until it is started, it does nothing, and takes no lock.
+/// A log that all nodes of a run share. Until `start` is called, it does nothing and takes no lock.
 pub struct Recorder<L>(Arc<OnceLock<Mutex<L>>>);
 
 impl<L> Recorder<L> {

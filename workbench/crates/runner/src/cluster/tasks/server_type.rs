@@ -1,4 +1,4 @@
-//! State shared by all simulations of one server type in this process, since they share its statics.
+//! State that all simulations of one server type in this process share, just as they share statics.
 
 use std::any::{TypeId, type_name};
 use std::collections::BTreeMap;
@@ -11,14 +11,14 @@ use crate::system::Uses;
 
 #[derive(Default)]
 pub struct ServerType {
-    /// The crate that declares it.
+    /// The crate that declares the server type.
     of_crate: &'static str,
     /// The system features that its nodes have used in any run.
     pub uses: Uses,
     own_static: OnceLock<Option<String>>,
     /// Runs take the read lock, and a state leak probe takes the write lock.
     in_use: RwLock<()>,
-    /// Probe results, by workload and by whether the nodes ran in separate processes.
+    /// The results of state leak probes, by workload and by whether nodes were processes.
     findings: Mutex<BTreeMap<(&'static str, bool), Option<String>>>,
 }
 
@@ -45,7 +45,7 @@ impl ServerType {
         self.in_use.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The result of `examine`, which is called once per kind of run, while this server isn't running.
+    /// Calls `examine` while no simulation of this server runs. The result is cached by `kind`.
     pub fn examined(
         &self,
         kind: (&'static str, bool),

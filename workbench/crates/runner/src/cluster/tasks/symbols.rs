@@ -7,8 +7,8 @@ use rustc_demangle::demangle;
 
 use crate::cluster::processes::reaper::this_program;
 
-/// The name of a `static` or `thread_local!` of that crate whose value can change. None if it has none, or if the
-/// program has been stripped.
+/// The name of a `static` or `thread_local!` in `of_crate` whose value can change. Returns `None`
+/// if the crate has no such variable, or if the program has been stripped.
 pub fn changeable_static(of_crate: &str) -> Option<String> {
     let file = ReadCache::new(File::open(this_program().ok()?).ok()?);
     let program = object::File::parse(&file).ok()?;

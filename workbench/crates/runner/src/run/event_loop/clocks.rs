@@ -13,7 +13,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Records if the clock faults had no effect, so that explanations don't offer them as a cause.
+    /// If no node read its wall clock, records that, so that clock faults aren't blamed later.
     pub(super) fn record_unread_clocks(&mut self) {
         if system::with(|system| system.clocks.borrow().are_errors_unread()) == Some(true) {
             record_unread(&mut self.history);

@@ -1,4 +1,4 @@
-//! Reads the time, and reports when a run with real processes has been delayed. `run::clock` explains the rules.
+//! Reads the time, and reports delays in runs with real processes. See `run::clock` for the rules.
 
 use std::time::Duration;
 
@@ -18,12 +18,12 @@ impl EventLoop<'_> {
         let (previous, moment) =
             (self.moment, self.clock.as_mut().map_or(now, |clock| clock.read(now)));
         self.moment = moment;
-        // If the clock has just discounted a gap, what happened in the gap must not move before the previous reading.
+        // Clamp, so that activity during a discounted gap isn't dated before the previous reading.
         self.cluster.convert_activity_times(|wall| moment - (now - wall).min(moment - previous));
     }
 
-    /// Starts the measurements again for the main phase. Programs keep all processors busy while they start, and that
-    /// delays no operation.
+    /// Resets the delay measurement for the main phase. Programs often saturate the CPU while they
+    /// start, but that doesn't delay any operation.
     pub(super) fn forget_set_up_delay(&mut self) {
         if let (Some(clock), Cluster::Processes(processes)) = (&mut self.clock, &mut self.cluster) {
             processes.starved(|_| false);

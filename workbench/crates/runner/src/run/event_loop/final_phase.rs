@@ -12,12 +12,11 @@ pub(super) struct FinalPhase {
     rng: StdRng,
     /// The workers, in starting order.
     order: Vec<usize>,
-    /// How many workers are not done.
+    /// How many workers have yet to finish this round.
     unfinished: usize,
 }
 
 impl EventLoop<'_> {
-    /// Whether the workload has a final phase.
     pub fn has_final_phase(&self) -> bool {
         self.session.final_operations().is_some()
     }
@@ -32,7 +31,6 @@ impl EventLoop<'_> {
         self.begin_final_round();
     }
 
-    /// Starts a round of final operations on every worker.
     pub(super) fn begin_final_round(&mut self) {
         let Some(phase) = &mut self.final_phase else { return };
         phase.unfinished = phase.order.len();
@@ -41,13 +39,12 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Whether every worker has finished its final operations.
     pub fn is_final_phase_over(&self) -> bool {
         self.final_phase.as_ref().is_none_or(|phase| phase.unfinished == 0)
     }
 
-    /// Executes a free worker's next final operations, up to one that takes time. `follows_previous` is true if the
-    /// history's last event completed this worker's previous final operation.
+    /// Executes a free worker's final operations until one of them has to wait. `follows_previous`
+    /// says whether the history's last event is the completion of this worker's previous one.
     pub(super) fn next_final_operations(&mut self, worker: usize, mut follows_previous: bool) {
         while let Some(phase) = &mut self.final_phase {
             let last = self.history.events().last().filter(|_| follows_previous);

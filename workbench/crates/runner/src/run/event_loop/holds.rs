@@ -1,4 +1,4 @@
-//! Holds: makes the network start holding back a link's messages.
+//! Holds: faults in which the network holds back a link's messages until a given time.
 
 use world::record::holds::record;
 use world::time::Time;
@@ -12,7 +12,6 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Starts all holds that are planned up to `time`.
     pub(super) fn start_holds(&mut self, time: Time) {
         while let Some(hold) = self.plan.take_hold(time) {
             self.network.hold(hold.from, hold.to, self.instant(hold.until));

@@ -1,5 +1,5 @@
-//! The liveness check: ends the faults, isolates all nodes but a bare majority, and probes that majority.
-//! A check of one node isolates none.
+//! The liveness check: ends the faults, isolates all nodes outside a bare majority, and probes that
+//! majority. The variant that probes a single node doesn't isolate any node.
 
 use world::plan::nemesis::NemesisAction;
 use world::record::liveness::{record, record_one_node};
@@ -8,7 +8,7 @@ use world::time::Time;
 use super::{EventLoop, Scheduled};
 
 impl EventLoop<'_> {
-    /// Starts the liveness check at `start`, if the plan has one. Returns when it ends.
+    /// Starts the liveness check at `start`, if the plan has one. Returns the check's end time.
     pub fn start_liveness_check(&mut self, start: Time) -> Option<Time> {
         let check = self.plan.liveness.clone()?;
         let nodes = &self.settings.nodes;

@@ -1,4 +1,4 @@
-//! Messages in flight: sent, dropped, delivered, answered.
+//! Sends, drops and delivers messages, and handles replies to clients.
 
 use std::time::Duration;
 
@@ -51,7 +51,7 @@ impl EventLoop<'_> {
         self.queue.add(envelope.due, Scheduled::Arrival(envelope));
     }
 
-    /// A message arrives at a node, a client or a service, or is dropped.
+    /// Delivers a message to a node, a client or a service, unless a fault drops it.
     pub(super) fn arrive(&mut self, envelope: Envelope) {
         let now = self.moment;
         if let Some(partition) = self.network.blocks(&envelope) {
@@ -89,8 +89,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// A service receives a request from a node or a client. It replies at once, or not at all if it does
-    /// not know the request.
+    /// Lets a service handle a request. The service replies at once, and ignores unknown requests.
     fn serve(&mut self, service: Service, envelope: &Envelope) {
         if let Endpoint::Node(node) = envelope.src
             && self.plan.forbids_services
@@ -113,7 +112,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// A client receives a message. Only the reply that it waits for counts.
+    /// Handles a message to a client. Anything but the awaited reply is ignored or reported.
     pub(super) fn answer(&mut self, client: u64, envelope: &Envelope) {
         let written = envelope.body.get();
         let reply = match Fields::of(&envelope.body) {

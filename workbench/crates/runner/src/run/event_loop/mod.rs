@@ -82,7 +82,7 @@ use crate::run::workers::Workers;
 
 /// What a run needs besides its settings.
 pub struct RunInputs<'a> {
-    /// The seed of latencies and of services.
+    /// The random seed for latencies and services.
     pub seed: u64,
     /// The planned operations and faults.
     pub plan: Plan,
@@ -120,7 +120,7 @@ enum Scheduled {
     Init(usize),
     /// Deliver buffered messages to this resumed node.
     CatchUp(usize),
-    /// A request times out. Holds the client's number and the message ID.
+    /// The request with this client number and message ID times out.
     Timeout(u64, u64),
     /// The phase is over.
     PhaseEnd(Time),
@@ -131,7 +131,7 @@ enum Scheduled {
 /// The purpose of a client's request.
 #[derive(Debug)]
 enum PendingRequest {
-    /// To set up a node: its index, and the type of the expected reply.
+    /// A set-up request, with the node's index and the type of the expected reply.
     SetUp(usize, &'static str),
     /// An operation of a worker.
     Operation(OpenOperation),
@@ -142,7 +142,7 @@ pub(crate) struct EventLoop<'a> {
     settings: &'a RunSettings,
     cluster: Cluster,
     nodes: Vec<NodeState>,
-    /// Something that a node did, not yet handled.
+    /// A node event that has been received but not yet handled.
     pending_event: Option<NodeEvent>,
     journal: Journal,
     console: Arc<Console>,
@@ -158,7 +158,7 @@ pub(crate) struct EventLoop<'a> {
     /// The final phase, once it has started.
     final_phase: Option<FinalPhase>,
     plan: Plan,
-    /// Whether there is a next operation still to be planned.
+    /// Whether the next operation still has to be scheduled.
     may_plan: bool,
     history: History,
     partitions: Vec<PartitionSpan>,
@@ -177,11 +177,11 @@ pub(crate) struct EventLoop<'a> {
     clock: Option<RunClock>,
     /// The time of the event that is being handled.
     moment: Instant,
-    /// The start of the main phase or, until then, of the run.
+    /// Time zero: the start of the main phase. During set-up, it is the start of the run.
     origin: Instant,
     /// How many nodes have yet to answer during set-up, or after a restart.
     unready: usize,
-    /// When the phase ended: as planned, or later if an operation was still open.
+    /// When the phase ended. This is later than planned if an operation was still open.
     phase_end: Option<Time>,
     /// Why the run cannot continue.
     failure: Option<Error>,
@@ -190,7 +190,7 @@ pub(crate) struct EventLoop<'a> {
 impl<'a> EventLoop<'a> {
     pub fn new(settings: &'a RunSettings, inputs: RunInputs<'a>) -> EventLoop<'a> {
         let RunInputs { seed, mut plan, cluster, journal, console, ctrl_c, watchdog } = inputs;
-        // A small scenario gets the limits of a normal run, since nodes also send messages when idle.
+        // Nodes also send messages when idle, so even a small scenario needs a normal run's limits.
         let operations = settings.operations.max(plan.written_operations() as u64);
         let plan_size = Some(plan.written_operations())
             .filter(|written| *written > 0)
@@ -254,15 +254,15 @@ impl<'a> EventLoop<'a> {
 
     /// Waits for the next event and handles it. Fails if the run cannot continue, or is interrupted.
     ///
-    /// Each iteration uses two units of tokio's task budget, and simulated nodes run when the
-    /// budget is spent. Changing that number would change the run that each seed produces.
+    /// Each iteration must use exactly two units of tokio's task budget. Simulated nodes run when
+    /// the budget is spent, so any other number would change the run that each seed produces.
     pub async fn advance(&mut self) -> Result<(), Error> {
         self.watchdog.tick();
-        // A run that lags behind never waits. Ctrl-C must work there, too.
+        // Check for Ctrl-C here too, because a run that lags behind never reaches `wait`.
         if self.ctrl_c.is_pressed() {
             return Err(Error::Interrupted);
         }
-        // Virtual time passes only during a wait.
+        // A simulation skips this, because virtual time passes only in `wait`.
         if self.cluster.is_in_real_time() {
             self.read_clock();
             self.measure_delay();
@@ -293,7 +293,7 @@ impl<'a> EventLoop<'a> {
 
     /// Waits until a node does something, or an event is due. Fails if it is interrupted.
     async fn wait(&mut self) -> Result<(), Error> {
-        // Reusing the alarm is cheaper than a new one for each message.
+        // Resetting the alarm is cheaper than creating a timer for each message.
         let due = self.queue.next_due();
         let next = self.clock.as_ref().map_or(due, |clock| Some(clock.wake_up_for(due)));
         if let Some(due) = next.filter(|&due| due != self.alarm.deadline()) {
@@ -309,11 +309,11 @@ impl<'a> EventLoop<'a> {
         Ok(())
     }
 
-    /// Handles the events that are due, but stops at the end of a phase, so that the next phase starts first.
-    /// The batch size is limited, because a run that lags behind always has more events due.
+    /// Handles the events that are due. Stops at the end of a phase, so that the caller can start
+    /// the next one. The batch size is limited, because a lagging run always has more events due.
     ///
-    /// Also stops after injecting a fault into real processes, and then returns true. That can take longer than the
-    /// time to the next fault, and the nodes' output and Ctrl-C must be read in between.
+    /// Also stops, and returns true, after injecting a fault into real processes. Injection is
+    /// slow, so the next fault may already be due, but node output and Ctrl-C must be read first.
     fn handle_due(&mut self) -> bool {
         const LIMIT: usize = 1000;
         for _ in 0..LIMIT {
@@ -335,11 +335,11 @@ impl<'a> EventLoop<'a> {
                 self.arrive(envelope);
             }
             Scheduled::Operation(planned) => {
-                // At the same moment, kills, pauses, clock steps and holds come first.
+                // Faults that are planned for the same time are injected before the operation.
                 self.inject_node_faults(planned.time);
                 self.set_clocks(planned.time);
                 self.start_holds(planned.time);
-                // Probes come after the plan's operations.
+                // An operation after the plan's end is a probe, and has no successor to schedule.
                 self.may_plan = planned.time < self.plan.end();
                 match planned.assignment {
                     Assignment::Turn(worker) => self.workers.enqueue(worker, planned.request),

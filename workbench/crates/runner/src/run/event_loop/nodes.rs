@@ -74,7 +74,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Records output without a newline, which may be the reply that did not come in time.
+    /// After a timeout, reports a line without a newline, which may be the missing reply.
     pub(super) fn look_for_a_newline(&mut self, node: usize) {
         if let Some(Pending { bytes, text }) = self.cluster.pending(node)
             && self.nodes[node].outage.is_none()
@@ -93,7 +93,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// The node, client or service of that name, if there is one.
+    /// Looks up a node, client or service by name.
     fn endpoint(&self, name: &str) -> Option<Endpoint> {
         match self.settings.nodes.endpoint(name)? {
             Endpoint::Client(number) if !self.clients.exists(number) => None,
@@ -128,7 +128,7 @@ impl EventLoop<'_> {
             return;
         }
         if self.cluster.has_loaded_torn_write(node) {
-            // On the first line, which is all that a sweep shows.
+            // Put this on the first line, because a sweep shows only that line.
             what = format!("loaded a write that a kill tore before it was synced, and then {what}");
         }
         if let Some(note) = self.note_on_failure(node) {

@@ -1,4 +1,4 @@
-//! Operations: planned, invoked by workers, and completed.
+//! Schedules operations, invokes them on workers, and records their results.
 
 use serde_json::Value as Json;
 use world::json::fields::Fields;
@@ -15,12 +15,11 @@ pub(super) struct OpenOperation {
     worker: usize,
     id: OperationId,
     request: Request,
-    /// The node's restart time, if the operation's latest request reached it before `init`.
+    /// If the latest request reached a restarted node before `init`: the time of that restart.
     before_init: Option<Time>,
 }
 
 impl EventLoop<'_> {
-    /// Whether a worker waits for a reply.
     pub fn any_busy(&self) -> bool {
         self.workers.any_busy()
     }
@@ -67,7 +66,6 @@ impl EventLoop<'_> {
         self.resume(operation, next);
     }
 
-    /// Handles the timeout of an operation's request.
     pub(super) fn time_out(&mut self, operation: OpenOperation) {
         self.look_for_a_newline(self.workers.node(operation.worker));
         let (client, _) = self.workers.client(operation.worker);

@@ -1,4 +1,4 @@
-//! Outages: kills, restarts, pauses and resumes nodes, and holds the messages for those that are paused.
+//! Outages: kills, restarts, pauses and resumes nodes, and buffers the messages to paused nodes.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -15,33 +15,35 @@ use super::restart_notes::Restart;
 use super::{EventLoop, Scheduled};
 use crate::cluster::Backlogged;
 
-/// From a restart to `init`. As under Maelstrom, other messages can come first.
+/// The delay between a restart and `init`. As under Maelstrom, other messages can arrive first.
 const INIT_DELAY: Duration = Duration::from_millis(10);
 
 /// How many buffered messages a resumed node gets per millisecond. After a long pause, delivering
 /// them all at once would look like a storm, or like a node that has stopped reading.
 const CATCH_UP: usize = 100;
 
-/// What the nemesis has done to a node.
+/// The event loop's record of a node's faults and restarts.
 #[derive(Debug, Clone, Default)]
 pub(super) struct NodeState {
-    /// Whether it is down or paused.
+    /// Whether the node is down or paused.
     pub outage: Option<OutageKind>,
     /// When `init` is due, if the node has been restarted and is still waiting for it.
     pub init_due: Option<Instant>,
-    /// The client that has sent that `init`.
+    /// The client that sent `init` after the latest restart.
     init_client: Option<u64>,
     /// Whether this incarnation has answered `init`.
     pub has_answered_init: bool,
-    /// The first unexpected reply since its start or last reply. It may explain a timeout during set-up.
+    /// The first unexpected reply since the node started or passed a set-up step. It may explain a
+    /// timeout during set-up.
     pub unexpected_reply: Option<String>,
     /// The first invalid line in the same period.
     pub invalid_line: Option<String>,
-    /// When it was last resumed.
+    /// When the node was last resumed.
     pub resumed: Option<Instant>,
-    /// Its latest restart, if it is a process.
+    /// The node's latest restart. Tracked only for real processes.
     pub restart: Option<Restart>,
-    /// Whether this incarnation has sent another node anything but replies. Tracked only if there is a topology.
+    /// Whether this incarnation has sent a peer a message other than a reply. Tracked only in
+    /// workloads with a topology.
     pub has_contacted_peer: bool,
     /// Messages that arrived during a pause, and have not been delivered yet.
     waiting: VecDeque<Envelope>,
@@ -126,12 +128,12 @@ impl EventLoop<'_> {
         damage
     }
 
-    /// Drops the messages and the `init` of a node that is being killed.
+    /// Drops the buffered messages and the pending `init` of a node that is being killed.
     fn forget(&mut self, node: usize) {
         self.note_missing_init_ok(node);
         let NodeState { init_client, waiting, .. } = std::mem::take(&mut self.nodes[node]);
         waiting.iter().for_each(|envelope| self.message_limits.arrived(envelope));
-        // `init` is that client's first and only request.
+        // `init` is that client's only request, so its `msg_id` is 1.
         if init_client.is_some_and(|client| self.clients.give_up(client, 1).is_some()) {
             self.unready -= 1;
         }
@@ -181,7 +183,7 @@ impl EventLoop<'_> {
         waiting.push_back(envelope);
     }
 
-    /// Delivers the next buffered message to a resumed node.
+    /// Delivers the next batch of buffered messages to a resumed node.
     pub(super) fn catch_up(&mut self, node: usize) {
         if self.nodes[node].outage.is_some() {
             return;

@@ -9,7 +9,7 @@ use world::time::Time;
 use super::{EventLoop, Scheduled};
 
 impl EventLoop<'_> {
-    /// Starts or heals a partition. `time` is when this was planned: in real time a timer may fire a
+    /// Starts or heals a partition, and records it at the planned `time`. A real timer may fire a
     /// millisecond late, but no message is handled in between.
     pub fn act(&mut self, time: Time, act: NemesisAction) {
         match act {
@@ -37,7 +37,6 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Ends the partition that is in force, if there is one.
     fn heal(&mut self, time: Time) {
         if self.network.heal().is_some()
             && let Some(span) = self.partitions.last_mut()

@@ -24,7 +24,7 @@ use crate::run::workers::Workers;
 /// How long a node may take to answer `init` or `topology`.
 pub(super) const SET_UP_LIMIT: Duration = Duration::from_secs(10);
 
-/// How long nodes are watched after the last reply: Maelstrom takes about as long to stop them.
+/// How long to watch for crashes after the last reply. Maelstrom takes about as long to stop nodes.
 const LAST_WATCH: Duration = Duration::from_millis(250);
 
 /// The body of `init` for node number `node`.
@@ -48,12 +48,11 @@ impl EventLoop<'_> {
         self.fail(node, format!("{}{why}", failure::timed_out(expected, SET_UP_LIMIT)));
     }
 
-    /// Whether every node has answered.
+    /// Whether every set-up request has been answered.
     pub fn all_set_up(&self) -> bool {
         self.unready == 0
     }
 
-    /// Whether nodes are sent a topology.
     pub fn has_topology(&self) -> bool {
         self.settings.workload.has_topology()
     }
@@ -84,7 +83,7 @@ impl EventLoop<'_> {
         }
         self.begin_phase(Phase::Main);
         self.plan_status();
-        // At the same moment, the partition comes before the operation.
+        // Schedule faults first, so that they precede an operation that is due at the same time.
         self.plan_act();
         self.plan_node_faults();
         self.plan_clock_steps();
@@ -93,22 +92,19 @@ impl EventLoop<'_> {
         self.plan_operation();
     }
 
-    /// The plan of the run.
     pub fn plan(&self) -> &Plan {
         &self.plan
     }
 
-    /// Schedules the end of the phase.
     pub fn end_phase_at(&mut self, time: Time) {
         self.queue.add(self.instant(time), Scheduled::PhaseEnd(time));
     }
 
-    /// Whether the phase is over.
     pub fn is_phase_over(&self) -> bool {
         self.phase_end.is_some()
     }
 
-    /// When the phase ended: as planned, or with the last operation that was still open.
+    /// When the phase ended. This is later than planned if an operation was still open.
     pub fn phase_end(&self) -> Time {
         self.phase_end.unwrap_or_else(|| self.now())
     }
@@ -126,8 +122,8 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Watches the nodes for a moment after the last reply, and ignores their messages. Fails if a node
-    /// ends, as under Maelstrom, which notices when it stops them.
+    /// Watches the nodes briefly after the last reply, ignoring their messages. Fails if a node
+    /// exits, because Maelstrom would notice that exit when it stops the nodes.
     pub async fn watch_end(&mut self) -> Result<(), Error> {
         const MAX_BATCH: usize = 100_000;
         self.read_clock();
@@ -188,7 +184,7 @@ impl EventLoop<'_> {
             }
         }
         self.cluster.stop().await;
-        // The last lines of a process's log are read while it stops.
+        // Check the claims only now, because a process's last log lines are read while it stops.
         let conflict = claims.lock().conflict(&self.settings.nodes, self.origin);
         let envelope =
             |due| if let Scheduled::Arrival(envelope) = due { Some(envelope) } else { None };

@@ -1,8 +1,8 @@
 //! Explains how restarts work when a node seems to have mishandled one.
 //!
-//! A node that crashes gets its note with the error. The other notes are for a process that keeps running, but
-//! mishandles a message that came before `init`, or is slow to answer `init`. Each of those is printed once per run,
-//! and never for simulated nodes, because `common` answers `init` for them.
+//! If the node crashes, the note is added to the error. Other notes are printed, once per run, if a
+//! process mishandles a message that came before `init`, or is slow to answer `init`. Simulated
+//! nodes never need these other notes, because `common` answers `init` for them.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use world::time::Time;
 
 use super::EventLoop;
 
-/// How long a node has to recover: `--excuse-outages` excuses the operations that fail in this time.
+/// How long a node has to recover. `--excuse-outages` excuses operations that fail in this time.
 const GRACE: Duration = Duration::from_secs(1);
 
 /// The latest restart of a process.
@@ -33,7 +33,7 @@ impl Restart {
     }
 }
 
-/// The notes that have been printed.
+/// Which notes have already been printed.
 #[derive(Debug, Default)]
 pub(super) struct RestartNotes {
     early_message: bool,
@@ -57,7 +57,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// A paragraph about the last restart of a node that has failed, if anything connects the two.
+    /// A paragraph about a failed node's last restart, if the restart may explain the failure.
     pub(super) fn note_on_failure(&self, node: usize) -> Option<String> {
         let name = &self.settings.nodes[node];
         let (restarted, kill) = outages(&self.history)
@@ -80,13 +80,13 @@ impl EventLoop<'_> {
         Some(wrap("", "", &format!("{}.{rule}", kill.in_words())))
     }
 
-    /// When the node was restarted, if a message that is sent to it now arrives before `init`.
+    /// If the node has restarted and hasn't been sent `init` yet, returns the time of the restart.
     pub(super) fn awaits_init_since(&self, node: usize) -> Option<Time> {
         let state = &self.nodes[node];
         state.init_due.and(state.restart).map(|restart| restart.at)
     }
 
-    /// When the node was restarted, if its current output may be a reaction to a message that came before `init`.
+    /// The node's restart time, if it may now be reacting to a message that came before `init`.
     pub(super) fn reacts_to_early_message_since(&self, node: usize) -> Option<Time> {
         let Restart { at, has_early_message, answered } = self.nodes[node].restart?;
         let is_recent = answered.is_none_or(|answered| self.now() < answered + GRACE);
@@ -113,7 +113,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Notes that `init` is still unanswered when the node is killed or the run ends.
+    /// Prints a note if `init` is overdue when the node is killed or the run ends.
     pub(super) fn note_missing_init_ok(&mut self, node: usize) {
         self.note_slow_init(node, "had still not answered init");
     }

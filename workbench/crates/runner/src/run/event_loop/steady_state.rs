@@ -1,4 +1,4 @@
-//! The checks that follow a successful liveness check: the disks at rest, reads in an idle cluster, and downtime.
+//! The checks that follow a passed liveness check: disk size, disk writes on reads, and downtime.
 
 use std::time::Duration;
 
@@ -15,18 +15,18 @@ use world::workload::has_passed_liveness_check;
 use super::{EventLoop, Scheduled};
 use crate::cluster::disk_usage::DiskUsage;
 
-/// How long the cluster gets no request before its disks are examined.
+/// How long the cluster is left idle before its disks are examined.
 const QUIET: Duration = Duration::from_secs(1);
 
-/// The time between the two samples of a disk's size. The smaller one counts, because a process that is replacing a
-/// file has two copies of it for a moment.
+/// The time between two samples of a disk's size. The smaller sample is used, because a process
+/// that is replacing a file briefly has two copies of it.
 const BETWEEN_SAMPLES: Duration = Duration::from_millis(30);
 
 /// How many reads `--write-free-reads` sends.
 const READS: usize = 12;
 
 impl EventLoop<'_> {
-    /// Runs the plan's checks of the steady state, unless the cluster has not even recovered from the faults.
+    /// Runs the planned steady-state checks, if the cluster has passed the liveness check.
     pub async fn check_steady_state(&mut self) -> Result<(), Error> {
         let (max_overhead, downtime) = (self.plan.max_disk_overhead, self.plan.downtime.clone());
         let examines_disks = max_overhead.is_some() || self.plan.requires_write_free_reads;
@@ -62,7 +62,7 @@ impl EventLoop<'_> {
         Ok(())
     }
 
-    /// Sends the `nodes` one read at a time, and records which of them wrote to disk before the next.
+    /// Sends reads to `nodes` one at a time, and records which nodes write to disk after each read.
     async fn probe_reads(&mut self, nodes: &[usize]) -> Result<(), Error> {
         let Some(request) = self.session.read_probe(&self.history) else { return Ok(()) };
         let (mut writes, mut before) = (DiskWrites::default(), self.disks(nodes));

@@ -1,4 +1,4 @@
-//! The child's side of a simulated node's process. Its clock advances only when the simulation says so.
+//! The code that runs inside a simulated node's own process. The parent process controls its clock.
 
 use std::io::{self, BufReader, BufWriter, Write};
 use std::os::fd::AsFd;
@@ -17,7 +17,7 @@ use super::turns::{self, NodeAction, Startup, SystemEffects, Turn, packed, unpac
 use crate::cluster::tasks::incarnation::StartNode;
 use crate::system::{self, ClockState};
 
-/// Runs a node for the simulation at the other end of stdin, until one of them ends.
+/// Runs a node until either the node or the simulation ends. Stdin is a socket to the simulation.
 pub fn live(start: &StartNode) -> io::Result<()> {
     end_with_the_simulation()?;
     let socket = UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?);
@@ -51,7 +51,7 @@ pub fn live(start: &StartNode) -> io::Result<()> {
             set_clocks(clocks);
             advance(age.saturating_sub(started.elapsed())).await;
             for message in arrived {
-                // This can't fail: the inbox is empty, and as large as the one these messages came from.
+                // This can't fail: the inbox is empty, and as large as the simulation's inbox.
                 let _ = deliver(unpacked(message)?);
             }
             all_wait.notified().await;
@@ -82,7 +82,8 @@ fn effects() -> Option<SystemEffects> {
     })
 }
 
-/// Exits when the simulation's process does. An idle node would notice that, but one in an endless loop would not.
+/// Starts a thread that exits this process when the simulation's process dies. An idle node would
+/// notice the closed socket, but a node in an endless loop would not.
 fn end_with_the_simulation() -> io::Result<()> {
     let simulation = parent_id();
     let watch = move || {

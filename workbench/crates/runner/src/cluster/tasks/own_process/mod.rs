@@ -32,8 +32,8 @@ use crate::cluster::processes::reaper::this_program;
 use crate::cluster::watchdog::Watchdog;
 use crate::system;
 
-/// The environment variable that makes this program run as a simulated node. An argument would not
-/// do, because `main` may use the arguments to choose its server.
+/// The environment variable that makes this program run as a simulated node. It can't be a
+/// command-line argument, because `main` may use the arguments to choose its server.
 const VARIABLE: &str = "WORKBENCH_SIMULATED_NODE";
 
 /// Tokio doesn't expose a node's next deadline, so the node gets a turn whenever a timer may be due.
@@ -44,7 +44,7 @@ pub fn is_a_node() -> bool {
     env::var_os(VARIABLE).is_some()
 }
 
-/// Starts a node's process, and acts as its proxy until it exits. Dropping the future kills it.
+/// Starts a node's process and acts as its proxy. Dropping the future kills the process.
 pub(super) async fn stand_in(
     node: usize,
     inbox: Inbox,
@@ -77,7 +77,7 @@ struct OwnProcess {
 }
 
 impl OwnProcess {
-    /// The process gets its own process group, so that Ctrl-C reaches only the simulation.
+    /// Starts the process in its own process group, so that Ctrl-C reaches only the simulation.
     fn start(watchdog: &Watchdog) -> io::Result<OwnProcess> {
         // Each node takes two files, and a sweep runs one cluster per core.
         static RAISE_LIMIT: Once = Once::new();
@@ -93,7 +93,7 @@ impl OwnProcess {
         Ok(OwnProcess { child, turns, actions, has_ended: false, watchdog: watchdog.clone() })
     }
 
-    /// Fails when the process has ended.
+    /// Gives the process a turn for each message and possible timer. Fails if the process exits.
     async fn take_turns(
         &mut self,
         node: usize,
@@ -128,7 +128,7 @@ impl OwnProcess {
         }
     }
 
-    /// Blocks the simulation until the node is idle again. Returns whether it has tasks.
+    /// Runs one turn, blocking until the node is idle again. Returns whether the node has tasks.
     fn turn(&mut self, node: usize, turn: &Turn, node_env: &NodeEnv) -> io::Result<bool> {
         turns::write(&mut self.turns, turn)?;
         self.turns.flush()?;
@@ -154,7 +154,7 @@ impl OwnProcess {
 
     /// Kills the process and its children, unless it has already exited. Returns how it ended.
     fn end(&mut self) -> String {
-        // Only once, because the system may reuse the process ID.
+        // Kill only once, because the system may reuse the process ID.
         if !std::mem::replace(&mut self.has_ended, true) {
             let _ = kill_process_group(Pid::from_child(&self.child), Signal::KILL);
         }
@@ -162,7 +162,7 @@ impl OwnProcess {
     }
 }
 
-/// Applies to the simulation's system what a node did to the system in its process.
+/// Copies the changes that a node made to its own process's simulated system into this process.
 fn apply(SystemEffects { clocks, uses, created_files }: SystemEffects) {
     system::with(|system| {
         system.clocks.borrow_mut().catch_up_with(clocks);

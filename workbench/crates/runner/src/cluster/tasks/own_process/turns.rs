@@ -16,18 +16,18 @@ use crate::system::ClockState;
 pub struct Startup {
     pub restarts: u32,
     pub seed: u64,
-    /// What is on its disk.
+    /// The contents of the node's disk.
     pub disk: Option<Vec<u8>>,
     pub clocks: Option<ClockState>,
     pub is_stderr_muted: bool,
-    /// Whether the run records what its server shows.
+    /// Whether the run records the state that the server shows.
     pub is_shown: bool,
 }
 
 /// Lets the process run until it is idle.
 #[derive(Serialize, Deserialize)]
 pub struct Turn {
-    /// The virtual time since it started.
+    /// The virtual time since the process started.
     pub age: Duration,
     pub clocks: Option<ClockState>,
     pub arrived: Vec<Message<String>>,
@@ -43,7 +43,7 @@ pub enum NodeAction {
     Wrote(Vec<u8>),
     /// The server's shown state changed to this JSON.
     Showed(String),
-    /// The turn is over. Without tasks it has no timers, and only a message can wake it.
+    /// The turn is over. A node without tasks has no timers, so only a message can wake it.
     Waits {
         has_tasks: bool,
         effects: Option<SystemEffects>,
@@ -54,7 +54,7 @@ pub enum NodeAction {
 #[derive(Serialize, Deserialize)]
 pub struct SystemEffects {
     pub clocks: ClockState,
-    /// The bits of its `Uses`.
+    /// The node's `Uses`, as a bit set.
     pub uses: u16,
     pub created_files: Vec<PathBuf>,
 }
