@@ -1,6 +1,6 @@
-//! Makes a module of each mutation in mutations.toml: the stage's own source with the change applied; and of
-//! each batch interval that the chapter on 3e tries. No code is repeated, and an edit to a stage reaches its mutations
-//! or fails here.
+//! Generates a module for each mutation in mutations.toml, and for each batch interval that the
+//! chapter on 3e tries. Each module is the stage's own source with the change applied, so an edit
+//! to a stage either carries over or fails the build.
 
 use std::fmt::Write;
 use std::process::ExitCode;
@@ -12,7 +12,7 @@ use workbench_make::own_stage::crate_name;
 mod mutant;
 mod mutation;
 
-/// The server of 3e, the interval in it, and the others to try, in milliseconds.
+/// The source of stage 3e, the line that sets its interval, and the intervals to try (in ms).
 const BATCHES: &str = "book/stages/broadcast-3e/src/lib.rs";
 const INTERVAL: &str = "const BATCH_INTERVAL: Duration = Duration::from_millis(200);";
 const INTERVALS: [u64; 5] = [50, 100, 200, 400, 800];

@@ -1,4 +1,4 @@
-//! For build scripts: makes a module of a stage's source with a mutation applied. `book/tools/puzzles` uses it too.
+//! Applies a mutation to a stage's source, for the build scripts of this crate and of `puzzles`.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -9,7 +9,7 @@ use workbench_make::own_stage::crate_name;
 
 use crate::mutation::Mutation;
 
-/// The repository, from the folder of a tool.
+/// The repository's root, relative to a tool's folder.
 pub const ROOT: &str = "../../..";
 const MUTATIONS: &str = "book/tools/runs/mutations.toml";
 
@@ -20,7 +20,7 @@ pub fn mutations() -> Result<BTreeMap<String, Mutation>, String> {
 
 /// The changed server, as a module that is named after the mutation.
 ///
-/// Fails unless the stage has the lines to replace exactly once.
+/// Fails unless the lines to replace occur exactly once in the stage.
 pub fn module(name: &str, mutation: &Mutation) -> Result<String, String> {
     let Mutation { find, replace, .. } = mutation;
     let stage = mutation.stage_crate(Path::new(ROOT));
@@ -48,7 +48,7 @@ pub fn module(name: &str, mutation: &Mutation) -> Result<String, String> {
     ))
 }
 
-/// A module with its submodules as one file, which compiles inside another crate. `depth` is 0 for the crate's root.
+/// Inlines a module's submodules, so that it compiles in another crate. The root has `depth` 0.
 fn with_modules_inline(
     file: &Path,
     depth: usize,
@@ -68,8 +68,8 @@ fn with_modules_inline(
     read(file)?.lines().map(inline).collect()
 }
 
-/// The `source` of a changed server, which takes `Request` and `Response` from the `original` module if they are as
-/// `before`: to read and write them is most of the code that a server compiles to. Every line keeps its number.
+/// Makes the changed `source` import `Request` and `Response` from the crate `original` if they are
+/// the same as in `before`, to avoid compiling their serde code again. Preserves line numbers.
 pub fn with_messages_of(original: &str, before: &str, source: &str) -> String {
     let has_other_types = before.matches("#[derive(").count() > 2;
     let mut source = source.to_owned();
@@ -83,7 +83,7 @@ pub fn with_messages_of(original: &str, before: &str, source: &str) -> String {
     source
 }
 
-/// A public enum with all above it, up to an empty line.
+/// The declaration of the public enum `name`, including its doc comment and attributes.
 fn enum_declaration<'a>(source: &'a str, name: &str) -> Option<&'a str> {
     let head = source.find(&format!("\npub enum {name} {{\n"))?;
     let start = source[..head].rfind("\n\n")? + "\n\n".len();
@@ -99,14 +99,14 @@ pub fn read(path: impl AsRef<Path>) -> Result<String, String> {
     fs::read_to_string(&path).map_err(|error| format!("{}: {error}", path.display()))
 }
 
-/// Writes a file where `include!` finds it.
+/// Writes a file into `OUT_DIR`, for `include!`.
 pub fn write(name: &str, generated: &str) -> Result<(), String> {
     let out = env::var("OUT_DIR").map_err(|error| format!("OUT_DIR: {error}"))?;
     let path = Path::new(&out).join(name);
     fs::write(&path, generated).map_err(|error| format!("{}: {error}", path.display()))
 }
 
-/// Ends the script. Cargo shows an error's lines whatever the verbosity.
+/// Converts the script's result to an exit code. Cargo always shows the stderr of a failed script.
 pub fn exit(result: Result<(), String>) -> ExitCode {
     result.inspect_err(|why| eprintln!("{why}")).map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS)
 }

@@ -11,11 +11,11 @@ use workbench_make::workspace::StageCrate;
 pub struct Mutation {
     /// The name of the stage.
     pub stage: String,
-    /// The file of its `src/` that is changed, if not `lib.rs`.
+    /// The changed file, relative to the stage's `src/`. The default is `lib.rs`.
     file: Option<String>,
-    /// What it does, in a sentence of the book.
+    /// A sentence for the book that describes the change.
     pub says: String,
-    /// The lines to replace, which occur in that file exactly once.
+    /// The lines to replace. They must occur in the file exactly once.
     pub find: String,
     /// The lines that replace them.
     pub replace: String,
@@ -29,7 +29,7 @@ impl Mutation {
         StageCrate::of_tutorial(root, &self.stage)
     }
 
-    /// The file that is changed, from the root of the repository.
+    /// The changed file, relative to the repository's root.
     pub fn path(&self, root: &Path) -> PathBuf {
         let server = self.stage_crate(root).server();
         self.file.as_ref().map_or_else(|| server.clone(), |file| server.with_file_name(file))

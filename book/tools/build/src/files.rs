@@ -1,12 +1,12 @@
-//! The files of the book, without what editors leave among them.
+//! Lists the book's source files, ignoring editors' temporary files.
 
 use std::ffi::OsStr;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// All files in a folder and its subfolders, sorted. What editors and file managers leave there does not count, nor
-/// does a link to nowhere.
+/// All files in a folder and its subfolders, sorted. Skips broken symlinks, and the temporary files
+/// of editors and file managers.
 pub fn files(folder: &Path) -> io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     let mut folders = vec![folder.to_path_buf()];
@@ -28,8 +28,8 @@ pub fn files(folder: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(files)
 }
 
-/// Whether an editor or a file manager gives files such a name: `.#page.md`, `.page.md.swp`, `.DS_Store`, `#page.md#`,
-/// `page.md~`, `page.md.orig`.
+/// Whether this is a temporary file of an editor or a file manager, such as `.#page.md`,
+/// `.page.md.swp`, `.DS_Store`, `#page.md#`, `page.md~` or `page.md.orig`.
 fn is_left_over(name: &OsStr) -> bool {
     let name = name.to_string_lossy();
     name.starts_with('.')

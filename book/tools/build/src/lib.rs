@@ -1,4 +1,4 @@
-//! Builds and serves the book for those who have not installed mdBook. The pages are those of `mdbook build`.
+//! Builds and serves the book as mdBook does, for readers who haven't installed mdBook.
 
 mod files;
 mod renderer;
@@ -15,10 +15,10 @@ pub use mdbook_driver::errors::Error;
 #[cfg(feature = "serve")]
 pub use serve::Server;
 
-/// Builds the book in the folder `book` (the one with `book.toml`). The pages go to `destination`, or to where
-/// `book.toml` says; that folder is emptied first.
+/// Builds the book in the folder `book`. The output goes to `destination`, or by default to the
+/// folder that `book.toml` names. The output folder is emptied first.
 ///
-/// Gives the path of the first page.
+/// Returns the path of the first page.
 ///
 /// # Errors
 /// If mdBook fails or warns, or if git checked out the theme's symbolic links as plain files.

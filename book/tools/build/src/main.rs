@@ -1,4 +1,4 @@
-//! The program `book-builder`: builds the book, and serves it.
+//! The `book-builder` program, which builds and serves the book.
 
 use std::io::{Write, stdout};
 use std::path::Path;
@@ -31,7 +31,6 @@ fn main() -> ExitCode {
     }
 }
 
-/// Builds the book and prints the path of its first page.
 fn build(book: &Path) -> Result<(), Error> {
     let index = book_builder::build(book, None)?;
     writeln!(stdout(), "{}", index.display())?;

@@ -1,4 +1,4 @@
-//! The renderer: mdBook's own, which writes the pages, their pictures and nothing else.
+//! A wrapper around mdBook's HTML renderer that outputs only the pages and their assets.
 
 use std::fs;
 
@@ -7,10 +7,10 @@ use mdbook_renderer::{RenderContext, Renderer};
 
 use crate::files::files;
 
-/// Takes the place of mdBook's renderer of HTML.
+/// Replaces mdBook's HTML renderer.
 ///
-/// That one also copies to the pages whatever lies next to their sources, and fails at a link to nowhere. Editors leave
-/// both there while somebody writes.
+/// mdBook's renderer copies every file in the source folder to the output, and fails on a broken
+/// symlink. Editors create both stray files and broken symlinks while a page is open.
 pub struct Pages;
 
 impl Renderer for Pages {
@@ -21,7 +21,7 @@ impl Renderer for Pages {
     fn render(&self, context: &RenderContext) -> mdbook_renderer::errors::Result<()> {
         let source = context.source_dir();
         let mut context = context.clone();
-        // The sources are in `context.book` by now. From the folder of the pages to itself, nothing is copied.
+        // The pages are loaded already. With the output folder as source, mdBook copies nothing.
         context.config.book.src = context.config.build.build_dir.clone();
         HtmlHandlebars::new().render(&context)?;
         for file in files(&source)?.iter().filter(|file| file.extension() != Some("md".as_ref())) {

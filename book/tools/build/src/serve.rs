@@ -1,5 +1,5 @@
-//! Serves the book on a local port, for its authors: rebuilds it, and reloads open pages, when a page
-//! or the theme has changed.
+//! Serves the book on a local port, for authors. When a page or the theme changes, the server
+//! rebuilds the book and open pages reload.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -14,9 +14,9 @@ use workbench::http::{HostName, HttpResponse, LocalServer};
 use crate::files::files;
 use crate::{Error, build};
 
-/// Where a page asks how often the book has been rebuilt.
+/// The URL path that returns the book's version: the number of rebuilds so far.
 const VERSION: &str = "/.version";
-/// What the server adds to each page. A page that is older than the book reloads itself.
+/// The script that the server adds to each page. It reloads the page when the version changes.
 const SCRIPT: &str = "<script>(() => { let first; setInterval(async () => { try { \
     const version = await (await fetch('/.version')).text(); first ??= version; \
     if (version !== first) location.reload(); } catch { /* The server is gone. */ } }, 1000); \
@@ -31,11 +31,11 @@ pub struct Server {
 }
 
 impl Server {
-    /// Builds the book in the folder `book` and serves it on 127.0.0.1 until the program ends.
-    /// `port` 0 means any free port. A forwarded port may have the name `allowed_host`.
+    /// Builds the book in the folder `book` and serves it on 127.0.0.1 until the program ends. Port
+    /// 0 means any free port. `allowed_host` is an extra host name to accept, for port forwarding.
     ///
     /// # Errors
-    /// If the port is taken, if that name has no effect, or if [`build`] fails.
+    /// If the port is taken, if `allowed_host` would have no effect, or if [`build`] fails.
     pub fn start(book: &Path, port: u16, allowed_host: Option<HostName>) -> Result<Server, Error> {
         let server = LocalServer::listen(port)?.allow(allowed_host)?;
         let version = Arc::new(AtomicU64::new(0));
@@ -51,11 +51,11 @@ impl Server {
         self.address
     }
 
-    /// Rebuilds the book if something it is made from has changed since the last build. Gives whether it
-    /// has. Open pages then reload.
+    /// Rebuilds the book if a source file has changed since the last build, which makes open pages
+    /// reload. Returns whether the book was rebuilt.
     ///
     /// # Errors
-    /// If [`build`] fails. Pages that it has already written are new, the others stay as they were.
+    /// If [`build`] fails. In that case, only some of the pages may have been updated.
     pub fn follow(&self) -> Result<bool, Error> {
         let times = times(&self.book);
         let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
@@ -69,7 +69,7 @@ impl Server {
     }
 }
 
-/// When each file that the book is made from was last written.
+/// The modification time of each of the book's source files.
 fn times(book: &Path) -> BTreeMap<PathBuf, SystemTime> {
     // A file that cannot be read counts as absent.
     ["book.toml", "src", "theme"]
@@ -83,7 +83,7 @@ fn times(book: &Path) -> BTreeMap<PathBuf, SystemTime> {
         .collect()
 }
 
-/// A file of the book, or the book's version.
+/// Responds to a request with a file of the book, or with the book's version.
 fn answer(path: &str, pages: &Path, version: u64) -> HttpResponse {
     if path == VERSION {
         return HttpResponse { status: 200, kind: "text/plain", bytes: version.to_string().into() };
@@ -99,7 +99,7 @@ fn file(path: &str, pages: &Path) -> Option<HttpResponse> {
     if path.is_dir() {
         path.push("index.html");
     }
-    // Reading a pipe or a device may never end.
+    // Read only regular files, because reading a pipe or a device may block forever.
     let mut bytes = path.is_file().then(|| fs::read(&path).ok())??;
     let kind = kind(&path);
     if kind.starts_with("text/html") {

@@ -9,7 +9,7 @@ use mdbook_driver::MDBook;
 
 use crate::Error;
 
-/// Fails, with the commands that repair the clone, if the folder of a script or style sheet is a plain file.
+/// Fails if the folder of a script or style sheet is a plain file. The error says how to repair it.
 pub fn check(book: &MDBook) -> Result<(), Error> {
     let html = book.config.html_config().unwrap_or_default();
     let assets = html.additional_css.iter().chain(&html.additional_js);

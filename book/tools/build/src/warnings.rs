@@ -1,4 +1,4 @@
-//! Collects what mdBook only warns about, such as an unclosed HTML tag, so that it can fail the build.
+//! Collects mdBook's warnings, such as an unclosed HTML tag, so that they can fail the build.
 
 use std::fmt::{Debug, Write};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -7,7 +7,7 @@ use tracing::field::{Field, Visit};
 use tracing::span::{Attributes, Id, Record};
 use tracing::{Event, Level, Metadata, Subscriber};
 
-/// Runs `work`. Gives its result, and the warnings and errors that mdBook logged meanwhile.
+/// Runs `work`. Returns its result, and the warnings and errors that mdBook logged meanwhile.
 pub fn collect<T>(work: impl FnOnce() -> T) -> (T, Vec<String>) {
     let collector = Collector::default();
     let texts = collector.texts.clone();
@@ -43,7 +43,6 @@ impl Subscriber for Collector {
     fn exit(&self, _: &Id) {}
 }
 
-/// The message of an event.
 #[derive(Default)]
 struct Message(String);
 

@@ -1,4 +1,4 @@
-//! What mdBook makes of the pages.
+//! Tests of the HTML that mdBook builds from the pages.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -11,7 +11,7 @@ use crate::made_up::Repository;
 
 const BOOK: &str = concat!(env!("CARGO_WORKSPACE_DIR"), "/book");
 
-/// Links are checked by GitHub's rules, so they work in both places.
+/// Links are checked against GitHub's heading IDs, so the built book must have the same IDs.
 #[test]
 fn the_built_book_has_every_id_that_its_pages_have_on_github() {
     let (book, built) = (Book::here(), tempfile::tempdir().unwrap());
@@ -42,7 +42,7 @@ fn pictures_are_copied_and_what_editors_leave_is_not() {
     for name in left {
         repository = repository.with(&format!("book/src/{name}"), "left over");
     }
-    // Emacs locks a file like this, and anybody may have a broken link.
+    // Emacs uses a broken symlink as its lock file. Any other broken symlink is skipped too.
     for name in [".#page.md", "old.png"] {
         symlink("nowhere", repository.book().join("src").join(name)).unwrap();
     }

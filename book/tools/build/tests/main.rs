@@ -1,4 +1,4 @@
-//! The tests of the book's builder, in one program that is linked once.
+//! The tests of the book builder. They are one executable, so that they are linked only once.
 
 mod book;
 mod made_up;

@@ -1,4 +1,4 @@
-//! The server: the pages that it serves, the files that it refuses, and that it follows changes.
+//! Tests that the server serves pages, rejects other files, and rebuilds after a change.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -7,7 +7,6 @@ use std::process::Command;
 use crate::made_up::Repository;
 use book_builder::Server;
 
-/// The server's response.
 fn get(server: &Server, path: &str) -> String {
     let mut stream = TcpStream::connect(server.address()).unwrap();
     write!(stream, "GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n").unwrap();

@@ -1,4 +1,4 @@
-//! Compares the blocks of the pages with what the code gives, or replaces them.
+//! Checks that the pages' generated blocks match the code, or updates the blocks.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -11,25 +11,26 @@ use crate::{block, check};
 
 const HOW_TO_ACCEPT: &str = "If this is intended: INSTA_UPDATE=always make test-all";
 
-/// The pages of a repository. An error lists all that is wrong, each with its page and line.
+/// The pages of a repository. An error lists every problem, with its page and line.
 pub struct Book {
     repository: Repository,
     accepts: bool,
 }
 
 impl Book {
-    /// The book of this repository. It accepts changes if `INSTA_UPDATE` is `always`, as snapshots do.
+    /// The book of this repository. As with snapshots, `INSTA_UPDATE=always` accepts changes.
     pub fn here() -> Book {
         let accepts = std::env::var("INSTA_UPDATE").is_ok_and(|update| update == "always");
         Book::of(Path::new(env!("CARGO_WORKSPACE_DIR")), accepts)
     }
 
-    /// The book of the repository at `root`. If it `accepts`, an outdated block is replaced, and is not an error.
+    /// The book of the repository at `root`. If `accepts` is set, outdated blocks are updated
+    /// instead of being reported as errors.
     pub fn of(root: &Path, accepts: bool) -> Book {
         Book { repository: Repository { root: root.to_owned() }, accepts }
     }
 
-    /// The paths of the book's pages, and of the documents next to it.
+    /// The paths of the book's pages and of the repository's other Markdown documents.
     pub fn pages(&self) -> Vec<String> {
         let others = ["README.md", "CONTRIBUTING.md"].map(str::to_owned).into_iter();
         let others = others.filter(|path| self.repository.root.join(path).exists());
@@ -42,7 +43,7 @@ impl Book {
         self.repository.read(page)
     }
 
-    /// The ids that links to a page can name, on GitHub.
+    /// The IDs on a page that links can point to, according to GitHub's rules.
     pub fn ids(&self, page: &str) -> Result<BTreeSet<String>, String> {
         Ok(check::ids(&self.read(page)?))
     }
@@ -62,7 +63,7 @@ impl Book {
         Ok(names)
     }
 
-    /// Compares what a test has made, an output, a picture or a trace, with every block that shows it.
+    /// Compares a test's output, picture or trace with every block that shows `name`.
     pub fn keep(&self, name: &str, made: &str) -> Result<(), String> {
         let mut problems = Vec::new();
         let (mut is_shown, mut asset) = (false, None);
@@ -89,7 +90,7 @@ impl Book {
         none_or(&problems)
     }
 
-    /// Compares the blocks of a page that come from files with those, and checks what is typed on it.
+    /// Compares a page's blocks with the files that they quote, and checks its handwritten text.
     pub fn check(&self, page: &str) -> Result<(), String> {
         let of_files = |mark: &Mark| block::of_files(mark, &self.repository);
         let mut problems =
@@ -99,12 +100,12 @@ impl Book {
         none_or(&problems)
     }
 
-    /// Checks that each redirect in `book.toml` leads to an existing page or section, and hides none.
+    /// Checks that each redirect in `book.toml` leads from a removed address to an existing one.
     pub fn check_redirects(&self) -> Result<(), String> {
         none_or(&check::redirects::problems(&self.repository)?)
     }
 
-    /// Compares or replaces each block for which `wanted` gives one. Gives the problems.
+    /// Checks or updates each block for which `wanted` returns a text. Returns the problems.
     fn update(
         &self,
         page: &str,
@@ -115,7 +116,7 @@ impl Book {
         let parts = page::parts(&text).map_err(|fault| at(page, fault))?;
         let mut lines: Vec<String> = text.lines().map(|line| format!("{line}\n")).collect();
         let mut faults = Vec::new();
-        // From the bottom, so that the blocks above stay in their places.
+        // Work from the bottom up, so that a replacement doesn't shift the remaining blocks.
         for mark in marks(&parts).rev() {
             match wanted(mark) {
                 None => {}

@@ -2,10 +2,11 @@
 
 use crate::page::{Fault, Mark};
 
-/// The lines with the mark's callouts, such as `① while node.rpc`, in comments that begin with `comment`.
+/// Appends each of the mark's callouts to a line, in a comment that starts with `comment`. For
+/// example, the callout `① while node.rpc` puts `①` on the line that contains `while node.rpc`.
 ///
 /// # Errors
-/// The first callout whose piece of code is not in exactly one of the lines that `may_hold` one.
+/// Unless each callout matches exactly one of the lines for which `may_hold` is true.
 pub fn place(
     mark: &Mark,
     lines: &[String],
@@ -32,7 +33,7 @@ pub fn place(
     Ok(placed)
 }
 
-/// A text that begins with the number of a callout: the number, and the rest.
+/// Splits a text that starts with a callout's number into that number and the rest.
 pub fn numbered(text: &str) -> Option<(char, &str)> {
     let number = text.chars().next().filter(|first| ('①'..='⑳').contains(first))?;
     Some((number, text[number.len_utf8()..].trim()))

@@ -1,7 +1,7 @@
 //! Checks the book's pages, and keeps the outputs, listings and pictures in them up to date.
 //!
-//! A page is plain Markdown. What comes from the code is in a *block*, below a *mark*: a comment that says where
-//! it comes from. `CONTRIBUTING.md` lists the marks.
+//! A page is plain Markdown. Generated content is in a *block*, directly below a *mark*: an HTML
+//! comment that names the content's source. `CONTRIBUTING.md` lists the kinds of mark.
 
 mod block;
 mod book;

@@ -1,10 +1,10 @@
-//! Splits a page into what its author has typed, and marks with their blocks.
+//! Splits a page into handwritten lines, and marks with their generated blocks.
 
 use std::ops::Range;
 
 /// A part of a page.
 pub enum Part {
-    /// A typed line. `code` if it is in a fenced code block, or begins or ends one.
+    /// A handwritten line. `code` is true inside a fenced code block, including the fences.
     Line { line: usize, text: String, code: bool },
     /// A mark and its block.
     Mark(Mark),
@@ -12,31 +12,30 @@ pub enum Part {
 
 /// A comment such as `<!-- listing echo/src/lib.rs -->`, and the block below it.
 pub struct Mark {
-    /// The line it begins on, from 1.
+    /// The number of the comment's first line, counting from 1.
     pub line: usize,
-    /// Its first word, such as `listing`.
+    /// The comment's first word, such as `listing`.
     pub kind: String,
-    /// The other words of its first line.
+    /// The remaining words of the first line.
     pub words: Vec<String>,
-    /// Its other lines, trimmed, with their numbers.
+    /// The comment's other lines, trimmed, with their line numbers.
     pub callouts: Vec<(usize, String)>,
-    /// What follows it, up to the first empty line that is not code.
+    /// The text after the comment, up to the first empty line outside a code block.
     pub block: String,
-    /// The indices of those lines.
+    /// The indices of the block's lines.
     pub place: Range<usize>,
 }
 
 impl Mark {
-    /// The file, output or mutation that it names.
+    /// The file, output or mutation that the mark names.
     pub fn source(&self) -> &str {
         self.words.first().map_or("", String::as_str)
     }
 }
 
-/// Something wrong at a line.
+/// A line number, and a description of the problem there.
 pub type Fault = (usize, String);
 
-/// The marks among the parts.
 pub fn marks(parts: &[Part]) -> impl DoubleEndedIterator<Item = &Mark> {
     parts.iter().filter_map(|part| match part {
         Part::Mark(mark) => Some(mark),
@@ -47,7 +46,7 @@ pub fn marks(parts: &[Part]) -> impl DoubleEndedIterator<Item = &Mark> {
 /// A page's parts, in order.
 ///
 /// # Errors
-/// If it is not clear where a block ends: replacing it could delete what the author has typed.
+/// If the end of a block is unclear, because replacing the block could delete handwritten text.
 pub fn parts(page: &str) -> Result<Vec<Part>, Fault> {
     let lines: Vec<&str> = page.lines().collect();
     let mut parts = Vec::new();
@@ -69,7 +68,7 @@ pub fn parts(page: &str) -> Result<Vec<Part>, Fault> {
     Ok(parts)
 }
 
-/// The mark that begins at that index.
+/// Parses the mark that starts at `lines[first]`.
 fn mark(lines: &[&str], first: usize) -> Result<Mark, Fault> {
     let line = first + 1;
     let is_filled = |index: &usize| lines.get(*index).is_some_and(|text| !text.trim().is_empty());
@@ -86,7 +85,7 @@ fn mark(lines: &[&str], first: usize) -> Result<Mark, Fault> {
     let mut place = last + 1..last + 1;
     while is_filled(&place.end) {
         let (index, text) = (place.end, lines[place.end]);
-        // Besides code, a block has one line at most, its first: a caption, a picture or a trace.
+        // Only a block's first line may be something other than code: a caption, picture or trace.
         let is_caption = lines.get(index + 1).is_some_and(|next| fence(next).is_some());
         let is_own = is_caption || text.starts_with("![") || text.starts_with("<!-- {");
         place.end = match end_of_code(lines, index)? {
@@ -107,12 +106,12 @@ fn mark(lines: &[&str], first: usize) -> Result<Mark, Fault> {
     })
 }
 
-/// The index after the fenced code that begins at `first`, if some does.
+/// If a fenced code block starts at `lines[first]`, returns the index of the line after the block.
 fn end_of_code(lines: &[&str], first: usize) -> Result<Option<usize>, Fault> {
     let Some(fence) = fence(lines[first]) else { return Ok(None) };
     let next = (first + 1..lines.len()).find(|index| lines[*index].trim_start().starts_with(fence));
     match next {
-        // With a language after it, that fence begins the next code.
+        // A closing fence has no language. A fence with a language would open another block.
         Some(last) if lines[last].trim().chars().all(|sign| fence.contains(sign)) => {
             Ok(Some(last + 1))
         }
@@ -120,7 +119,7 @@ fn end_of_code(lines: &[&str], first: usize) -> Result<Option<usize>, Fault> {
     }
 }
 
-/// The fence with which a line begins code, if it does.
+/// The code fence at the start of a line, if there is one.
 fn fence(line: &str) -> Option<&str> {
     let line = line.trim_start();
     let language = line.trim_start_matches(['`', '~']);

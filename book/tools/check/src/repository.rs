@@ -1,4 +1,4 @@
-//! The pages and the files that they show, found by their paths from the repository's root.
+//! Reads and writes the pages and the files that they quote. Paths are relative to the repository.
 
 use std::fs::{self, File};
 use std::io::ErrorKind;
@@ -8,12 +8,12 @@ use rustix::fs::{FlockOperation, flock};
 
 /// The folder of the pages.
 pub const PAGES: &str = "book/src/";
-/// The folder of their pictures.
+/// The folder of the pages' pictures.
 pub const PICTURES: &str = "book/src/pictures/";
-/// The folder of the traces that their replays and labs play.
+/// The folder of the traces: recorded runs for the pages' replays and labs.
 pub const TRACES: &str = "book/src/traces/";
 
-/// The repository that the book is about. Its errors are sentences.
+/// The repository that the book is about. Methods return errors as messages for the author.
 pub struct Repository {
     pub root: PathBuf,
 }
@@ -34,7 +34,7 @@ impl Repository {
         }
     }
 
-    /// Replaces a file in one step, so that neither another test nor Ctrl-C finds half a page.
+    /// Replaces a file atomically, so that it is never half written, even after Ctrl-C.
     pub fn write(&self, path: &str, text: &str) -> Result<(), String> {
         let draft = self.root.join(format!("{path}~new"));
         let written = fs::create_dir_all(draft.with_file_name(""))
@@ -43,7 +43,7 @@ impl Repository {
         written.map_err(|error| format!("{path} cannot be written: {error}"))
     }
 
-    /// Keeps other writers of pages waiting, in any thread or process, until the result is dropped.
+    /// Locks the pages against writers in other threads and processes, until the result is dropped.
     pub fn lock(&self) -> Result<File, String> {
         let locked = File::open(self.root.join(PAGES)).and_then(|folder| {
             flock(&folder, FlockOperation::LockExclusive)?;
@@ -52,7 +52,7 @@ impl Repository {
         locked.map_err(|error| format!("{PAGES} cannot be locked: {error}"))
     }
 
-    /// The paths of the files in a folder that have this ending and are not hidden, sorted.
+    /// The sorted paths of a folder's files whose names end in `ending`. Hidden files are skipped.
     pub fn files(&self, folder: &str, ending: &str) -> Vec<String> {
         let entries = fs::read_dir(self.root.join(folder)).into_iter().flatten().flatten();
         let names = entries.filter_map(|entry| entry.file_name().into_string().ok());

@@ -1,4 +1,4 @@
-//! A test for each page, named by its path: nothing on it is out of date or broken. One more checks the redirects.
+//! One test per page checks for outdated or broken content. Another test checks the redirects.
 
 use book_check::Book;
 use libtest_mimic::{Arguments, Trial};

@@ -1,7 +1,7 @@
-//! `simulator SERVER`: reads one question of the lab from stdin, and prints its answer, or why there is none.
+//! `simulator SERVER`: reads one request from the lab on stdin, and prints the answer or an error.
 //!
-//! `make site` builds this program as WebAssembly. A browser creates an instance of it for each question, just as
-//! `make lab` starts a process for each. It is an example so that `make lab` doesn't have to build it.
+//! `make site` builds this program as WebAssembly, and the browser creates a new instance for each
+//! request. It is a Cargo example so that `make lab` doesn't have to build it.
 
 use std::env;
 use std::io::{self, Write};

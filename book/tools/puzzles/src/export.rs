@@ -21,8 +21,8 @@ const FOLDER: &str = "play";
 const STANDALONE: &str =
     concat!(include_str!("../templates/wasi.js"), include_str!("../templates/standalone.js"));
 
-/// `simulator` is the program of that name, as gzipped WebAssembly. `book` is the folder that `make book` has just
-/// written.
+/// Adds the puzzles to the built book in the folder `book`. `simulator` is the path of the
+/// `simulator` example, as gzipped WebAssembly.
 ///
 /// Fails if a file can't be read or written, or if a chapter doesn't mark the position of its puzzle.
 pub fn export(puzzles: &[Puzzle], simulator: &Path, book: &Path) -> Result<(), Error> {
@@ -49,7 +49,7 @@ fn add_boxes(puzzles: &[Puzzle], book: &Path, megabytes: usize) -> Result<(), Er
     );
     for chapter in BTreeSet::from_iter(puzzles.iter().map(|puzzle| &puzzle.chapter)) {
         edit(&book.join(format!("{chapter}.html")), |mut page| {
-            // In reverse, so that the boxes after one paragraph end up in order.
+            // Insert in reverse, so that several boxes after the same paragraph end up in order.
             for puzzle in puzzles.iter().rev().filter(|puzzle| puzzle.chapter == *chapter) {
                 let html = PuzzleBox { puzzle, address: address(puzzle), megabytes }.to_string();
                 page.insert_str(box_position(&page, puzzle)?, &html);
@@ -60,7 +60,7 @@ fn add_boxes(puzzles: &[Puzzle], book: &Path, megabytes: usize) -> Result<(), Er
     Ok(())
 }
 
-/// The end of the first paragraph that links to the puzzle, and is not collapsed.
+/// The end of the first paragraph outside `<details>` that links to the puzzle.
 fn box_position(page: &str, Puzzle { name, chapter, .. }: &Puzzle) -> Result<usize, Error> {
     let link = format!("href=\"puzzles.html#{name}\"");
     let mut end = 0;
@@ -78,7 +78,7 @@ fn box_position(page: &str, Puzzle { name, chapter, .. }: &Puzzle) -> Result<usi
     )))
 }
 
-/// Offers the puzzle's page next to its command.
+/// Adds a link to the puzzle's page next to its `make lab` command.
 fn add_link_to_table(page: String, puzzle: &Puzzle) -> String {
     let command = format!("<code>make lab PUZZLE={}</code>", puzzle.name);
     page.replace(&command, &format!("<a href=\"{}\">Play</a>, or {command}", address(puzzle)))

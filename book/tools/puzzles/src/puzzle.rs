@@ -6,38 +6,38 @@ use workbench::lab::{Experiment, LabStep};
 use world::error::Error;
 use world::plan::scenario::ScenarioFile;
 
-/// A server with a bug, and a guarantee to break. Its texts are plain, with `code` in backticks.
+/// A server with a bug, and a guarantee to break. Texts are plain, except for `code` in backticks.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Puzzle {
-    /// Its address, its anchor in the book, and the value of `PUZZLE=`.
+    /// The name in the puzzle's URL, in its anchor in the book, and in `PUZZLE=`.
     pub name: String,
-    /// The idea that it teaches.
+    /// The idea that the puzzle teaches.
     pub title: String,
-    /// The page of the book that links to it, without `.md`.
+    /// The chapter that links to the puzzle, without `.md`.
     pub chapter: String,
     /// The server with the bug: a mutation, a solution that is wrong on purpose, or a stage.
     pub server: String,
-    /// The stage that survives the same steps.
+    /// The correct stage, which passes with the same steps.
     pub correct: String,
     /// What is wrong with the server.
     pub bug: String,
-    /// What to achieve, and with which kinds of step.
+    /// The player's goal, and the kinds of step that are allowed.
     pub task: String,
-    /// Where to look.
+    /// A hint for a player who is stuck.
     pub hint: String,
-    /// What a solution shows, and how the correct stage avoids it.
+    /// What the violation teaches, and how the correct stage avoids it.
     pub lesson: String,
     /// The scenario that the player adds steps to.
     start: String,
-    /// The time at which the lab opens, in seconds. No step is allowed earlier. Without it, the lab opens just after
-    /// the first request.
+    /// The time at which the lab opens, in seconds, and before which no step is allowed. By
+    /// default, the lab opens just after the first request.
     pub opens_at: Option<f64>,
     /// A step is allowed if it has all the fields of one of these patterns.
     pub allows: Vec<Map<String, Json>>,
     /// The shortest known solution.
     pub solution: Vec<LabStep>,
-    /// Words of the verdict on that solution.
+    /// A phrase that must appear in the verdict on `solution`.
     pub violation: String,
 }
 
@@ -54,14 +54,14 @@ impl Puzzle {
         file.map(|file| file.puzzle).map_err(|error| Error::Asked(format!("puzzles.toml: {error}")))
     }
 
-    /// The number of steps to match or beat.
+    /// The number of steps in the shortest known solution.
     pub fn par(&self) -> usize {
         self.solution.len()
     }
 
     /// The experiment that the player adds steps to.
     ///
-    /// Fails if its scenario is wrong.
+    /// Fails if the `start` scenario is invalid.
     pub fn start(&self) -> Result<Experiment, Error> {
         let name = format!("puzzles.toml, the start of {}", self.name);
         Experiment::read(ScenarioFile::new(name.as_str(), self.start.as_str()))

@@ -1,4 +1,4 @@
-//! Has a question of the lab answered, in a separate process.
+//! Answers a request from the lab in a separate process.
 
 use std::io::{self, Write};
 use std::path::Path;
@@ -9,9 +9,10 @@ use world::error::{Error, WRONG_ARGUMENTS};
 /// If this variable names a server, the program behaves as that server's `simulate` example.
 pub const SERVER_VARIABLE: &str = "PUZZLE_SERVER";
 
-/// Has `program` answer a [`Question`](workbench::lab::Question) about a server. Both question and answer are JSON.
+/// Runs `program` to answer a [`Question`](workbench::lab::Question) about `server`. The question
+/// and the answer are JSON.
 ///
-/// Fails with [`Error::Asked`] if the question is wrong, and with another error if the run doesn't finish.
+/// Fails if the question is invalid (with [`Error::Asked`]), or if the run doesn't finish.
 pub fn ask(program: &Path, server: &str, question: &[u8]) -> Result<String, Error> {
     let mut command = Command::new(program);
     command.arg("lab").env(SERVER_VARIABLE, server);
@@ -31,7 +32,7 @@ fn run(command: &mut Command, input: &[u8]) -> io::Result<Output> {
     let mut child =
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
     if let Some(mut stdin) = child.stdin.take() {
-        // A program that exits before it has read everything says why itself.
+        // If the program exits before it has read everything, its own output explains why.
         let _ = stdin.write_all(input);
     }
     child.wait_with_output()

@@ -1,4 +1,4 @@
-//! Every puzzle can be solved at par, for the reason that it teaches, and the book leads to it.
+//! Tests that every puzzle can be solved at par, shows the intended bug, and is in the book.
 
 use std::fs;
 use std::path::Path;
@@ -14,7 +14,7 @@ fn puzzles() -> Vec<Puzzle> {
     Puzzle::all().unwrap()
 }
 
-/// How a server does in a puzzle's start with these steps added.
+/// The verdict on `server` in the puzzle's starting scenario, with `steps` added.
 fn judge(server: &str, puzzle: &Puzzle, steps: &[LabStep]) -> LabVerdict {
     let mut experiment = puzzle.start().unwrap();
     experiment.steps.extend_from_slice(steps);

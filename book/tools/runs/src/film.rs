@@ -1,5 +1,5 @@
-//! The README's moving picture: how value 0 spreads in two runs, side by side. It is an SVG that CSS animates,
-//! because GitHub runs no scripts. For a reader who prefers no motion, it shows how the runs end.
+//! The README's animation of how value 0 spreads in two runs, side by side. It is an SVG animated
+//! by CSS, because GitHub runs no scripts. With reduced motion, it shows only the end of the runs.
 
 use std::f64::consts::TAU;
 
@@ -23,9 +23,9 @@ line { stroke: currentColor; stroke-opacity: 0.3 }
 .moves { animation: 12s linear infinite }
 @media (prefers-reduced-motion) { .moves { animation: none !important } }";
 
-/// The runs, each below its title. `label` says the same in words.
+/// Draws the two runs, each below its title. `label` describes them for screen readers.
 ///
-/// Panics unless each begins with a partition that heals: this is for tests.
+/// Panics unless each run starts with a partition that heals. Only tests call this.
 pub fn svg(label: &str, runs: [(&str, &MessageWindow); 2]) -> String {
     let mut film = Film { end: runs[0].1.window.to, shapes: Vec::new(), keyframes: Vec::new() };
     for (index, (title, run)) in runs.into_iter().enumerate() {
@@ -72,7 +72,7 @@ struct Film {
 }
 
 impl Film {
-    /// The links, of which the partition hides some, and a word on them.
+    /// Draws the links, hiding the cut ones during the partition, and a caption about the network.
     fn network(&mut self, run: &MessageWindow) {
         let partition = &run.info.partitions[0];
         let heal = partition.until.expect("a heal");
@@ -91,7 +91,7 @@ impl Film {
         self.show(r#"<text y="91">the network has healed</text>"#, heal, self.end);
     }
 
-    /// A copy from one node to another. One that is dropped gets half of the way, and leaves a cross.
+    /// Draws a message in flight. A dropped message stops halfway, and leaves a cross.
     fn flight(&mut self, run: &MessageWindow, copy: &Message) {
         let place = |end| places(run).find(|(name, _)| run.info.nodes.endpoint(name) == Some(end));
         let (Some((_, from)), Some((_, mut to))) = (place(copy.src), place(copy.dest)) else {
@@ -122,11 +122,11 @@ impl Film {
         self.animate(shape, [(from, (0, 0)), (until, (0, 0))]);
     }
 
-    /// Shows a shape between two moments, and moves it from the one's place to the other's.
+    /// Shows a shape between two times, moving it from the first position to the second.
     fn animate(&mut self, shape: &str, ends: [(Time, (i32, i32)); 2]) {
         let name = format!("a{}", self.keyframes.len());
         let [first, last] = ends.map(|(at, (x, y))| {
-            // Every shape has a keyframe at 0% already.
+            // Stay above 0%, where every shape already has a keyframe.
             let percent = (100.0 * at.seconds() / self.end.seconds()).max(0.1);
             format!("{percent:.1}% {{ opacity: 1; transform: translate({x}px, {y}px); animation-timing-function:")
         });

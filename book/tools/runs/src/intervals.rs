@@ -1,4 +1,4 @@
-//! Stage 3e with other intervals between its batches. `build.rs` makes a module of each.
+//! Variants of stage 3e with different batch intervals. `build.rs` generates a module for each.
 
 use runner::cluster::tasks::Program;
 

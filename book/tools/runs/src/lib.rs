@@ -1,5 +1,5 @@
-//! What the book shows, as tested code: the runs on its pages, mutations of the stages, and solutions
-//! to the exercises. `tests/pages` recreates what the pages show, and compares.
+//! The tested code behind the book: the runs on its pages, mutations of the stages, and solutions
+//! to the exercises. `tests/pages` regenerates the pages' outputs and compares them with the book.
 
 #![warn(missing_docs)]
 

@@ -1,5 +1,5 @@
-//! The commands `make simulate`, `make sweep` and `make compare`, run in this process: what a page
-//! tells the reader to type gives the output that the page shows.
+//! Runs `make simulate`, `make sweep` and `make compare` in this process, so that tests can check
+//! that a command in the book prints the output that the page shows.
 
 use std::io::{self, Write};
 use std::path::Path;
@@ -31,7 +31,7 @@ pub struct Make {
     seeds: Option<u64>,
 }
 
-/// Parses a command. Fails, with the reason, if it is none of these, or sets a variable that it does not take.
+/// Parses a command. Fails if it has another goal, or sets a variable that its goal ignores.
 impl FromStr for Make {
     type Err = String;
 
@@ -48,7 +48,7 @@ impl FromStr for Make {
         };
         let (seed, seeds) = (number(Variable::Seed)?, number(Variable::Seeds)?);
         match (command.goal(), seed, seeds) {
-            // Without a seed, each run is different.
+            // A single run needs a seed, or its output would differ each time.
             (Goal::Simulate, Some(_), None) | (Goal::Sweep | Goal::Compare, _, Some(_)) => {
                 Ok(Make { command, own_flags: String::new(), seed, seeds })
             }
@@ -60,7 +60,7 @@ impl FromStr for Make {
 }
 
 impl Make {
-    /// The command for a stage whose `Cargo.toml` adds these flags to its challenge.
+    /// Adds the flags that a stage's `Cargo.toml` adds to its challenge.
     pub fn with_own_flags(self, own_flags: &str) -> Make {
         Make { own_flags: own_flags.to_owned(), ..self }
     }
@@ -70,18 +70,17 @@ impl Make {
         self.command.get_or(Variable::Stage, "")
     }
 
-    /// The seed of the run, 1 if the command names none.
+    /// The seed of the run. The default is 1.
     pub fn seed(&self) -> u64 {
         self.seed.unwrap_or(1)
     }
 
-    /// What the command prints on stdout, without the leading empty line and, for a sweep, without the
-    /// path at the end; or, if there is no verdict, on stderr.
+    /// Returns the command's stdout, or its stderr if there is no verdict. The leading empty line
+    /// and a sweep's final path are omitted.
     ///
-    /// It simulates `program` with the flags of the challenge `stage`, unless the command names another
-    /// with CHALLENGE=.
+    /// Simulates `program` with the flags of the challenge `stage`, unless `CHALLENGE=` is set.
     ///
-    /// Panics if the flags are wrong: this is for tests.
+    /// Panics if the flags are invalid. Only tests call this.
     pub fn prints(&self, program: &Program, stage: &str) -> String {
         let options = self.options(stage);
         match (self.seed, self.seeds) {
@@ -107,10 +106,10 @@ impl Make {
         }
     }
 
-    /// What `make compare` prints on stdout, without the empty line before. `from` is the name and the
-    /// program of the stage before, `to` is the program of its own module.
+    /// Returns the stdout of `make compare`, without the leading empty line. `from` is the name and
+    /// program of the baseline stage, and `to` is the program of the stage that `MODULE=` names.
     ///
-    /// Panics if the flags are wrong: this is for tests.
+    /// Panics if the flags are invalid. Only tests call this.
     pub fn compares(&self, from: (&str, &Program), to: &Program) -> String {
         let workload = self.command.get_or(Variable::Challenge, self.module());
         let seeds = self.options(workload).seeds(self.seeds.unwrap_or_default());
@@ -128,14 +127,14 @@ impl Make {
         comparison.text([&from, &to])
     }
 
-    /// The run itself. Panics as [`Make::prints`] does, and if there is no verdict.
+    /// Simulates and judges the run. Panics if the flags are invalid or there is no verdict.
     pub fn judged(&self, program: &Program, stage: &str) -> JudgedRun {
         let judged = judge_run(program.clone(), &self.options(stage), self.seed());
         judged.unwrap_or_else(|error| panic!("{}: {error}", self.command))
     }
 
-    /// A window of the run for a picture, in milliseconds, even if the run has no verdict. The messages
-    /// that set up the cluster are left out: they come before the clock starts.
+    /// The run's messages between `from` and `to` milliseconds, for a picture. Set-up messages are
+    /// omitted. This works even if the run has no verdict.
     ///
     /// Panics as [`Make::prints`] does.
     pub fn window(&self, program: &Program, stage: &str, from: i64, to: i64) -> MessageWindow {
@@ -157,7 +156,7 @@ impl Make {
         message_window.with_states(&recording.history)
     }
 
-    /// The options of its runs, without their seed.
+    /// The workbench options that the command implies, excluding the seed.
     pub fn options(&self, stage: &str) -> Options {
         let workspace = workspace();
         let named = self.command.get(Variable::Challenge);
@@ -178,13 +177,13 @@ impl Make {
 
 /// The stages, challenges and solutions of this repository.
 ///
-/// Panics if they cannot be read: this is for tests.
+/// Panics if they cannot be read. Only tests call this.
 pub fn workspace() -> Workspace {
     let root = Path::new(env!("CARGO_WORKSPACE_DIR"));
     Workspace::read(root).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// Removes the messages that set up the cluster: they come before the clock starts.
+/// Removes the `init` and `topology` messages, which are sent before the clock starts.
 pub fn leave_out_set_up(message_window: &mut MessageWindow) {
     let is_set_up = |message: &Message| {
         ["\"type\":\"init", "\"type\":\"topology"]

@@ -1,15 +1,15 @@
-//! Small changes to stages that break a promise or cost something. `mutations.toml` lists
-//! them, and `build.rs` makes a module of each.
+//! Mutations: small changes to stages that break a guarantee or hurt performance. `mutations.toml`
+//! lists them, and `build.rs` generates a module for each.
 
 use runner::cluster::tasks::Program;
 
 /// A stage with a change.
 pub struct Mutation {
-    /// Its name in `mutations.toml`.
+    /// The name in `mutations.toml`.
     pub name: &'static str,
     /// The stage that is changed.
     pub stage: &'static str,
-    /// What the change does, as the book puts it.
+    /// The book's description of the change.
     pub says: &'static str,
     /// The command that shows its effect.
     pub run: &'static str,
@@ -17,9 +17,9 @@ pub struct Mutation {
     pub program: fn() -> Program,
 }
 
-/// The server with the mutation of that name.
+/// The server with the mutation called `name`.
 ///
-/// Panics if there is none: this is for tests.
+/// Panics if there is no such mutation. Only tests call this.
 #[track_caller]
 pub fn named(name: &str) -> Program {
     let mutation = ALL.iter().find(|mutation| mutation.name == name);

@@ -4,11 +4,11 @@ use runner::cluster::tasks::Program;
 
 use crate::solutions::{self, wrong};
 
-/// A name, and the server that has it.
+/// A server's name and constructor.
 pub type Named = (&'static str, fn() -> Program);
 
-/// The stages, in the order of the book. A static: the servers of a constant would be compiled again
-/// by each crate that uses it.
+/// The stages, in the order of the book. This is a `static` because, with a `const`, each crate
+/// that uses it would compile all the servers again.
 pub static STAGES: &[Named] = &[
     ("echo", Program::of::<echo::Server>),
     ("unique-ids", Program::of::<unique_ids::Server>),
@@ -66,9 +66,9 @@ pub static SOLUTIONS: &[Named] = &[
     ("wall-clock-txn", Program::of::<wrong::wall_clock_txn::Server>),
 ];
 
-/// The server of the stage or the solution of that name.
+/// The server of the stage or solution called `name`.
 ///
-/// Panics if there is none: this is for tests.
+/// Panics if there is no such server. Only tests call this.
 #[track_caller]
 pub fn named(name: &str) -> Program {
     let found = STAGES.iter().chain(SOLUTIONS).find(|(known, _)| *known == name);

@@ -1,4 +1,4 @@
-//! Pictures of the four shapes of a partition. A line joins two nodes that reach each other.
+//! Pictures of the four partition shapes. A line joins two nodes that can reach each other.
 
 use std::f64::consts::TAU;
 use std::fmt::Write;
@@ -17,15 +17,15 @@ const SHAPES: [PartitionShape; 4] = [
 /// The size of one shape's picture.
 const WIDTH: f64 = 170.0;
 const HEIGHT: f64 = 190.0;
-/// The radius of the circle that the nodes are on, and that of a node.
+/// The radius of the circle that the nodes are on, and the radius of a node.
 const RING: f64 = 56.0;
 const NODE: f64 = 13.0;
 
-/// A picture brings its own background, so it can be read on any page.
+/// CSS that gives a picture its own background, so that it is legible on any page.
 pub const COLOURS: &str = "svg { --paper: #fff; color: #222; background: var(--paper) } \
     @media (prefers-color-scheme: dark) { svg { --paper: #16181d; color: #ddd } }";
 
-/// One partition of each shape over `nodes` nodes, as `seed` gives them.
+/// One partition of each shape over `nodes` nodes, chosen at random from `seed`.
 fn partitions(nodes: usize, seed: u64) -> impl Iterator<Item = Partition> {
     let nodes = NodeNames::numbered(nodes);
     SHAPES
@@ -33,7 +33,7 @@ fn partitions(nodes: usize, seed: u64) -> impl Iterator<Item = Partition> {
         .map(move |shape| Partition::of_shape(0, shape, &nodes, &mut generator(seed, "nemesis")))
 }
 
-/// The shapes in words, one line each: the name and the sides or, for a ring, whom each node hears.
+/// Describes each shape as text: its name, and its sides or (for a ring) each node's peers.
 pub fn words(nodes: usize, seed: u64) -> String {
     let line = |partition: Partition| {
         let words = partition.to_string().replace(", ", &format!("\n{:16}", ""));
@@ -42,7 +42,7 @@ pub fn words(nodes: usize, seed: u64) -> String {
     partitions(nodes, seed).map(line).collect()
 }
 
-/// The same as an SVG, two in a row, which is as many as fit on a phone.
+/// Draws the shapes as an SVG. There are two per row, so that the picture fits on a phone.
 pub fn svg(nodes: usize, seed: u64) -> String {
     let mut svg = format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {} {}\" \
@@ -85,7 +85,7 @@ fn draw(svg: &mut String, partition: &Partition) {
     }
     for node in 0..nodes {
         let (x, y) = place(node);
-        // Whether a node hears n0: shown by Okabe and Ito's colours, and by dashes.
+        // Nodes cut off from n0 are dashed, and differ in colour (from the Okabe-Ito palette).
         let look = match partition.reachable_from(node, 0) {
             true => "stroke=\"#0072b2\"",
             false => "stroke=\"#d55e00\" stroke-dasharray=\"5 3\"",

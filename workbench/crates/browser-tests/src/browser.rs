@@ -8,7 +8,7 @@ use tokio::task::JoinHandle;
 use crate::program::program;
 use crate::{Page, Result, View};
 
-/// A running Chromium with a profile of its own. It ends with [`Browser::close`].
+/// A running Chromium with a temporary profile. Stop it with [`Browser::close`].
 pub struct Browser {
     chromium: Chromium,
     messages: JoinHandle<()>,
@@ -19,7 +19,7 @@ pub struct Browser {
 impl Browser {
     /// Starts Chromium without a window.
     ///
-    /// Fails if there is none, or if it does not start.
+    /// Fails if no browser is installed, or if it does not start.
     pub async fn start() -> Result<Browser> {
         let (program, profile) = (program()?, tempfile::tempdir()?);
         let mut config = BrowserConfig::builder()
@@ -40,7 +40,7 @@ impl Browser {
         Ok(Browser { chromium, messages, _profile: profile })
     }
 
-    /// Opens an empty page with that view.
+    /// Opens an empty page with the given window size and preferences.
     pub async fn page(&self, view: View) -> Result<Page> {
         Page::new(self.chromium.new_page("about:blank").await?, view).await
     }

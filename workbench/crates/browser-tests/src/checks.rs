@@ -12,8 +12,8 @@ impl Page {
         self.evaluate(include_str!("checks/overflow.js")).await
     }
 
-    /// Visible text without enough contrast to what is behind it, by WCAG 2.2, level AA: 4.5 to 1,
-    /// or 3 to 1 if it is large.
+    /// Visible text whose contrast with its background is below WCAG 2.2 level AA: 4.5 to 1, or 3
+    /// to 1 for large text.
     pub async fn low_contrasts(&self) -> Result<Vec<String>> {
         self.evaluate(include_str!("checks/contrast.js")).await
     }

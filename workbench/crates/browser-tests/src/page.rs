@@ -1,4 +1,4 @@
-//! A page in the browser: its view, input to it, and the errors and requests that come from it.
+//! A page in the browser. Tests send it input, and collect its errors and network requests.
 
 use std::cell::Cell;
 use std::path::Path;
@@ -31,7 +31,7 @@ use crate::{Result, built};
 pub struct View {
     /// The width of the window, in CSS pixels.
     pub width: u32,
-    /// Its height.
+    /// The height of the window, in CSS pixels.
     pub height: u32,
     /// Whether dark colours are preferred.
     pub dark: bool,
@@ -92,7 +92,7 @@ impl Page {
     pub async fn look(&self, view: View) -> Result<()> {
         self.view.set(view);
         let (width, height) = (i64::from(view.width), i64::from(view.height));
-        // As on a phone, where a page that is too wide shows as one that can be scrolled.
+        // Without mobile emulation, a page that is too wide scrolls sideways instead of shrinking.
         let metrics = SetDeviceMetricsOverrideParams::new(width, height, 1.0, false);
         self.page.execute(metrics).await?;
         let scheme = if view.dark { "dark" } else { "light" };
@@ -118,8 +118,8 @@ impl Page {
         Ok(())
     }
 
-    /// Waits up to a minute for the page's only `iframe` to have a document whose address ends with `end`. Until another
-    /// page is opened, scripts and selectors then apply to that document.
+    /// Waits up to a minute for the page's only `iframe` to load an address that ends with `end`.
+    /// Scripts and selectors then apply to that frame, until another page is opened.
     pub async fn enter_frame(&self, end: &str) -> Result<()> {
         let has_arrived = format!("location.pathname.endsWith({end:?})");
         for _ in 0..3000 {
@@ -176,7 +176,7 @@ impl Page {
                 look();
             }})"
         );
-        // A single request to the browser would time out sooner.
+        // Wait in steps of ten seconds, because a single request to the browser would time out.
         for _ in 0..6 {
             if self.evaluate(&script).await? {
                 return Ok(());
@@ -186,7 +186,7 @@ impl Page {
     }
 
     /// Waits up to a minute for a redirect to an address that ends with `end`. [`Page::wait_for`]
-    /// can't do that, because a script ends with its document.
+    /// can't do that, because navigation ends its script.
     pub async fn wait_for_redirect(&self, end: &str) -> Result<()> {
         for _ in 0..3000 {
             if self.page.url().await?.is_some_and(|address| address.ends_with(end)) {
@@ -197,13 +197,13 @@ impl Page {
         Err(format!("no redirect to {end} within a minute").into())
     }
 
-    /// Clicks the first element that `selector` finds, where it is on the screen.
+    /// Clicks at the screen position of the first element that matches `selector`.
     pub async fn click(&self, selector: &str) -> Result<()> {
         self.page.click(self.point_of(selector).await?).await?;
         Ok(())
     }
 
-    /// Taps it with a finger. From then on, the page is on a touch screen.
+    /// Like [`Page::click`], but with a finger. The page then stays in touch screen mode.
     pub async fn tap(&self, selector: &str) -> Result<()> {
         self.page.execute(SetTouchEmulationEnabledParams::new(true)).await?;
         let point = self.point_of(selector).await?;
@@ -214,8 +214,8 @@ impl Page {
         Ok(())
     }
 
-    /// Waits until an element is visible and has stopped moving, and returns its centre. It is
-    /// looked up in every frame, because a redraw may replace it.
+    /// Waits until an element is visible and has stopped moving, and returns its centre. The
+    /// element is looked up again in each animation frame, because a redraw may replace it.
     async fn point_of(&self, selector: &str) -> Result<Point> {
         self.wait_for(&format!("document.querySelector({selector:?})?.checkVisibility()")).await?;
         let script = format!("({})({selector:?})", include_str!("point_of.js"));
@@ -306,7 +306,7 @@ impl Page {
         self.picture(name, true).await?;
         // The screenshot resized the window, so restore the view.
         self.look(self.view.get()).await?;
-        // A player notices the new size at the end of one frame, and moves its cards in the next.
+        // A replay player notices the new size in one animation frame, and updates in the next.
         for _ in 0..3 {
             self.run("new Promise(requestAnimationFrame)").await?;
         }

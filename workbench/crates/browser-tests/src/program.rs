@@ -17,9 +17,9 @@ const APPLICATIONS: [&str; 2] = [
     "/Applications/Chromium.app/Contents/MacOS/Chromium",
 ];
 
-/// The program: what `CHROMIUM` names, or the best that is installed.
+/// The browser to use: the one that `CHROMIUM` names, or else the best that is installed.
 ///
-/// Fails if there is none, and says what to install.
+/// Fails with installation advice if there is no browser.
 pub fn program() -> Result<PathBuf> {
     if let Some(program) = env::var_os("CHROMIUM").filter(|program| !program.is_empty()) {
         return Ok(program.into());

@@ -5,7 +5,6 @@ use std::path::PathBuf;
 
 use tempfile::TempDir;
 
-/// A repository with a book of one page.
 pub struct Repository {
     folder: TempDir,
 }

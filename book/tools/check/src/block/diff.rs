@@ -24,7 +24,7 @@ pub fn diff(mark: &Mark, repository: &Repository) -> Result<String, Fault> {
     Ok(format!("`{old}` → `{new}` {}\n{}", count(&lines), fenced("diff", &lines)))
 }
 
-/// The lines that changed and some around them, each after its sign. `…` replaces those in between.
+/// The lines of a unified diff: changes with `+` or `-`, and context. `…` separates the hunks.
 pub fn changes(old: &str, new: &str) -> Vec<String> {
     let diff = TextDiff::from_lines(old, new);
     let mut lines = Vec::new();

@@ -1,4 +1,4 @@
-//! An item of a Rust file, found by its name.
+//! Finds an item of a Rust file by its name.
 
 use std::ops::Range;
 
@@ -8,11 +8,11 @@ use syn::{ImplItem, Item, TraitItem, Type};
 
 /// The lines of the item `name` in the Rust file `source`, with its doc comment and attributes.
 ///
-/// A name is that of a function, struct, enum, constant, static, type, trait, macro or module;
-/// `Type::name` for an item of an impl or a trait; `impl Trait` or `impl Type` for an impl itself.
+/// `name` may name a function, struct, enum, constant, static, type, trait, macro or module. Use
+/// `Type::name` for an associated item, and `impl Trait` or `impl Type` for a whole impl.
 ///
 /// # Errors
-/// A sentence, if the file is not valid Rust, or if it has no such item or several.
+/// If the file is not valid Rust, or if `name` matches no item or several items.
 pub fn lines(source: &str, name: &str) -> Result<Range<usize>, String> {
     let file = syn::parse_file(source).map_err(|error| {
         format!("line {} is not valid Rust: {error}", error.span().start().line)
@@ -24,7 +24,7 @@ pub fn lines(source: &str, name: &str) -> Result<Range<usize>, String> {
     let short = |full: &str| full.rsplit("::").next() == Some(&name);
     let mut found: Vec<_> = named.iter().filter(|item| item.names.contains(&name)).collect();
     if found.is_empty() {
-        // The name of an item of an impl may omit the type, if it is unique.
+        // `Type::` may be omitted from an associated item's name, if the rest is unique.
         found = named.iter().filter(|item| short(&item.names[0])).collect();
     }
     match found[..] {
@@ -40,13 +40,13 @@ pub fn lines(source: &str, name: &str) -> Result<Range<usize>, String> {
     }
 }
 
-/// An item, and what it may be called: the most exact first.
+/// An item and the names that match it. The most specific name comes first.
 struct Named {
     names: Vec<String>,
     span: Span,
 }
 
-/// The items of a file. Those of a module come after it.
+/// Adds `items` to `named`. Each module is followed by the items inside it.
 fn collect(items: &[Item], named: &mut Vec<Named>) {
     for item in items {
         let mut name = |name: String| named.push(Named { names: vec![name], span: item.span() });
@@ -90,7 +90,7 @@ fn collect(items: &[Item], named: &mut Vec<Named>) {
     }
 }
 
-/// The items of an impl or a trait, named after it.
+/// Adds the associated items of the impl or trait `of` to `named`, as `of::name`.
 fn inside<T: Spanned>(
     of: &str,
     items: &[T],
@@ -122,7 +122,7 @@ fn trait_name(item: &TraitItem) -> Option<String> {
     }
 }
 
-/// The name of a type without its generics and path: `Mutex` of `std::sync::Mutex<T>`.
+/// The name of a type without its generics and path: `Mutex` for `std::sync::Mutex<T>`.
 fn type_name(of: &Type) -> String {
     match of {
         Type::Path(path) => {
@@ -174,7 +174,6 @@ async fn deliver() {
 }
 ";
 
-    /// The lines of an item, joined.
     fn item(name: &str) -> Result<String, String> {
         let lines = lines(SOURCE, name)?;
         Ok(SOURCE.lines().skip(lines.start).take(lines.len()).collect::<Vec<_>>().join("\n"))

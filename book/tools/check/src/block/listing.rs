@@ -21,7 +21,7 @@ pub fn listing(mark: &Mark, repository: &Repository) -> Result<String, Fault> {
     Ok(format!("`{path}`\n{}", fenced(language, &lines)))
 }
 
-/// The language of a file, and what begins a comment in it: a reader may copy a listing with its callouts.
+/// A file's language and comment marker. Callouts go in comments, so that copied code still works.
 fn language(path: &str) -> (&str, &str) {
     match path.rsplit('.').next() {
         Some("rs") => ("rust", "//"),
@@ -32,7 +32,7 @@ fn language(path: &str) -> (&str, &str) {
     }
 }
 
-/// The lines without their shared indentation, so that a method starts at the left.
+/// Removes the lines' common indentation, so that a method starts in the first column.
 pub fn without_indent(lines: &[&str]) -> Vec<String> {
     let indent = |line: &&str| line.len() - line.trim_start_matches(' ').len();
     let full = lines.iter().filter(|line| !line.trim().is_empty());

@@ -1,4 +1,4 @@
-//! The block that belongs below each kind of mark, as Markdown.
+//! Generates the Markdown block that belongs below each kind of mark.
 
 mod diff;
 mod item;
@@ -13,12 +13,12 @@ use crate::repository::{PICTURES, Repository, TRACES};
 
 pub use replay::INCLUDE_TRACE;
 
-/// Whether a test makes what the mark shows. All else comes from files.
+/// Whether the mark's content is produced by a test, rather than read from the repository's files.
 pub fn is_kept(mark: &Mark) -> bool {
     ["output", "picture", "replay", "lab"].contains(&mark.kind.as_str())
 }
 
-/// The block that shows on `page` what a test has made.
+/// The block on `page` for content that a test has produced.
 pub fn of_test(mark: &Mark, page: &str, made: &str) -> Result<String, Fault> {
     without_callouts(
         mark,
@@ -30,7 +30,7 @@ pub fn of_test(mark: &Mark, page: &str, made: &str) -> Result<String, Fault> {
     )
 }
 
-/// The path and contents of the file that such a block refers to, if it refers to one.
+/// The path and contents of the picture or trace file that the mark's block refers to, if any.
 pub fn asset(mark: &Mark, made: &str) -> Option<(String, String)> {
     let name = mark.source();
     match mark.kind.as_str() {
@@ -40,7 +40,7 @@ pub fn asset(mark: &Mark, made: &str) -> Option<(String, String)> {
     }
 }
 
-/// The block that shows files of the repository.
+/// The block for a mark whose content is read from the repository's files.
 pub fn of_files(mark: &Mark, repository: &Repository) -> Result<String, Fault> {
     match mark.kind.as_str() {
         "listing" => listing::listing(mark, repository),
@@ -63,7 +63,7 @@ fn without_callouts(mark: &Mark, block: Result<String, String>) -> Result<String
     }
 }
 
-/// The lines as fenced code, without the spaces at their ends, which editors would remove.
+/// Formats lines as a fenced code block. Trims trailing spaces, because editors would remove them.
 fn fenced(language: &str, lines: &[impl AsRef<str>]) -> String {
     let code: String = lines.iter().map(|line| format!("{}\n", line.as_ref().trim_end())).collect();
     let mut fence = "```".to_owned();

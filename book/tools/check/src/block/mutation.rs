@@ -11,10 +11,9 @@ use entry::Mutation;
 #[path = "../../../runs/mutation.rs"]
 mod entry;
 
-/// The file of the mutations.
 const MUTATIONS: &str = "book/tools/runs/mutations.toml";
 
-/// What the mutation does, its diff and its command. Links reach it as `#mutation-NAME`.
+/// The mutation's description, diff and command, with the link anchor `#mutation-NAME`.
 pub fn mutation(mark: &Mark, repository: &Repository) -> Result<String, String> {
     let name = mark.words.join(" ");
     let mutations: BTreeMap<String, Mutation> = toml::from_str(&repository.read(MUTATIONS)?)
@@ -23,7 +22,7 @@ pub fn mutation(mark: &Mark, repository: &Repository) -> Result<String, String> 
         let names: Vec<_> = mutations.keys().map(String::as_str).collect();
         return Err(format!("there is no mutation `{name}`. There are: {}", names.join(", ")));
     };
-    // Both sides move left by the same amount, which keeps their nesting.
+    // Unindent the old and new lines together, so that they keep their relative indentation.
     let lines: Vec<&str> = find.lines().chain(replace.lines()).collect();
     let lines = listing::without_indent(&lines);
     let (old, new) = lines.split_at(find.lines().count());

@@ -1,10 +1,10 @@
-//! `output NAME` and `file PATH`: what a test has printed, or what a file holds.
+//! `output NAME` and `file PATH`: the output of a test, or the contents of a file.
 
 use super::fenced;
 use crate::page::Mark;
 use crate::repository::Repository;
 
-/// The text as code in the language `lang=`: all of it, or its `lines=`.
+/// Formats `text` as a code block. The mark may set the language (`lang=`) and select `lines=`.
 pub fn output(mark: &Mark, text: &str) -> Result<String, String> {
     let all: Vec<&str> = text.trim_end().lines().collect();
     let (mut language, mut shown) = ("text", all.clone());
@@ -23,7 +23,7 @@ pub fn output(mark: &Mark, text: &str) -> Result<String, String> {
     Ok(fenced(language, &shown))
 }
 
-/// The same for a file. The header of one of insta's snapshots is left out.
+/// Like [`output`], for a file. If the file is an insta snapshot, its header is omitted.
 pub fn file(mark: &Mark, repository: &Repository) -> Result<String, String> {
     let file = repository.read(mark.source())?;
     let snapshot = file.strip_prefix("---\nsource:").and_then(|rest| rest.split_once("\n---\n"));

@@ -3,7 +3,7 @@
 use crate::page::Mark;
 use crate::repository::{PAGES, PICTURES};
 
-/// The picture, with the words that it has for those who can't see it.
+/// A Markdown image whose alt text is the SVG's `aria-label`.
 pub fn picture(mark: &Mark, page: &str, svg: &str) -> Result<String, String> {
     let [name] = &mark.words[..] else {
         return Err("name the picture alone: its caption is the next paragraph, in italics".into());

@@ -26,6 +26,6 @@ pub fn replay(mark: &Mark) -> Result<String, String> {
 
 /// The contents of a trace's file.
 pub fn trace_file(trace: &str) -> String {
-    // In JSON, these characters occur only in strings. Escaped, they can't end the comment.
+    // In JSON, `<` and `>` occur only in strings. Escape them, so they can't end the HTML comment.
     format!("{}\n", trace.trim().replace('<', "\\u003c").replace('>', "\\u003e"))
 }

@@ -1,4 +1,4 @@
-//! The quotation below a replay, which has its label and captions: the book's script must be able to read it.
+//! Checks the block quote below each replay. The book's script parses it for a label and captions.
 
 use crate::page::{Fault, Part};
 
@@ -10,7 +10,7 @@ pub fn faults(parts: &[Part]) -> Vec<Fault> {
         if mark.kind != "replay" {
             continue;
         }
-        // An empty line comes first.
+        // Skip the mark and the empty line after it.
         let mut quoted = parts.iter().skip(index + 2).map_while(|part| match part {
             Part::Line { line, text, .. } if text.starts_with('>') => Some((*line, text)),
             _ => None,
@@ -33,7 +33,7 @@ pub fn faults(parts: &[Part]) -> Vec<Fault> {
     faults
 }
 
-/// The seconds and the words of a line that is a caption.
+/// Parses a caption line into its time in seconds and its text.
 pub fn caption(line: &str) -> Option<(f64, &str)> {
     let (at, words) = line.strip_prefix("> - **")?.split_once(" s** ")?;
     Some((at.parse().ok()?, words))

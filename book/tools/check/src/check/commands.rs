@@ -1,4 +1,4 @@
-//! The `make` commands that pages tell readers to type: the target and the stages of each must exist.
+//! Checks that the `make` commands on a page name existing targets and stages.
 
 use std::collections::BTreeSet;
 
@@ -7,8 +7,8 @@ use workbench_make::{Goal, Invocation, Variable, Workspace};
 use crate::page::{Fault, Part};
 use crate::repository::Repository;
 
-/// What is wrong with the commands in the `sh` blocks of a page. A stage exists, too, if the page or the text of
-/// the `earlier` ones tells its reader to make it.
+/// The problems with the commands in a page's `sh` blocks. A stage also counts as existing if a
+/// `make new` command creates it, on this page or in `earlier`, the text of the preceding pages.
 pub fn faults(parts: &[Part], earlier: &str, repository: &Repository) -> Vec<Fault> {
     // A line that ends in a backslash continues on the next.
     let makefile = repository.read("Makefile").unwrap_or_default().replace("\\\n", " ");
@@ -52,7 +52,7 @@ pub fn faults(parts: &[Part], earlier: &str, repository: &Repository) -> Vec<Fau
     faults
 }
 
-/// The stage that a command makes, if it makes one.
+/// The stage that a command creates, if it is a `make new` command.
 fn new_stage(command: &str) -> Option<String> {
     let new = Invocation::read(command.trim()).filter(|command| command.goal() == Goal::New)?;
     new.get(Variable::Stage).map(str::to_owned)
@@ -70,7 +70,7 @@ fn commands(parts: &[Part]) -> Vec<(usize, &str)> {
         };
         let text = text.trim();
         if text.starts_with("```") {
-            // One block may end on the line before the next begins.
+            // Two blocks may be adjacent. A fence with a language always opens a block.
             inside = !inside || text.len() > 3;
             shell = inside && text.trim_start_matches('`') == "sh";
         } else if shell && (text == "make" || text.starts_with("make ")) {

@@ -1,4 +1,4 @@
-//! Checks what an author has typed on a page.
+//! Checks the handwritten text of a page.
 
 mod captions;
 mod commands;

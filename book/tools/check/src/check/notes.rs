@@ -1,9 +1,9 @@
-//! The lists that explain callouts: each must explain those of the listing above it.
+//! Checks that the list below a listing explains exactly that listing's callouts.
 
 use crate::callout::numbered;
 use crate::page::{Fault, Part};
 
-/// The numbers in a listing, and those in the list below it.
+/// The callout numbers in a listing, and the numbers in the list below it.
 struct Listing {
     line: usize,
     callouts: String,
@@ -40,7 +40,7 @@ pub fn faults(parts: &[Part]) -> Vec<Fault> {
 
     let mut numbers = '①'..;
     for Listing { line, callouts, notes } in listings {
-        // A listing begins with ①, or continues the numbers of the previous one.
+        // A listing starts at ①, or continues the numbering of the previous listing.
         if callouts.starts_with('①') {
             numbers = '①'..;
         }

@@ -1,6 +1,6 @@
-//! The numbers that a page's author has typed: one of more than two digits must occur in something that
-//! the page shows, which tests hold, or be in `book/numbers.toml` with the reason why it need not.
-//! Citations are exempt: years, and the titles and addresses of links to other sites.
+//! Checks the numbers in a page's handwritten text, so that they can't go out of date. A number
+//! with three or more digits must also appear in a tested block on the page, or be listed in
+//! `book/numbers.toml` with a reason. Years and external links are exempt.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -11,17 +11,17 @@ use super::captions::caption;
 use crate::page::{Fault, Mark, Part, marks};
 use crate::repository::{PAGES, PICTURES, Repository};
 
-/// The exceptions: a page, a number as it is typed there, and the reason.
+/// The file of exceptions. Each has a page, a number as it is written there, and a reason.
 const FILE: &str = "book/numbers.toml";
 
-/// From so many digits on, a number has to be shown.
+/// Numbers with fewer digits than this are not checked.
 const DIGITS: usize = 3;
 
-/// The numbers of `page`, a name without folder and ending, that are neither shown nor exceptions; its wrong sums;
-/// and the exceptions that it does not need.
+/// Finds unsupported numbers, wrong arithmetic and unused exceptions. `page` is the page's file
+/// name without its extension.
 ///
 /// # Errors
-/// What is wrong with the file of exceptions.
+/// If the file of exceptions is invalid.
 pub fn faults(page: &str, parts: &[Part], repository: &Repository) -> Result<Vec<Fault>, String> {
     let excepted = exceptions(page, repository)?;
     let typed = typed(parts);
@@ -70,7 +70,7 @@ fn exceptions(page: &str, repository: &Repository) -> Result<BTreeSet<String>, S
     Ok(pages.remove(page).unwrap_or_default().into_keys().collect())
 }
 
-/// What a reader sees of a block.
+/// The text of a block that a reader can see.
 fn shown_by(mark: &Mark, repository: &Repository) -> String {
     match mark.kind.as_str() {
         "picture" => {
@@ -81,12 +81,12 @@ fn shown_by(mark: &Mark, repository: &Repository) -> String {
     }
 }
 
-/// What an author has typed on a page.
+/// The handwritten parts of a page.
 #[derive(Default)]
 struct Typed {
-    /// Text and captions, with the numbers of their lines.
+    /// Text and captions, with their line numbers.
     lines: Vec<(usize, String)>,
-    /// Commands. Tests run them, so what they say is as good as shown.
+    /// Shell commands. Tests run them, so their numbers count as tested.
     commands: Vec<String>,
 }
 
@@ -100,7 +100,7 @@ fn typed(parts: &[Part]) -> Typed {
             }
             Part::Line { text, code: true, .. } if is_command => typed.commands.push(text.clone()),
             Part::Line { line, text, .. } => {
-                // The time before the caption of a replay is where it leads to.
+                // A caption's time is only a position in the replay, so it isn't checked.
                 let text = caption(text).map_or(text.as_str(), |(_, words)| words);
                 typed.lines.push((*line, text.to_owned()));
             }
@@ -126,7 +126,7 @@ fn without_references(text: &str) -> String {
     REFERENCE.replace_all(text, line_breaks).into_owned()
 }
 
-/// Whether a number looks like a year. A quantity of that size is written with a comma.
+/// Whether a number looks like a year. Other four-digit numbers are written with a comma.
 fn is_year(number: &str) -> bool {
     number.parse().is_ok_and(|year: u16| (1900..2100).contains(&year))
 }
@@ -137,29 +137,29 @@ fn text_of(svg: &str) -> String {
     texts.collect::<Vec<_>>().join(" ")
 }
 
-/// The numbers in a text, as they are written: `7`, `3.25`, `10,000`. Names such as `n0` have none. A comma
-/// before three digits belongs to a number.
+/// The numbers in a text, as they are written: `7`, `3.25`, `10,000`. Digits in names such as `n0`
+/// are skipped. A comma before three digits is a thousands separator.
 fn numbers(text: &str) -> Vec<String> {
     static NUMBER_OR_NAME: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r"[\pL_]\d[\d.,]*|\d+(,\d{3}\b)*(\.\d+)*").expect("an expression")
     });
     let found = NUMBER_OR_NAME.find_iter(text).map(|found| found.as_str());
     let numbers = found.filter(|found| found.starts_with(|first: char| first.is_ascii_digit()));
-    // With two dots it is a version or an address.
+    // Anything with two dots is a version or an IP address.
     numbers.filter(|number| number.matches('.').count() < 2).map(str::to_owned).collect()
 }
 
-/// A sum that is typed out, such as `5 · 4 · 2 = 40`.
+/// A calculation in the text, such as `5 · 4 · 2 = 40`.
 struct Sum {
-    /// The numbers on its left.
+    /// The numbers on the left of `=`.
     terms: Vec<String>,
-    /// What they come to.
+    /// The value of the left side.
     value: f64,
-    /// The number on its right.
+    /// The number on the right of `=`.
     result: String,
 }
 
-/// The sums, differences, products and quotients in a line. Those with brackets are left out.
+/// The calculations in a line. Calculations with brackets are skipped.
 fn sums(line: &str) -> Vec<Sum> {
     let equals = line.match_indices(" = ");
     equals.filter_map(|(place, sign)| sum(&line[..place], &line[place + sign.len()..])).collect()
@@ -189,14 +189,14 @@ fn sum(before: &str, after: &str) -> Option<Sum> {
     (words.len() > 1).then_some(Sum { terms, value: total + product, result })
 }
 
-/// Whether `value` is that number, rounded to as many decimals.
+/// Whether `value` equals `number` when it is rounded to the same number of decimals.
 fn is_about(value: f64, number: &str) -> bool {
     let decimals = number.split_once('.').map_or(0, |(_, decimals)| decimals.len());
     let unit = 10_f64.powi(-(decimals as i32));
     plain(number).parse::<f64>().is_ok_and(|number| (value - number).abs() <= 0.5001 * unit)
 }
 
-/// A number without the commas between its digits.
+/// Removes the thousands separators from a number.
 fn plain(number: &str) -> String {
     number.replace(',', "")
 }

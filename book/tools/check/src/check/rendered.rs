@@ -1,5 +1,5 @@
-//! A page as GitHub renders it: no directive is visible, no block is empty, no link is broken, and nothing is
-//! fetched from elsewhere.
+//! Checks a page as GitHub renders it: no mdBook directive is visible, no block is empty, no link
+//! is broken, and no image is loaded from another site.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -12,7 +12,7 @@ use crate::block::INCLUDE_TRACE;
 use crate::page::Fault;
 use crate::repository::{PAGES, Repository};
 
-/// What is wrong with `text`, the page at that path.
+/// The problems in `text`, which is the content of the file `page`.
 pub fn faults(page: &str, text: &str, repository: &Repository) -> Vec<Fault> {
     let Rendered { links, mut wrong, .. } = Rendered::of(text);
     for (offset, link) in links.into_iter().filter(|(_, link)| !is_external(link)) {
@@ -35,7 +35,7 @@ pub fn ids(text: &str) -> BTreeSet<String> {
     Rendered::of(text).ids
 }
 
-/// Where the links of a page lead, in order.
+/// The targets of a page's links, in order.
 pub fn links(text: &str) -> Vec<String> {
     Rendered::of(text).links.into_iter().map(|(_, link)| link).collect()
 }
@@ -44,7 +44,7 @@ fn is_external(address: &str) -> bool {
     ["http:", "https:", "//"].iter().any(|begin| address.starts_with(begin))
 }
 
-/// Why a link of that page is broken, if it is.
+/// Why a link on `page` is broken, or `None` if it works.
 fn broken(link: &str, page: &str, repository: &Repository) -> Option<String> {
     let (path, id) = link.split_once('#').unwrap_or((link, ""));
     if page.starts_with(PAGES) && path.starts_with("..") {
@@ -62,7 +62,7 @@ fn broken(link: &str, page: &str, repository: &Repository) -> Option<String> {
     (!ids.contains(id)).then(|| format!("that page has only {}", Vec::from_iter(ids).join(", ")))
 }
 
-/// What the checks need of a page. Places are offsets in its text.
+/// The result of rendering a page. Each `usize` is a byte offset in the page's source.
 #[derive(Default)]
 struct Rendered {
     ids: BTreeSet<String>,
@@ -74,7 +74,7 @@ impl Rendered {
     fn of(text: &str) -> Rendered {
         let github = Options::ENABLE_GFM | Options::ENABLE_TABLES | Options::ENABLE_STRIKETHROUGH;
         let mut page = Rendered::default();
-        // The text since the latest heading or code began.
+        // The text since the start of the latest heading or code block.
         let mut words = String::new();
         for (event, place) in Parser::new_ext(text, github).into_offset_iter() {
             let at = place.start;
@@ -111,7 +111,7 @@ impl Rendered {
         self.ids.extend(free);
     }
 
-    /// GitHub removes most HTML, so pages keep to a few tags.
+    /// Checks HTML tags. GitHub removes most HTML, so only a few tags are allowed.
     fn html(&mut self, at: usize, html: &str) {
         const KEPT: [&str; 7] = ["details", "summary", "code", "kbd", "br", "sub", "sup"];
         static TAG: LazyLock<Regex> = LazyLock::new(|| {

@@ -1,4 +1,4 @@
-//! What each mark's block holds, and how a change is reported and accepted.
+//! Tests the block that each kind of mark generates, and how changes are reported and accepted.
 
 use crate::{PAGE, SERVER, with_page};
 

@@ -1,4 +1,4 @@
-//! The checks of what is typed, on pages with one mistake each.
+//! Tests the checks of handwritten text, on pages with one mistake each.
 
 use crate::with_page;
 

@@ -55,7 +55,7 @@ impl Repository {
         self.comparing().read(PAGE).unwrap()
     }
 
-    /// The page after accepting. It must pass then, and stay as it is when it is accepted again.
+    /// Accepts all changes and returns the page. Asserts that the page then passes, and is stable.
     #[track_caller]
     fn accepted(&self) -> String {
         self.accepting().check(PAGE).unwrap();
@@ -66,7 +66,7 @@ impl Repository {
         page
     }
 
-    /// Asserts a problem that accepting does not solve.
+    /// Asserts that the check fails with `words` in its message, even when changes are accepted.
     #[track_caller]
     fn fails_with(&self, words: &str) {
         let problems = self.accepting().check(PAGE).expect_err(words);
