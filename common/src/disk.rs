@@ -1,4 +1,4 @@
-//! A node's disk: one value that outlives the node.
+//! A node's disk, which holds one value that survives a restart.
 
 use std::io;
 use std::sync::Arc;
@@ -23,23 +23,24 @@ use crate::{Error, ErrorCode, Mutex, Result};
 pub struct Disk(pub(crate) Arc<dyn Storage>);
 
 impl Disk {
-    /// The value on the disk, or `None` if there has never been one. Fails if it is torn, or is not a `T`.
+    /// Loads the value, or `None` if nothing has been stored. Fails if the value is torn (partly
+    /// written) or is not a `T`.
     pub fn load<T: DeserializeOwned>(&self) -> Result<Option<T>> {
         check_effect("access the disk");
         let load = || Ok(self.0.read()?.map(|bytes| serde_json::from_slice(&bytes)).transpose()?);
         load().map_err(failed("load the value on the disk"))
     }
 
-    /// Replaces the value, and syncs it. A crash meanwhile leaves the old value or the new one, whole. Whatever the
-    /// node sends after this call leaves only when the value is safe.
+    /// Replaces the value atomically and syncs it: a crash leaves either the old or the new value.
+    /// Messages that the node sends after this call are held back until the value is durable.
     pub fn save(&self, value: &impl Serialize) -> Result<()> {
         check_effect("access the disk");
         let save = || self.0.save(serde_json::to_vec(value)?);
         save().map_err(failed("save to the disk"))
     }
 
-    /// Overwrites the value without syncing it, as [`std::fs::write`] does. That is fast, but a crash soon after it
-    /// may leave an older value, or only the beginning of this one.
+    /// Overwrites the value without syncing it, as [`std::fs::write`] does. That is fast, but a
+    /// crash soon afterwards may leave an older value, or a partly written one.
     pub fn write(&self, value: &impl Serialize) -> Result<()> {
         check_effect("access the disk");
         let write = || self.0.write(serde_json::to_vec(value)?);
@@ -51,15 +52,15 @@ fn failed(doing: &str) -> impl FnOnce(io::Error) -> Error {
     move |why| Error::new(ErrorCode::Crash, format!("cannot {doing}: {why}"))
 }
 
-/// Where the bytes of a [`Disk`] are. A simulator implements this; servers don't need it.
+/// The backend that stores a [`Disk`]'s bytes. A simulator implements this; servers don't need it.
 pub trait Storage: Send + Sync {
     /// The bytes for [`Disk::load`], if there are any.
     fn read(&self) -> io::Result<Option<Vec<u8>>>;
 
-    /// Replaces them as [`Disk::save`] promises.
+    /// Replaces the bytes with the guarantees of [`Disk::save`].
     fn save(&self, bytes: Vec<u8>) -> io::Result<()>;
 
-    /// Replaces them as [`Disk::write`] does.
+    /// Replaces the bytes without syncing, like [`Disk::write`].
     fn write(&self, bytes: Vec<u8>) -> io::Result<()>;
 }
 

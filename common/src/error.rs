@@ -1,4 +1,4 @@
-//! The protocol's errors: a code for programs, a text for people.
+//! The protocol's errors, each with a numeric code and a human-readable text.
 
 use std::fmt;
 
@@ -11,19 +11,19 @@ pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// An error as the protocol defines it (Maelstrom protocol, Errors).
 ///
-/// It serialises to the body of an error reply, `{"type":"error","code":…,"text":…}`, and
-/// deserialises from one; a missing text becomes an empty one.
+/// It serialises to and from the body of an error reply, `{"type":"error","code":…,"text":…}`. A
+/// missing `text` is read as an empty string.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Error {
     /// The kind of error.
     pub code: ErrorCode,
-    /// What happened, for people.
+    /// A human-readable description.
     #[serde(default)]
     pub text: String,
 }
 
 impl Error {
-    /// An error of this kind, with a text for people.
+    /// Creates an error from its code and description.
     pub fn new(code: ErrorCode, text: impl Into<String>) -> Error {
         Error { code, text: text.into() }
     }

@@ -7,20 +7,20 @@ use serde::de::DeserializeOwned;
 
 use crate::{Error, ErrorCode, Node, Result, View};
 
-/// A server: the requests it takes, the responses it gives, and how it handles one.
+/// A server: its request and response types, and the code that handles a request.
 ///
 /// Make requests and responses two enums with `#[serde(tag = "type", rename_all =
 /// "snake_case")]` and one variant for each message type. The compiler then checks that every request
 /// is handled, and an unknown `type` gets error 10 (not supported).
 pub trait Handler: Send + Sync + Sized + 'static {
-    /// A request: the fields of a body, without its ids. A body that does not deserialise to it gets
-    /// error 12 (malformed request).
+    /// The fields of a request's body, without `msg_id`. A body that does not deserialise to this
+    /// type gets error 12 (malformed request).
     type Request: DeserializeOwned + Send;
     /// A response: a JSON object with a `type`. [`serve`](crate::serve) adds `in_reply_to`.
     type Response: Serialize + Send;
 
-    /// Creates the server. Called once, when `init` has told the node its name and its peers. If it
-    /// panics, `init` gets error 13 (crash), and may be sent again.
+    /// Creates the server. Called once, when the `init` message has told the node its name and its
+    /// peers. If this panics, the message gets error 13 (crash), and may be sent again.
     fn init(node: Node) -> Self;
 
     /// Starts background tasks that need the server. Called once, right after [`init`](Self::init) and before
@@ -42,11 +42,11 @@ pub trait Handler: Send + Sync + Sized + 'static {
     /// ```
     fn start(self: Arc<Self>) {}
 
-    /// Handles one request. Requests are handled concurrently; replies to those that never wait are
-    /// sent in the order of the requests.
+    /// Handles one request. Requests are handled concurrently. As long as the handler doesn't have
+    /// to wait at an `.await`, replies are sent in the order of the requests.
     ///
-    /// An error is sent as the reply; a panic is answered with error 13 (crash). A request without
-    /// `msg_id` is handled, and not answered.
+    /// A returned error is sent as the reply, and a panic is answered with error 13 (crash). A
+    /// request without a `msg_id` is handled, but not answered.
     ///
     /// Implement either this or [`handle_from`](Self::handle_from). With neither, every request gets
     /// error 10 (not supported).
@@ -60,9 +60,9 @@ pub trait Handler: Send + Sync + Sized + 'static {
         async move { Err(Error::new(ErrorCode::NotSupported, text)) }
     }
 
-    /// Handles one request from `src`, a node such as `n1` or a client such as `c4`. By default it
-    /// calls [`handle`](Self::handle). Implement it instead if the sender matters, for instance because a
-    /// value need not go back to where it came from.
+    /// Handles one request from `src`, a node such as `n1` or a client such as `c4`. By default,
+    /// this calls [`handle`](Self::handle). Implement this method instead if the sender matters,
+    /// for instance to avoid forwarding a value back to its sender.
     fn handle_from(
         &self,
         src: &str,
@@ -87,9 +87,10 @@ pub trait Handler: Send + Sync + Sized + 'static {
     /// # }
     /// ```
     ///
-    /// The simulator calls it between messages, and when all tasks are waiting. Sweeps and real processes never
-    /// call it. It must only read the state. If it panics, locks a [`Mutex`](crate::Mutex) twice, or uses its
-    /// [`Node`] to send, log, spawn, choose at random or access the disk, the picture shows an error instead.
+    /// The simulator calls this between messages, and when all tasks are waiting. Sweeps and real
+    /// processes never call it. It must only read the state. If it panics, locks a
+    /// [`Mutex`](crate::Mutex) twice, or uses its [`Node`] to send, log, spawn, choose at random or
+    /// access the disk, the lab or replay shows an error instead of the state.
     fn show(&self, view: &mut View) {
         let _ = view;
     }

@@ -1,6 +1,6 @@
 //! A mutex that a panic does not poison.
 //!
-//! `parking_lot` has such a mutex too. These few lines save every stage that dependency.
+//! `parking_lot` has such a mutex too, but these few lines spare every stage that dependency.
 
 use std::sync::{MutexGuard, PoisonError, TryLockError};
 
@@ -8,11 +8,11 @@ use crate::view::check_effect;
 
 /// The standard library's mutex, except that [`lock`](Mutex::lock) returns the guard itself.
 ///
-/// A handler that panics while it holds the lock leaves the value as it is. The standard mutex would
-/// be poisoned and fail every later lock: the node would look alive, but answer nothing.
+/// If a handler panics while it holds the lock, the value stays usable. The standard mutex would be
+/// poisoned and fail every later lock, so the node would look alive but answer nothing.
 ///
-/// Lock briefly. A guard cannot be held across an `.await`, because a handler may continue on another
-/// thread, and the compiler says so:
+/// Hold the lock briefly. The compiler rejects a guard that is held across an `.await`, because the
+/// handler may continue on another thread:
 ///
 /// ```compile_fail
 /// # use common::{Handler, Mutex, Node, Result};
@@ -32,7 +32,7 @@ use crate::view::check_effect;
 /// # }
 /// ```
 ///
-/// Lock after the wait:
+/// Instead, lock after the `.await`:
 ///
 /// ```
 /// # use common::{Handler, Mutex, Node, Result};
@@ -59,7 +59,7 @@ impl<T> Mutex<T> {
         Mutex(std::sync::Mutex::new(value))
     }
 
-    /// Locks the value, blocking the thread until it is free, until the guard is dropped. Never fails.
+    /// Blocks until the mutex is free, and locks it until the guard is dropped. Never fails.
     ///
     /// A thread that already holds the guard must not lock again: it would deadlock.
     pub fn lock(&self) -> MutexGuard<'_, T> {

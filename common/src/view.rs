@@ -1,4 +1,4 @@
-//! What a server shows of its state in the lab and in replays.
+//! The part of a server's state that is shown in the lab and in replays.
 
 use std::cell::Cell;
 use std::fmt::Display;
@@ -9,7 +9,7 @@ use serde_json::Value;
 /// How many entries at the end of a log are shown.
 const LOG_TAIL: usize = 8;
 
-/// The state that [`Handler::show`](crate::Handler::show) shows: a few named values.
+/// A few named values from a server's state, filled in by [`Handler::show`](crate::Handler::show).
 #[derive(Debug)]
 pub struct View {
     /// The fields so far, each followed by a comma.
@@ -21,7 +21,7 @@ impl View {
         View { fields: String::new() }
     }
 
-    /// Shows a value under a name. The names `role` and `term` are drawn as Raft's role and term.
+    /// Shows a value under a name. Fields named `role` and `term` get special styling for Raft.
     pub fn field(&mut self, name: impl Display, value: impl Serialize) -> &mut View {
         self.fields.extend([&json(name.to_string()), ":", &json(value), ","]);
         self
@@ -68,7 +68,8 @@ thread_local! {
     static IS_READ_ONLY: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Calls `show`, and makes it panic at its first effect, so that it cannot change a run. `show` must catch the panic.
+/// Calls `show` with side effects forbidden, so that it cannot change a run. An attempted side
+/// effect panics, and `show` must catch that panic.
 pub(crate) fn read_only<T>(show: impl FnOnce() -> T) -> T {
     IS_READ_ONLY.set(true);
     let result = show();
@@ -76,7 +77,7 @@ pub(crate) fn read_only<T>(show: impl FnOnce() -> T) -> T {
     result
 }
 
-/// Call this before an effect, such as `send a message`. Panics inside [`read_only`].
+/// Call this before a side effect, described as in `"send a message"`. Panics inside [`read_only`].
 #[inline]
 pub(crate) fn check_effect(effect: &str) {
     assert!(!IS_READ_ONLY.get(), "it must not {effect}");

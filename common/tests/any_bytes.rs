@@ -1,4 +1,4 @@
-//! The properties of the fuzz targets, checked by proptest and on the fuzzers' corpus.
+//! Checks the fuzz targets' properties with proptest, and on the fuzzers' corpus.
 
 use proptest::prelude::*;
 
@@ -30,7 +30,7 @@ fn the_properties_hold_on_the_corpus() {
     }
 }
 
-/// A line: usually a message or nearly one, sometimes slightly corrupted.
+/// Generates a line that is usually a valid or nearly valid message, and sometimes corrupted.
 fn line() -> impl Strategy<Value = Vec<u8>> {
     let broken = (message(), any::<prop::sample::Index>(), any::<Vec<u8>>()).prop_map(
         |(message, place, bytes)| {

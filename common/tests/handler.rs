@@ -7,7 +7,7 @@ use serde_json::Value;
 
 const INIT: &str = r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}"#;
 
-/// Has no handler, and an inherent method with the same name as the trait's.
+/// A server without `handle`, and with an inherent method that is also called `start`.
 struct Starts(Node);
 
 impl Starts {

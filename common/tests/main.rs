@@ -1,4 +1,4 @@
-//! The tests of a node, except those over real processes: one program, linked once.
+//! All tests of a node that need no real process. They are one executable, to be linked only once.
 
 mod any_bytes;
 mod errors;

@@ -1,4 +1,4 @@
-//! The protocol: lines in, lines out, in virtual time.
+//! Transcript tests of the protocol, in virtual time.
 
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ fn millis(millis: u64) -> Duration {
     Duration::from_millis(millis)
 }
 
-/// The transcript without the lines and columns of this test's own server, in which panics happen.
+/// Removes the line and column numbers from panic messages, so that snapshots stay stable.
 fn without_lines(transcript: &str) -> String {
     let mut parts = transcript.split("server/mod.rs:");
     let mut text = parts.next().unwrap_or_default().to_string();
@@ -68,7 +68,7 @@ fn lines_that_are_not_messages_are_logged() {
         .send(&long)
         .send(&ask(r#"{"type":"read","msg_id":2}"#))
         .finish()
-        // The transcript shows the line, too; once is enough.
+        // The transcript also echoes the long input line, so shorten that.
         .replace(&long, "(100,000 times x)");
     insta::assert_snapshot!(transcript);
 }

@@ -71,7 +71,7 @@ async fn too_many_waiting_requests_are_refused_and_replies_still_read() {
     tell(r#"{"type":"read","msg_id":77777}"#);
     let refusal = r#"{"type":"error","code":11,"text":"10000 requests are being handled already","in_reply_to":77777}"#;
     assert_eq!(next(&mut outputs).await, refusal);
-    // The reply to the first makes room for one more.
+    // Answering the first RPC makes room for one more request.
     tell(r#"{"type":"read_ok","in_reply_to":1,"sum":5}"#);
     assert_eq!(next(&mut outputs).await, r#"{"type":"ask_ok","sum":5,"in_reply_to":2}"#);
     tell(r#"{"type":"read","msg_id":77778}"#);
@@ -107,7 +107,7 @@ async fn a_dropped_node_leaves_nothing_running() {
     assert_eq!(said, expected);
 }
 
-/// Requests without end: one that is answered, then such as are not, until the answer is written.
+/// Endless input: `init`, then requests that need no reply, until the reply to `init` is written.
 #[derive(Clone, Default)]
 struct Flood {
     read: Arc<AtomicUsize>,
@@ -149,8 +149,7 @@ impl Write for Flood {
     }
 }
 
-/// The output of a node that runs as a process would, for `init` and these requests, after which its
-/// input ends.
+/// Runs a node on streams, as in a process, and returns its output for `init` and these requests.
 async fn said<H: Handler>(bodies: &[&str]) -> Vec<String> {
     let mut input = String::new();
     for body in
@@ -164,7 +163,7 @@ async fn said<H: Handler>(bodies: &[&str]) -> Vec<String> {
     output.lines().map(String::from).collect()
 }
 
-/// Spawns tasks that send a message at once, and spawn others.
+/// A server whose background tasks each send a message and then spawn another task.
 struct Spawner(Node);
 
 impl Handler for Spawner {

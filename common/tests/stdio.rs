@@ -1,5 +1,4 @@
-//! A node that runs as a real process, over stdin, stdout and stderr. What it replies to which request is
-//! tested in `protocol.rs`.
+//! Tests of a node as a real process, with pipes. `protocol.rs` tests the content of replies.
 //!
 //! This program is both the tests and, if `RUN_AS_NODE` is set, the node.
 
@@ -17,7 +16,7 @@ use common::Host;
 use libtest_mimic::{Arguments, Trial};
 use server::Server;
 
-/// Far longer than anything here takes: a node that is silent for so long has failed.
+/// A generous timeout. A node that is silent for this long has failed.
 const PATIENCE: Duration = Duration::from_secs(300);
 
 const INIT: &str = r#"{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}"#;
@@ -265,7 +264,7 @@ fn msg_id(line: &str) -> i64 {
 struct Process {
     child: Child,
     stdin: Option<ChildStdin>,
-    /// Its stdout, which is read only as far as lines are taken, but for a buffer.
+    /// The lines of stdout. Apart from a buffer, they are read only when the test asks for them.
     lines: Receiver<String>,
 }
 
@@ -293,7 +292,6 @@ impl Process {
         Process { stdin: child.stdin.take(), child, lines }
     }
 
-    /// A node that has answered `init`.
     fn initialised() -> Process {
         Process::start().init()
     }
@@ -386,7 +384,7 @@ fn message(body: &str) -> String {
     format!("{{\"src\":\"c1\",\"dest\":\"n1\",\"body\":{body}}}\n")
 }
 
-/// The line that n1 answers with.
+/// The line of a message from n1 to c1.
 fn said(body: &str) -> String {
     format!(r#"{{"src":"n1","dest":"c1","body":{body}}}"#)
 }

@@ -1,4 +1,4 @@
-//! Names from earlier releases. They keep old stages compiling; new code does not use them.
+//! Names from earlier releases. They keep old stages compiling, and new code should not use them.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! RPCs and background tasks, looked at from inside: nothing may be left behind.
+//! Unit tests of RPCs and background tasks, which also check that no state is leaked.
 
 use serde_json::{Value, json};
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};

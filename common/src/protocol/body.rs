@@ -1,9 +1,8 @@
-//! What serde sees of a request's body: a map, as which it reads an enum with `tag = "type"`, or an
-//! enum, whose variant is the `type`.
+//! Presents a request's body to serde. An enum with `tag = "type"` reads the body as a map. An enum
+//! without that attribute reads it as a variant, which the `type` field names.
 //!
-//! With the tag, serde copies all fields before it knows the type, and makes a float of an integer of
-//! more than 64 bits. Without it, each field is read as what it is, so that a `RawValue` stays as it was
-//! written.
+//! With the attribute, serde buffers all fields first, which turns integers of more than 64 bits
+//! into floats. Without it, each field is read directly, so a `RawValue` keeps its exact text.
 
 use std::borrow::Cow;
 use std::vec;
@@ -16,7 +15,7 @@ use serde::de::{
 use serde::forward_to_deserialize_any;
 use serde_json::value::RawValue;
 
-/// The fields of a body, the `type` among them.
+/// The fields of a body, including `type`.
 pub struct RequestFields<M>(pub M);
 
 impl<'de, M: MapAccess<'de>> Deserializer<'de> for RequestFields<M> {
@@ -62,10 +61,10 @@ impl<'de, M: MapAccess<'de>> EnumAccess<'de> for RequestFields<M> {
     }
 }
 
-/// The fields of a variant: those that were written before the `type`, then those after it.
+/// The fields of a variant: first the fields that came before `type`, then the remaining ones.
 pub struct Fields<'de, M> {
     before: vec::IntoIter<(Cow<'de, str>, &'de RawValue)>,
-    /// The value of the last key, if that came before the `type`.
+    /// The value for the key that was just returned, if that key came from `before`.
     value: Option<&'de RawValue>,
     after: M,
 }
@@ -115,12 +114,12 @@ impl<'de, M: MapAccess<'de>> VariantAccess<'de> for Fields<'de, M> {
     }
 }
 
-/// A string, borrowed from the JSON where nothing in it is escaped.
+/// A string that borrows from the JSON text, unless it contains escapes.
 #[derive(serde::Deserialize)]
 #[serde(transparent)]
 pub struct Text<'a>(#[serde(borrow)] pub Cow<'a, str>);
 
-/// Passes a string to `seed`, borrowed if it is borrowed here.
+/// Passes a string to `seed`, and preserves the borrow if there is one.
 pub fn forward_str<'de, S: DeserializeSeed<'de>, E: de::Error>(
     text: &Cow<'de, str>,
     seed: S,

@@ -30,7 +30,7 @@ pub enum ErrorCode {
     PreconditionFailed,
     /// 30: the transaction conflicts with another one.
     TxnConflict,
-    /// Any other number. Those from 1000 up are reserved for a server's own errors.
+    /// Any other number. Codes from 1000 up are reserved for a server's own errors.
     Other(u32),
 }
 
@@ -57,7 +57,7 @@ impl ErrorCode {
         !matches!(self, ErrorCode::Timeout | ErrorCode::Crash | ErrorCode::Other(_))
     }
 
-    /// The protocol's name for it, such as `node-not-found`, or `None` if it defines no such code.
+    /// The code's name in the protocol, such as `node-not-found`, or `None` for an undefined code.
     pub fn name(self) -> Option<&'static str> {
         self.number_and_name().1
     }

@@ -1,4 +1,4 @@
-//! Messages: what nodes and clients send each other, one line of JSON each.
+//! The messages that nodes and clients send each other, as one line of JSON each.
 //!
 //! The shape is the Maelstrom protocol's: `{"src":…, "dest":…, "body":{"type":…, …}}`.
 
@@ -15,11 +15,11 @@ use crate::{Error, ErrorCode, MessageId, Result, excerpt};
 /// Other top-level keys, such as the `id` that Maelstrom's network gives a message, are ignored.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Message<B = Box<RawValue>> {
-    /// Who sent it: `n0`, `n1`, … for nodes, `c0`, `c1`, … for clients.
+    /// The sender: `n0`, `n1`, … for nodes, `c0`, `c1`, … for clients.
     pub src: String,
-    /// Who receives it.
+    /// The recipient.
     pub dest: String,
-    /// Its content: the text of a JSON object, unless it has been parsed as another type.
+    /// The content. By default, this is the unparsed text of a JSON object.
     pub body: B,
 }
 
@@ -45,9 +45,8 @@ impl Message {
 
     /// Reads one line, with or without its line end.
     ///
-    /// Fails with [`ErrorCode::MalformedRequest`] if the line is not a JSON object with the
-    /// strings `src` and `dest` and the object `body`. The text says why, and quotes the line's
-    /// beginning.
+    /// Fails with [`ErrorCode::MalformedRequest`] if the line is not a JSON object with the strings
+    /// `src` and `dest` and the object `body`. The error says why, and quotes the line's start.
     pub fn parse(line: &[u8]) -> Result<Message> {
         let message = text(line).map_err(String::from).and_then(|text| {
             let message: Message = serde_json::from_str(text).map_err(|error| describe(&error))?;
@@ -61,11 +60,11 @@ impl Message {
         })
     }
 
-    /// Reads the fields that any body may have. Its ids are of the type that you use them as: a
-    /// [`MessageId`], which takes any, or a `u64`.
+    /// Parses the fields that any body may have. The caller chooses the type of the IDs: `u64`, or
+    /// [`MessageId`], which accepts any integer.
     ///
-    /// Fails with [`ErrorCode::MalformedRequest`] if `type` is missing or not a string, or an id
-    /// is there and not a whole number.
+    /// Fails with [`ErrorCode::MalformedRequest`] if `type` isn't a string, or an ID isn't an
+    /// integer.
     pub fn header<'a, Id: Deserialize<'a>>(&'a self) -> Result<Header<'a, Id>> {
         self.read_body().map_err(|why| {
             let text = format!("`type`, `msg_id` or `in_reply_to` cannot be read: {why}");
@@ -90,10 +89,10 @@ impl Message {
 pub struct Body<'a, B> {
     #[serde(flatten)]
     pub fields: &'a B,
-    /// Asks for a reply.
+    /// Set on a request that expects a reply.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub msg_id: Option<i64>,
-    /// Says which request this answers.
+    /// Set on a reply, to the request's `msg_id`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub in_reply_to: Option<&'a MessageId>,
 }
@@ -111,13 +110,13 @@ fn not_an_object(error: serde_json::Error) -> Error {
     Error::new(ErrorCode::MalformedRequest, why)
 }
 
-/// The text of a line that may be a message. Fails, saying why, if it cannot be one.
+/// Checks that a line is UTF-8 and starts like a JSON object, and returns it as a string.
 ///
-/// A file that was saved with a byte-order mark has it before its first line.
+/// Skips a byte-order mark, which some editors put at the start of a file.
 fn text(line: &[u8]) -> Result<&str, &'static str> {
     const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
     let line = line.strip_prefix(BYTE_ORDER_MARK).unwrap_or(line).trim_ascii();
-    // Serde would also take `["n1","n2",{}]` for a message.
+    // Check for `{`, because serde would also accept the array `["n1","n2",{}]` as a message.
     match (line.first(), std::str::from_utf8(line)) {
         (None, _) => Err("empty"),
         (_, Err(_)) => Err("not UTF-8"),
@@ -126,8 +125,8 @@ fn text(line: &[u8]) -> Result<&str, &'static str> {
     }
 }
 
-/// What serde says is wrong, without the line and column: every message is one line, and columns in a
-/// body are not columns in the line. It may quote the message, so it is truncated like a quote.
+/// Serde's error message without the position, which would be misleading for an error in a body.
+/// The message may quote untrusted input, so it is escaped and truncated.
 fn describe(error: &serde_json::Error) -> String {
     let location = format!(" at line {} column {}", error.line(), error.column());
     let description = error.to_string();

@@ -8,22 +8,22 @@ use serde_json::value::RawValue;
 /// A `msg_id`: an integer of any size and sign (Maelstrom protocol, Message bodies).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MessageId {
-    /// One that fits into 64 bits, as nearly all do.
+    /// An ID that fits into an `i64`, as nearly all do.
     Short(i64),
-    /// The digits of a longer one, with its sign, exactly as they were written.
+    /// The sign and digits of any other ID, exactly as they were written.
     Long(Box<str>),
 }
 
 impl MessageId {
     /// Parses JSON text as an id. Returns `None` if it is not an integer.
     fn read(text: &str) -> Option<MessageId> {
-        // As an integer, `-0` would be written as `0`.
+        // Keep `-0` as text, because as an `i64` it would be written back as `0`.
         if let Ok(number) = text.parse()
             && text != "-0"
         {
             return Some(MessageId::Short(number));
         }
-        // The text is valid JSON, in which only an integer consists of digits.
+        // The text is valid JSON, so if it has only digits, it is an integer.
         let digits = text.strip_prefix('-').unwrap_or(text);
         let is_whole = digits.bytes().all(|byte| byte.is_ascii_digit());
         is_whole.then(|| MessageId::Long(text.into()))

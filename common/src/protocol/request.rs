@@ -39,8 +39,8 @@ fn describe_failure(kind: &str, why: &str, known: Option<&[&str]>) -> Error {
     Error::new(ErrorCode::NotSupported, format!("unknown type `{kind}`; this node knows {known}"))
 }
 
-/// A `T` that is deserialised from a body without its ids. The ids are not the handler's business,
-/// and `#[serde(deny_unknown_fields)]` would reject them.
+/// A `T` that is deserialised from a body without its IDs. Handlers don't need the IDs, and
+/// `#[serde(deny_unknown_fields)]` would reject them.
 struct Request<T>(T);
 
 impl<'de, T: Deserialize<'de>> Deserialize<'de> for Request<T> {
@@ -87,10 +87,10 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for WithoutIds<A> {
     }
 }
 
-/// The types that `T` knows, if `kind` is none of them.
+/// If `T` doesn't know the message type `kind`, returns the types that it does know.
 ///
-/// Serde says only in prose which failed, the type or its fields. So deserialise again, from a body
-/// with nothing but the type, and with an error type that tells the two apart.
+/// A serde error says only in prose whether the type or a field was wrong. So we deserialise a body
+/// that has only the type, using our own error type to distinguish the two cases.
 fn probe<T: DeserializeOwned>(kind: &str) -> Option<&'static [&'static str]> {
     let fields = MapDeserializer::<_, Probe>::new(std::iter::once(("type", kind)));
     match T::deserialize(RequestFields(fields)) {

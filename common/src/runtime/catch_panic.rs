@@ -1,4 +1,4 @@
-//! Catches panics, so that one request never ends the node.
+//! Catches panics, so that a failing request never ends the node.
 
 use std::any::Any;
 use std::cell::{Cell, RefCell};
@@ -10,13 +10,13 @@ use std::task::Poll;
 
 /// A panic that was caught.
 pub struct Panic {
-    /// The message that it was raised with.
+    /// The panic's message.
     pub message: String,
-    /// Where it happened: file, line and column.
+    /// The file, line and column of the panic.
     location: Option<String>,
 }
 
-/// `panicked at src/lib.rs:7:13: no luck`, without a backtrace.
+/// For example, `panicked at src/lib.rs:7:13: no luck`. There is no backtrace.
 impl fmt::Display for Panic {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
         let location = self.location.as_deref().unwrap_or("an unknown place");
@@ -31,8 +31,8 @@ thread_local! {
     static LOCATION: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
-/// Calls `function`. If it panics, returns the panic and prints nothing: the caller knows which log it
-/// belongs to.
+/// Calls `function`, and returns its panic as an error. Prints nothing, so that the caller can
+/// write the panic to the right node's log.
 pub fn catch_panic<T>(function: impl FnOnce() -> T) -> Result<T, Panic> {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| {
@@ -60,7 +60,7 @@ pub async fn catch_panic_async<F: Future>(future: F) -> Result<F::Output, Panic>
     .await
 }
 
-/// Keeps the location of a panic if this thread is about to catch it. Returns whether it is.
+/// If this thread is inside [`catch_panic`], records the panic's location and returns true.
 fn keep_location(panic: &PanicHookInfo) -> bool {
     if IS_CATCHING.get() {
         LOCATION.set(panic.location().map(ToString::to_string));
@@ -68,7 +68,7 @@ fn keep_location(panic: &PanicHookInfo) -> bool {
     IS_CATCHING.get()
 }
 
-/// `panic!` gives a `&str` or a `String`; any other payload has no message.
+/// The message in a panic's payload. `panic!` always produces a `&str` or a `String`.
 fn message(payload: Box<dyn Any + Send>) -> String {
     match payload.downcast::<String>() {
         Ok(message) => *message,

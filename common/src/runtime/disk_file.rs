@@ -1,4 +1,4 @@
-//! The disk of a process: a file.
+//! The disk of a node that runs as a process is a file.
 
 use std::env;
 use std::fs::{self, DirBuilder, File};
@@ -15,9 +15,10 @@ pub struct DiskFile {
 }
 
 impl DiskFile {
-    /// That of the node `id`. The workbench names its folder. Maelstrom doesn't, and there only the ID of the parent
-    /// process tells a restart from a new run. That fails for `--test-count`, whose runs share a parent, and behind a
-    /// script without `exec`, which is a new parent after each restart.
+    /// The disk of the node `id`. The workbench names a folder for it, but Maelstrom doesn't.
+    /// There, we name the folder after the parent process's ID, which stays the same across
+    /// restarts. That fails with `--test-count`, whose runs share a parent, and behind a wrapper
+    /// script without `exec`, which is a new parent each time.
     pub fn of_node(id: &str) -> DiskFile {
         let unnamed = || {
             let id = id.replace('%', "%25").replace('/', "%2F");
@@ -26,7 +27,7 @@ impl DiskFile {
         DiskFile { folder: env::var_os(Host::DISK_VARIABLE).map_or_else(unnamed, PathBuf::from) }
     }
 
-    /// Does something with the file. An error names it.
+    /// Calls `work` with the file's path, and adds the path to any error.
     fn with_path<T>(&self, work: impl FnOnce(&Path) -> io::Result<T>) -> io::Result<T> {
         let path = self.folder.join("disk.json");
         let created = DirBuilder::new().recursive(true).mode(0o700).create(&self.folder);
@@ -49,7 +50,7 @@ impl Storage for DiskFile {
             let mut file = File::create(&draft)?;
             file.write_all(&bytes)?;
             unless_unsupported(file.sync_all())?;
-            // A rename is atomic. It changes the folder, so that needs a sync, too.
+            // A rename is atomic. It modifies the folder, so the folder must be synced too.
             fs::rename(draft, path)?;
             unless_unsupported(File::open(&self.folder)?.sync_all())
         })
@@ -60,8 +61,8 @@ impl Storage for DiskFile {
     }
 }
 
-/// The result of a sync, which counts as done if the file system has no such operation. Network shares and the shared
-/// folders of virtual machines often don't. The data then still survives a crash of the node, if not a power failure.
+/// Ignores the error if the file system can't sync, like many network shares and shared folders of
+/// virtual machines. The data then survives a node crash, but not a power failure.
 fn unless_unsupported(synced: io::Result<()>) -> io::Result<()> {
     /// macOS returns this, and Rust has no `ErrorKind` for it.
     const ENOTSUP: i32 = 45;

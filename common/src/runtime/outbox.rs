@@ -1,4 +1,4 @@
-//! The only way out of a node: all its output passes through here, in order.
+//! The outbox, through which all of a node's output passes, in order.
 
 use std::fmt::Display;
 use std::sync::Arc;
@@ -40,7 +40,7 @@ impl Outbox {
         (self.0)(Output::Log(line.to_string()));
     }
 
-    /// Replies to a request that has a `msg_id`; does nothing for one that has none.
+    /// Replies to a request. Does nothing if the request has no `msg_id`.
     ///
     /// Fails with [`ErrorCode::Crash`] if the body does not serialise to a JSON object: the request
     /// was valid, and may have taken effect.

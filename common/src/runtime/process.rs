@@ -7,7 +7,8 @@ use super::disk_file::DiskFile;
 use super::host::{Host, msg_id_base_after};
 
 impl Host {
-    /// This process. Unless the environment has its restart count, it may be a restart if it `is_in_cluster`.
+    /// The host for this process. If the environment has no restart count and the node
+    /// `is_in_cluster`, this may be a restart, so message IDs start at a random number.
     pub(crate) fn of_process(is_in_cluster: bool) -> Host {
         let restarts = env::var(Host::RESTARTS_VARIABLE).ok().and_then(|text| text.parse().ok());
         let msg_id_base = match restarts {

@@ -22,7 +22,7 @@ pub trait DynHandler: Inspect {
     fn prepare(self: Arc<Self>, message: &Message, header: &Header) -> Result<BoxFuture>;
 }
 
-/// Creates a server, once `init` has told the node who it is.
+/// A function that creates a server, once `init` has told the node its name.
 pub type Init = fn(Node, Outbox) -> Arc<dyn DynHandler>;
 
 /// The [`Init`] of a server of type `H`.
@@ -69,7 +69,8 @@ impl<H: Handler> Inspect for Adapter<H> {
     }
 }
 
-/// Polls a handler once, and returns its reply. `with_outbox` gives the server another outbox for replies.
+/// Polls a handler once, and returns its reply. `with_outbox` must return the server with its
+/// replies redirected to the given outbox.
 fn reply_at_once(
     request: &Message,
     with_outbox: &dyn Fn(Outbox) -> Arc<dyn DynHandler>,

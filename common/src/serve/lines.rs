@@ -11,7 +11,7 @@ use tokio::io::{AsyncBufReadExt, AsyncRead, BufReader};
 /// The length of the longest line that is kept whole, in bytes: 16 MiB. A longer line is not a message.
 pub const LONGEST_LINE: usize = 16 * 1024 * 1024;
 
-/// The most that is read at a time, in bytes: 64 KiB, the capacity of a pipe on Linux.
+/// The size of the read buffer: 64 KiB, the capacity of a pipe on Linux.
 const BUFFER: usize = 64 * 1024;
 
 /// Reads lines from a stream.
@@ -22,7 +22,7 @@ pub struct Lines<R> {
     line: Vec<u8>,
     /// How many bytes of the line have been read so far.
     length: usize,
-    /// Whether that line has been returned, so that the next byte starts another.
+    /// Whether `line` has been returned, so that the next byte starts a new line.
     is_returned: bool,
 }
 

@@ -1,4 +1,4 @@
-//! A node from `init` to the end of its input: what it does with each message.
+//! The state of a node from `init` to the end of its input, and how it dispatches each message.
 
 use std::fmt::Display;
 use std::future::poll_fn;
@@ -21,7 +21,7 @@ const GRACE: Duration = Duration::from_secs(1);
 /// How many requests one node may handle at a time.
 const MAX_RUNNING: usize = 10_000;
 
-/// A node, before `init` and after.
+/// A node. `running` is `None` until `init` arrives.
 pub struct NodeState {
     init: Init,
     running: Option<Running>,
@@ -58,7 +58,7 @@ impl NodeState {
         }
     }
 
-    /// Creates the server, unless an earlier `init` has, and replies.
+    /// Replies to `init`. The first `init` also creates the server.
     fn init(&mut self, message: &Message, header: &Header) -> Result<()> {
         if self.running.is_none() {
             self.running = Some(Running::start(message, self.init, &self.outbox, self.seed)?);
@@ -74,12 +74,11 @@ impl NodeState {
         self.outbox.reject(&ReplyTo::of(message, msg_id), &error);
     }
 
-    /// Logs a line.
     pub fn log(&self, line: impl Display) {
         self.outbox.log(line);
     }
 
-    /// Ends the node: its input has ended.
+    /// Shuts the node down after its input has ended.
     pub async fn finish(self) {
         if let Some(running) = self.running {
             running.finish().await;
@@ -100,14 +99,14 @@ struct Identity {
     node_ids: Vec<String>,
 }
 
-/// The reply to it.
+/// The reply to `init`.
 #[derive(Serialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 enum Initialised {
     InitOk,
 }
 
-/// A node that knows who it is, and the requests that it is handling.
+/// An initialised node, and the requests that it is handling.
 struct Running {
     server: Arc<dyn DynHandler>,
     node: Node,
@@ -122,7 +121,7 @@ impl Running {
             .map_err(|why| Error::new(ErrorCode::MalformedRequest, format!("`init`: {why}")))?;
         let node = Node::new(node_id, node_ids, outbox.clone(), seed);
         let server = catch_panic(|| init(node.clone(), outbox.clone())).map_err(|panic| {
-            // It may have started tasks before it panicked.
+            // The server may have started tasks before it panicked.
             node.close();
             panicked("server's init", panic, outbox)
         })?;
@@ -130,8 +129,8 @@ impl Running {
         Ok(Running { server, node, outbox: outbox.clone(), handling: JoinSet::new() })
     }
 
-    /// Handles a request. If it never waits, it is done before the next message is read; otherwise
-    /// it continues in a task.
+    /// Handles a request. A handler that never waits finishes before the next message is read. Any
+    /// other handler continues in a task.
     async fn handle(&mut self, message: &Message, header: &Header<'_>) -> Result<()> {
         let prepared = catch_panic(|| self.server.clone().prepare(message, header));
         let mut handling = prepared.map_err(|panic| panicked("handler", panic, &self.outbox))??;
@@ -147,9 +146,8 @@ impl Running {
         Ok(())
     }
 
-    /// Whether [`MAX_RUNNING`] requests are being handled.
     fn is_full(&mut self) -> bool {
-        // Remove those that are done.
+        // Remove the handlers that have finished.
         while !self.handling.is_empty() && self.handling.try_join_next().is_some() {}
         self.handling.len() >= MAX_RUNNING
     }

@@ -55,7 +55,7 @@ fn run_until_end(init: Init) -> io::Result<()> {
     ended
 }
 
-/// Whether stdin may carry messages from other nodes. A terminal or a file has a conversation that a person wrote.
+/// Whether stdin may carry messages from other nodes. A terminal or a file has handwritten input.
 fn is_in_cluster() -> bool {
     let file = io::stdin().as_fd().try_clone_to_owned().map(File::from);
     let is_file = file.and_then(|file| file.metadata()).is_ok_and(|metadata| metadata.is_file());
@@ -72,14 +72,13 @@ fn stdin() -> Box<dyn AsyncRead + Unpin> {
     }
 }
 
-/// Runs a node on any streams, until `input` ends: messages in and out, one a line.
+/// Runs a node on the given streams, with one message per line, until `input` ends.
 ///
-/// A line that is not a message, or is longer than 16 MiB, goes to `log`, with its
-/// beginning and its length, and the node continues. Output is flushed whenever there is
-/// nothing else to do at once. A slow reader cannot make a node buffer without bound: while `output`
-/// blocks, no input is read.
+/// If a line is not a message or is longer than 16 MiB, an excerpt goes to `log` and the node
+/// continues. Output is flushed whenever no input is ready. While `output` blocks, no input is
+/// read, so a slow reader cannot make the node buffer without bound.
 ///
-/// `seed` is as for [`serve`](crate::serve). Fails if `output` does.
+/// `seed` is used as in [`serve`](crate::serve). Fails if writing to `output` fails.
 pub async fn serve_streams<H: Handler>(
     input: impl AsyncRead + Unpin,
     output: impl Write,
@@ -123,10 +122,10 @@ async fn serve_lines(
                     break;
                 }
             },
-            // Only when no line is ready to be read.
+            // `biased` means that this branch runs only if no input is ready.
             () = buffer.wait_nonempty() => buffer.write(&mut output)?,
         }
-        // Even under a flood of input, output is written and tasks get their turn.
+        // Even under a flood of input, write the output and let other tasks run.
         coop::consume_budget().await;
         if buffer.is_full() || !coop::has_budget_remaining() {
             buffer.write(&mut output)?;
@@ -159,19 +158,17 @@ impl OutputBuffer {
         self.added.notify_one();
     }
 
-    /// Waits until there is something to write.
     async fn wait_nonempty(&self) {
         while self.lines.lock().is_empty() {
             self.added.notified().await;
         }
     }
 
-    /// Whether it is worth writing before the input pauses.
+    /// Whether the buffer should be written now, even if more input is ready.
     fn is_full(&self) -> bool {
         self.lines.lock().len() >= BATCH
     }
 
-    /// Writes and flushes the whole buffer.
     fn write(&self, output: &mut impl Write) -> io::Result<()> {
         let mut lines = self.lines.lock();
         output.write_all(&lines)?;

@@ -35,18 +35,18 @@ use crate::{Handler, Message, Mutex, Output, serve};
 /// "#.trim_start());
 /// ```
 ///
-/// `->` is a line that the node receives, `<-` one that it sends, `--` one that it logs. When time has
-/// passed since the line above, the time in seconds since the start is between the two.
+/// The node receives lines marked `->`, sends lines marked `<-`, and logs lines marked `--`.
+/// Whenever time has passed, an extra line shows the seconds since the start.
 pub struct Transcript {
     runtime: Runtime,
-    /// Notified whenever the node has nothing left to do but wait.
+    /// Notified whenever the node becomes idle.
     quiet: Arc<Notify>,
     inbox: mpsc::Sender<Message>,
     node: JoinHandle<()>,
     page: Arc<Mutex<Written>>,
 }
 
-/// The lines so far.
+/// The text of the transcript so far.
 struct Written {
     text: String,
     start: Instant,
@@ -55,14 +55,14 @@ struct Written {
 }
 
 impl Transcript {
-    /// Starts a node; `seed` is for its random numbers. All methods panic on failure: they are for tests.
+    /// Starts a node with a random `seed`. All methods are meant for tests, and panic on failure.
     pub fn new<H: Handler>(seed: u64) -> Transcript {
         let quiet = Arc::new(Notify::new());
         let idle = quiet.clone();
         let runtime = Builder::new_current_thread()
             .enable_time()
             .start_paused(true)
-            // A paused clock moves when there is nothing to do, which is when the thread parks.
+            // The thread parks when all tasks are idle, before tokio advances the paused clock.
             .on_thread_park(move || idle.notify_waiters())
             .build()
             .expect("a runtime on this thread");
@@ -76,7 +76,7 @@ impl Transcript {
         Transcript { runtime, quiet, inbox, node, page }
     }
 
-    /// Sends the node one or more lines, each when the node is done with the one before.
+    /// Sends the node one or more lines, and waits for it to become idle after each line.
     pub fn send(self, lines: &str) -> Transcript {
         for line in lines.trim().lines() {
             let now = self.runtime.block_on(async { Instant::now() });
@@ -101,7 +101,7 @@ impl Transcript {
         self
     }
 
-    /// Ends the node's input, waits until the node has ended, and gives the lines.
+    /// Closes the node's input, waits until the node has ended, and returns the transcript.
     ///
     /// Panics if that takes more than a minute of virtual time, or the node has panicked.
     pub fn finish(self) -> String {

@@ -1,6 +1,6 @@
 //! Properties that hold for any bytes, used by the tests here and by the fuzz targets in `workbench/fuzz/`.
 //!
-//! Each one panics if it does not hold.
+//! Each function panics if its property does not hold.
 
 #![allow(dead_code, reason = "each user needs only some of these")]
 
@@ -15,8 +15,7 @@ use std::time::Duration;
 use common::{ErrorCode, Message, Mutex, Output, serve, serve_streams};
 use tokio::io::{AsyncRead, ReadBuf};
 
-/// Any line is read as the protocol defines it, and a message is unchanged after it is written and
-/// read again.
+/// A line is parsed as the protocol defines, and a message survives a round trip unchanged.
 pub fn wire(line: &[u8]) {
     let expected = model::Envelope::read(line);
     match Message::parse(line) {
@@ -37,14 +36,13 @@ pub fn wire(line: &[u8]) {
     }
 }
 
-/// Whatever is on its stdin, a node replies as it should, writes nothing else, and can still handle
-/// the next request.
+/// For any bytes on stdin, a node sends exactly the expected replies, and keeps working.
 pub fn node(bytes: &[u8]) {
     let init = r#"{"src":"c0","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}"#;
     let last = r#"{"src":"c0","dest":"n1","body":{"type":"echo","msg_id":2,"echo":"alive"}}"#;
     let input = [bytes, b"\n", init.as_bytes(), b"\n", last.as_bytes()].concat();
     let mut said = vec![];
-    // Read in pieces of some size, which do not end where lines do.
+    // Feed the input in pieces that are not aligned with its lines.
     let size = 1 + usize::from(bytes.first().copied().unwrap_or_default()) * 7;
     let life =
         serve_streams::<server::Server>(Pieces { rest: &input, size }, &mut said, check_log, 1);
@@ -54,14 +52,14 @@ pub fn node(bytes: &[u8]) {
     let mut said: Vec<String> = said.lines().map(String::from).collect();
     model::check(&input, &said);
 
-    // A node fed with messages replies the same as one fed with lines, except for the order.
+    // A simulated node sends the same replies as a node that reads lines, in any order.
     let mut simulated = simulated(&input);
     said.sort();
     simulated.sort();
     assert_eq!(said, simulated);
 }
 
-/// The replies of a node that is given the messages among these lines as the simulator would give them.
+/// The replies of a node that receives the valid messages in `input` directly, as in a simulation.
 fn simulated(input: &[u8]) -> Vec<String> {
     let messages: Vec<Message> =
         input.split(|byte| *byte == b'\n').filter_map(|line| Message::parse(line).ok()).collect();
@@ -93,7 +91,7 @@ fn run_to_end<T>(life: impl Future<Output = T>) -> T {
     runtime.block_on(ended).expect("a node that ends")
 }
 
-/// A log line about untrusted bytes is short, and has no control characters.
+/// Asserts that a log line about untrusted bytes is short, and has no control characters.
 fn check_log(line: &str) {
     assert!(line.len() < 3000, "{} bytes: {line}", line.len());
     assert!(!line.contains(char::is_control), "{line:?}");

@@ -25,7 +25,7 @@ impl Fields {
         if found.next().is_some() { None } else { Some(first) }
     }
 
-    /// A field that must occur exactly once, and be a `T`.
+    /// A field's value, if the field occurs exactly once and is a `T`.
     fn required<T: for<'a> Deserialize<'a>>(&self, name: &str) -> Option<T> {
         serde_json::from_str(self.get(name)??.get()).ok()
     }
@@ -38,7 +38,7 @@ impl Fields {
         }
     }
 
-    /// A field's text, the last if there are several.
+    /// A field's text. If the field is repeated, the last occurrence wins.
     fn last(&self, name: &str) -> Option<&RawValue> {
         self.0.iter().rev().find(|(other, _)| other == name).map(|(_, value)| &**value)
     }
@@ -90,20 +90,20 @@ impl Envelope {
 /// The kind of reply that a request gets.
 #[derive(Clone, PartialEq)]
 enum Answer {
-    /// One of this type, with these fields besides.
+    /// A reply with this body, apart from `in_reply_to`.
     Body(Value),
     /// An error with this code.
     Error(u64),
     Nothing,
 }
 
-/// An id as it was written: the text of a whole number.
+/// The text of an ID, if it is an integer.
 fn id(value: &RawValue) -> Option<String> {
     let digits = value.get().strip_prefix('-').unwrap_or(value.get());
     digits.bytes().all(|byte| byte.is_ascii_digit()).then(|| value.get().to_owned())
 }
 
-/// Checks the replies to `input` of a node that runs [`Server`](super::server::Server).
+/// Checks that `said` is the output that [`Server`](super::server::Server) should give for `input`.
 pub fn check(input: &[u8], said: &[String]) {
     let mut node = Foretold::default();
     for line in input.split(|byte| *byte == b'\n') {
@@ -118,7 +118,7 @@ pub fn check(input: &[u8], said: &[String]) {
         let message: Value = serde_json::from_str(line).expect("JSON");
         assert_eq!(message.as_object().map(|fields| fields.len()), Some(3), "{message}");
         let body = &message["body"];
-        // As it is written: a `Value` could not hold every id.
+        // Read the ID from the raw text, because a `Value` can't hold every ID.
         let written =
             Envelope::read(line.as_bytes()).and_then(|line| Fields::read(line.body.get()));
         let written = written.expect("an object");
@@ -166,7 +166,7 @@ type Addressed = (String, String, Option<String>, Answer);
 struct Foretold {
     node_id: Option<String>,
     answers: Vec<Addressed>,
-    /// For every RPC to n2, the reply that waits for it.
+    /// For each RPC to n2, the index in `answers` of the reply that depends on it.
     asked: Vec<usize>,
     told: usize,
 }
@@ -205,7 +205,7 @@ impl Foretold {
             }
             ("init", Some(_)) => Answer::Body(json!({"type": "init_ok"})),
             (_, None) => Answer::Error(11),
-            // Of a request that the server knows, every field is read.
+            // If the server knows the request's type, it parses every field.
             ("echo" | "fail" | "panic" | "wait" | "ask" | "tell", _) if !is_readable => {
                 Answer::Error(12)
             }
@@ -218,7 +218,7 @@ impl Foretold {
             ("wait", _) => Answer::Nothing,
             ("ask", _) => {
                 self.asked.push(self.answers.len());
-                // Unless a reply still arrives.
+                // A timeout, unless n2's reply arrives later in the input.
                 Answer::Error(0)
             }
             ("tell", _) => {
@@ -229,7 +229,7 @@ impl Foretold {
         }
     }
 
-    /// A reply reaches the RPC that still waits for it. RPCs are numbered from 1.
+    /// Applies n2's reply to an RPC, if the RPC is still waiting. RPCs are numbered from 1.
     fn reply(&mut self, rpc: &str, kind: &str, body: &str) {
         let place = rpc.parse::<usize>().ok().and_then(|rpc| rpc.checked_sub(1));
         let Some(&asker) = place.and_then(|place| self.asked.get(place)) else { return };

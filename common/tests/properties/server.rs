@@ -1,4 +1,4 @@
-//! A server that does whatever a handler may do, and whose replies are easy to predict.
+//! A server that uses every feature of a handler, and whose replies are easy to predict.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! A server that does everything a handler may do, and everything it should not.
+//! A test server that uses every feature of a handler, and can also misbehave on request.
 
 use std::future::pending;
 use std::time::Duration;

@@ -7,9 +7,9 @@ const MAX_CHARS: usize = 200;
 
 /// Returns the first 200 characters of `text`, followed by its length in bytes if there are more.
 ///
-/// Invalid UTF-8 becomes `�`. Characters that are [invisible](is_invisible) are escaped as in Rust, such as
-/// `\n` and `\u{1b}`, so that a sender cannot control a reader's terminal. A tab, with which many stack traces
-/// begin their lines, becomes four spaces.
+/// Invalid UTF-8 becomes `�`. [Invisible](is_invisible) characters are escaped as in Rust, such as
+/// `\n` and `\u{1b}`, so that a sender cannot control a reader's terminal. Tabs, which are common
+/// in stack traces, become four spaces.
 pub fn excerpt(text: impl AsRef<[u8]>) -> String {
     let text = text.as_ref();
     excerpt_of(text, text.len())
@@ -17,7 +17,7 @@ pub fn excerpt(text: impl AsRef<[u8]>) -> String {
 
 /// Like [`excerpt`], for a text of `length` bytes of which only `beginning` was kept.
 pub fn excerpt_of(beginning: &[u8], length: usize) -> String {
-    // No character has more than four bytes, so this is enough to see whether there are too many.
+    // A character has at most four bytes, so this prefix shows whether the text is too long.
     let enough = beginning.len().min(4 * (MAX_CHARS + 1));
     let text = String::from_utf8_lossy(&beginning[..enough]);
     let end = text.char_indices().nth(MAX_CHARS).map(|(end, _)| end);
@@ -37,8 +37,8 @@ pub fn excerpt_of(beginning: &[u8], length: usize) -> String {
     shown
 }
 
-/// Whether a character is not visible, but affects the text around it: control characters, and those that
-/// change the direction of text or end a line.
+/// Whether a character is invisible but affects the text around it, such as a control character, a
+/// line separator or a change of text direction.
 pub fn is_invisible(character: char) -> bool {
     character.is_control()
         || matches!(character, '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}')
