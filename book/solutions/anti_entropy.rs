@@ -59,7 +59,7 @@ impl Handler for Server {
     }
 }
 
-/// Reads from a random peer, again and again, and stores what is new.
+/// Periodically reads from a random peer, and stores any new values.
 async fn catch_up(node: Node, messages: Arc<Mutex<BTreeSet<i64>>>) {
     while !node.peers().is_empty() {
         sleep(INTERVAL).await;

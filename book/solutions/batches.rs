@@ -18,7 +18,7 @@ type Queue = Arc<Mutex<BTreeSet<i64>>>;
 
 pub struct Server {
     messages: Mutex<BTreeSet<i64>>,
-    /// One for each peer.
+    /// One queue for each peer.
     queues: Vec<Queue>,
 }
 
@@ -72,7 +72,7 @@ impl Handler for Server {
 }
 
 impl Server {
-    /// Stores what is new, and adds it to every queue.
+    /// Stores the new values, and adds them to every queue.
     fn learn(&self, messages: BTreeSet<i64>) {
         let mut known = self.messages.lock();
         // Forward only what is new, or the cluster would echo it forever.
@@ -81,7 +81,7 @@ impl Server {
     }
 }
 
-/// Sends `peer` what is in its queue, and retries until it is acknowledged.
+/// Sends `peer` the values in its queue, and retries until they are acknowledged.
 async fn deliver(node: Node, peer: String, queue: Queue) {
     loop {
         sleep(BATCH_INTERVAL).await;

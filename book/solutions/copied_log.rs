@@ -13,7 +13,7 @@ pub struct Server {
     node: Node,
     /// All nodes, including this one, in the same order on every node.
     nodes: Vec<String>,
-    /// The messages of all keys, by offset. Of a key that another node leads, some may be missing.
+    /// The messages of all keys, by offset. The copy of another leader's log may have gaps.
     logs: Mutex<BTreeMap<String, BTreeMap<usize, u64>>>,
     committed: Mutex<BTreeMap<String, usize>>,
 }
@@ -125,7 +125,7 @@ impl Server {
                 let mut msgs = BTreeMap::new();
                 for (key, offset) in offsets {
                     let Some(log) = logs.get(&key) else { continue };
-                    // A missing copy may still arrive: what comes after it has to wait.
+                    // Stop at the first gap, because the missing message may still arrive.
                     let without_gap = (offset..).map_while(|at| Some((at, *log.get(&at)?)));
                     let new: Vec<_> = without_gap.collect();
                     if !new.is_empty() {

@@ -13,7 +13,7 @@ const RPC_TIMEOUT: Duration = Duration::from_secs(1);
 /// How often a node sends a peer its counts.
 const GOSSIP_INTERVAL: Duration = Duration::from_millis(500);
 
-/// What each node has added. Only that node raises its count.
+/// The sum of each node's own adds. A node increases only its own entry.
 type Counts = BTreeMap<String, u64>;
 
 pub struct Server {

@@ -37,7 +37,7 @@ impl Handler for Server {
         match request {
             Request::Broadcast { message } => {
                 let mut messages = self.messages.lock();
-                // A set would do this by itself.
+                // Unlike a set, a `Vec` needs a check for duplicates.
                 if !messages.contains(&message) {
                     messages.push(message);
                 }

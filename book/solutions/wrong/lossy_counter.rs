@@ -74,7 +74,7 @@ impl Server {
         }
     }
 
-    /// Adds to the sum. What others add in between is lost.
+    /// Adds to the sum. Any other add between the read and the write is lost.
     async fn add(&self, delta: u64) -> Result<()> {
         let value = self.sum().await? + delta;
         self.call::<IgnoredAny>(KvRequest::Write { key: "sum", value }).await.map(drop)

@@ -119,7 +119,7 @@ impl Server {
         Ok(self.read(key).await?.unwrap_or_default())
     }
 
-    /// Appends to a log. What others append in between is lost.
+    /// Appends to a log. Any other append between the read and the write is lost.
     async fn append(&self, key: &str, msg: u64) -> Result<usize> {
         let mut log = self.log(key).await?;
         log.push(msg);

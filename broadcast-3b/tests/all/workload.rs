@@ -15,7 +15,7 @@ fn the_challenge_is_met_with_every_seed() {
         assert_eq!(run.results.verdict, Verdict::Valid, "{run}");
         assert_eq!(run.results.findings(), [], "{run}");
         let values = run.recording.propagation.values() as u64;
-        // Each of the five nodes sends it to each of the four others once.
+        // Each of the five nodes sends each value to its four peers once.
         assert_eq!(run.recording.traffic.servers.sent, 20 * values, "{run}");
     }
 }

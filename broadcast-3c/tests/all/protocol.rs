@@ -64,7 +64,7 @@ fn a_silent_peer_gets_retries_with_backoff_until_it_acknowledges() {
         .send(r#"{"src":"c2","dest":"n1","body":{"type":"broadcast","msg_id":1,"message":7}}"#)
         .send(r#"{"src":"n2","dest":"n1","body":{"type":"broadcast_ok","in_reply_to":1}}"#)
         .advance(Duration::from_secs(13))
-        // This one is late: attempt 10 has timed out, and attempt 11 is in flight.
+        // This reply is late: attempt 10 has timed out, and attempt 11 is in flight.
         .send(r#"{"src":"n3","dest":"n1","body":{"type":"broadcast_ok","in_reply_to":10}}"#)
         .send(r#"{"src":"n3","dest":"n1","body":{"type":"broadcast_ok","in_reply_to":11}}"#)
         .advance(Duration::from_secs(60))

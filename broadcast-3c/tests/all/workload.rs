@@ -10,7 +10,7 @@ fn stage() -> Stage {
 }
 
 /// An attempt dropped just before the heal times out after 1 s, and is retried at most 1 s later.
-/// The rest is a margin for slower networks.
+/// The remaining 1.5 s is a margin for slower networks.
 const CONVERGED: Duration = Duration::from_millis(3500);
 
 #[track_caller]
@@ -52,7 +52,7 @@ fn without_faults_each_value_is_sent_once_to_each_peer_and_acknowledged() {
         let run = stage.simulate::<Server>(&flags, seed);
         assert_valid_and_complete(&run);
         let values = run.recording.propagation.values() as u64;
-        // Each of the five nodes sends it to each of the four others, which acknowledge it.
+        // Each of the five nodes sends each value to its four peers, which acknowledge it.
         assert_eq!(run.recording.traffic.servers.sent, 40 * values, "{run}");
     }
 }

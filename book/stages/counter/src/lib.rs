@@ -13,7 +13,7 @@ const RPC_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub struct Server {
     node: Node,
-    /// How many reads this node has handled, so that each can write a new value.
+    /// How many reads this node has handled, so that each read can write a new value.
     reads: Mutex<u64>,
 }
 

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use stage_kafka_5a::Server;
 
-/// Large clusters are simulated faster with it.
+/// This allocator speeds up the simulation of large clusters.
 #[global_allocator]
 static ALLOCATOR: workbench::Allocator = workbench::Allocator;
 

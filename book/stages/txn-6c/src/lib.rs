@@ -33,7 +33,7 @@ pub struct Write {
     timestamp: u64,
     /// The node that executed the transaction.
     node: String,
-    /// Its position in the transaction.
+    /// The write's position in the transaction.
     index: usize,
     key: u64,
     value: Option<u64>,
