@@ -120,7 +120,7 @@ fn a_node_that_does_not_read_its_messages_ends_the_run() {
     let options: Options = "-w echo --node-count 1".parse().expect("flags");
     let error = judge_run(talks_to_itself(), &options, 1).expect_err("no verdict").to_string();
     let words =
-        "n0 is not reading its input: 100000 messages wait for it in its inbox, during set-up";
+        "n0 is not reading its input: 100000 messages are waiting in its inbox, during set-up";
     assert!(error.contains(words), "{error}");
     assert!(!error.contains("It wrote nothing"), "a simulated node has no stdout: {error}");
 }

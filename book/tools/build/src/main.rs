@@ -9,7 +9,7 @@ use book_builder::Error;
 const HELP: &str = "\
 book-builder build FOLDER       build the book in a folder, and print its first page's path
 book-builder serve FOLDER PORT  the same, then serve it on this machine and follow its changes;
-                                --allowed-host NAME lets in a forwarded port's name";
+                                --allowed-host NAME accepts another host name, for port forwarding";
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();

@@ -53,7 +53,7 @@ impl FromStr for Make {
                 Ok(Make { command, own_flags: String::new(), seed, seeds })
             }
             _ => Err(wrong(
-                "the pages show `simulate` with SEED=, and `sweep` and `compare` with SEEDS=",
+                "a page may show only `simulate` with SEED=, or `sweep` or `compare` with SEEDS=",
             )),
         }
     }

@@ -34,7 +34,7 @@ impl Browser {
         let launched = Chromium::launch(config.build()?).await;
         let (chromium, mut handler) = launched.map_err(|error| {
             let program = program.display();
-            format!("{program} does not start: {error}\nTo take another one: CHROMIUM=/path/to/it")
+            format!("{program} does not start: {error}\nTo use another one: CHROMIUM=/path/to/it")
         })?;
         let messages = tokio::spawn(async move { while handler.next().await.is_some() {} });
         Ok(Browser { chromium, messages, _profile: profile })

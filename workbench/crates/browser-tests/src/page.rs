@@ -182,7 +182,7 @@ impl Page {
                 return Ok(());
             }
         }
-        Err(format!("a minute, and still not: {condition}").into())
+        Err(format!("still false after a minute: {condition}").into())
     }
 
     /// Waits up to a minute for a redirect to an address that ends with `end`. [`Page::wait_for`]

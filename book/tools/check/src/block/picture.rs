@@ -6,7 +6,7 @@ use crate::repository::{PAGES, PICTURES};
 /// A Markdown image whose alt text is the SVG's `aria-label`.
 pub fn picture(mark: &Mark, page: &str, svg: &str) -> Result<String, String> {
     let [name] = &mark.words[..] else {
-        return Err("name the picture alone: its caption is the next paragraph, in italics".into());
+        return Err("give only the file name, and put the caption in the next paragraph".into());
     };
     let label = svg.split_once("aria-label=\"").and_then(|(_, rest)| rest.split('"').next());
     let label = label.ok_or(format!("{name} needs an aria-label that describes it"))?;

@@ -41,8 +41,8 @@ pub fn hosting(program: &Program, settings: &RunSettings, plan: &Plan) -> Result
     }
     let note = reason.map(|reason| {
         paragraph(&format!(
-            "{reason} So each node is simulated in a process of its own, which is far slower. Fields of your server \
-             need no such thing."
+            "{reason} So each node is simulated in a process of its own, which is far slower. To avoid that, keep \
+             the state in fields of your server."
         ))
     });
     Ok(Hosting { program, note })
@@ -56,7 +56,7 @@ fn why_processes(program: &Program, settings: &RunSettings, plan: &Plan) -> Opti
         (Some(name), false) => evidence(program, settings)
             .map(|_| format!("Nodes must not share a static, such as {name}.")),
         (None, true) => evidence(program, settings)
-            .map(|_| "A kill has to clear what this server keeps outside of itself.".into()),
+            .map(|_| "A kill has to clear state that is not in the server's fields.".into()),
         (None, false) => None,
     }
 }

@@ -57,7 +57,7 @@ pub fn queue() -> (Deliver, impl FnMut(&mut Context) -> Poll<Option<Message>>) {
 }
 
 fn backlogged() -> Backlogged {
-    Backlogged(format!("{MAX_INBOX_MESSAGES} messages wait for it in its inbox"))
+    Backlogged(format!("{MAX_INBOX_MESSAGES} messages are waiting in its inbox"))
 }
 
 #[cfg(test)]
