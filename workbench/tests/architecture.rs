@@ -1,20 +1,20 @@
-//! The map in ARCHITECTURE.md: every module is on it, imports run downwards, and never in a circle.
+//! Checks the module map in ARCHITECTURE.md: every module is on it, and imports only lower modules.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The modules of a workload that is a folder, from the top.
+/// The modules of a workload that has its own folder, from the top layer down.
 const WORKLOAD_MODULES: [&str; 4] = ["results", "explain", "check", "client"];
 
-/// A module, by its path from its crate.
+/// A module's path within its crate.
 type Module = Vec<String>;
 
 fn folder(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(name)
 }
 
-/// Each crate's folder, and its modules from the top.
+/// Each crate's folder and its modules, in the map's order.
 fn map() -> impl Iterator<Item = (&'static str, Vec<&'static str>)> {
     let page = include_str!("../ARCHITECTURE.md");
     let map = page.split("```text\n").nth(1).and_then(|rest| rest.split("```").next());
@@ -45,7 +45,7 @@ fn modules(folder: &Path, parent: &[String]) -> BTreeMap<Module, String> {
     found
 }
 
-/// What the code of a module imports from its own crate. Names of earlier versions, which it only hands on, are left out.
+/// The modules that `code` imports from its own crate. Re-exports of old names are ignored.
 fn imports(module: &[String], code: &str) -> Vec<Module> {
     let statements = code.split("use ").skip(1).filter_map(|rest| rest.split(';').next());
     let paths = statements.flat_map(|statement| {
@@ -63,7 +63,7 @@ fn imports(module: &[String], code: &str) -> Vec<Module> {
     own.collect()
 }
 
-/// Which file or folder imports from which other one next to it.
+/// The edges of the import graph, between sibling files and folders.
 fn arrows(modules: &BTreeMap<Module, String>) -> BTreeSet<(Module, Module)> {
     let all = modules.iter().flat_map(|(module, code)| {
         imports(module, code).into_iter().filter_map(move |imported| {
@@ -74,7 +74,7 @@ fn arrows(modules: &BTreeMap<Module, String>) -> BTreeSet<(Module, Module)> {
     all.filter(|(_, to)| modules.contains_key(to)).collect()
 }
 
-/// Panics if one of those modules of `parent` imports from one that comes before it.
+/// Panics if a submodule of `parent` imports from a module that comes earlier in `order`.
 fn assert_downwards(modules: &BTreeMap<Module, String>, parent: &[String], order: &[&str]) {
     let position = |module: &Module| match module.strip_prefix(parent)? {
         [name] => order.iter().position(|other| other == name),
@@ -87,7 +87,7 @@ fn assert_downwards(modules: &BTreeMap<Module, String>, parent: &[String], order
 }
 
 #[test]
-fn every_module_is_on_the_map_and_imports_only_what_is_below_it() {
+fn every_module_is_on_the_map_and_imports_only_lower_modules() {
     for (src, order) in map() {
         let modules = modules(&folder(src), &[]);
         let names: BTreeSet<&str> = modules.keys().map(|module| &*module[0]).collect();
@@ -109,11 +109,11 @@ fn the_files_that_the_map_and_the_index_name_exist() {
 }
 
 #[test]
-fn no_imports_run_in_a_circle() {
+fn imports_have_no_cycles() {
     for src in map().map(|(src, _)| src).chain(["../common/src"]) {
         let mut arrows = arrows(&modules(&folder(src), &[]));
         assert!(arrows.len() > 10, "imports are found in {src}");
-        // An arrow that leads nowhere further, or that nothing leads to, is in no circle.
+        // Repeatedly remove edges without a predecessor or a successor. Only cycles survive this.
         while !arrows.is_empty() {
             let (starts, ends): (BTreeSet<_>, BTreeSet<_>) = arrows.iter().cloned().unzip();
             let before = arrows.len();

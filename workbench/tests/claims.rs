@@ -24,8 +24,8 @@ const CLAIMS_EARLY: u8 = 2;
 /// Neither saves nor claims its count.
 const FORGETS: u8 = 3;
 
-/// Issues IDs from a counter, and claims which client got each. Sends heartbeats with a term that never changes, or
-/// with a random number if it `VARIES`.
+/// Issues IDs from a counter, and claims which client got each ID. Its heartbeats carry a constant
+/// term or, if `VARIES` is set, a random number.
 struct Issuer<const WAY: u8, const VARIES: bool = false> {
     node: Node,
     count: Mutex<u64>,
@@ -102,7 +102,7 @@ fn a_claim_after_a_save_is_lost_with_the_save() {
 }
 
 #[test]
-fn a_claim_leaves_when_its_sync_ends() {
+fn a_claim_is_published_when_its_sync_completes() {
     let story = story_of(&run_scenario::<Issuer<SAVES>>(&killed_during_a_sync(1)));
     assert_eq!(story.matches(" claims: ").count(), 1, "{story}");
     assert!(story.contains("1.005 s  n0 claims: owner of n0-"), "{story}");

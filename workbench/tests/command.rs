@@ -1,4 +1,4 @@
-//! How tests start the programs whose output they read.
+//! Starts programs in a controlled environment, for tests that read their output.
 
 use std::ffi::OsStr;
 use std::process::Command;
@@ -13,7 +13,7 @@ pub fn default_seed() -> String {
     std::env::var("WORKBENCH_SEED").unwrap_or_else(|_| "1".to_owned())
 }
 
-/// A program whose output depends neither on a random seed, nor on the colours that the tests' user has asked for.
+/// A command whose output doesn't depend on a random seed, or on the user's colour settings.
 pub fn isolated(program: impl AsRef<OsStr>) -> Command {
     let mut command = Command::new(program);
     command.env("WORKBENCH_SEED", default_seed());

@@ -166,7 +166,7 @@ fn judged<H: Handler>(flags: &str, seeds: u64) -> Vec<SeedOutcome> {
     (1..=seeds).map(|seed| judge_seed(&Program::of::<H>(), &options, seed)).collect()
 }
 
-/// The challenge of the stage that retries.
+/// The flags of challenge 3c, which has partitions.
 const PARTITIONED: &str =
     "-w broadcast --node-count 5 --time-limit 20 --rate 10 --nemesis partition";
 

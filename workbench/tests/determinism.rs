@@ -35,7 +35,7 @@ use crate::known_bad::transactions::replicas::{ForwardsWholeTransactions, Replic
 
 const SEEDS: u64 = 10;
 
-/// Everything that the network can do to a run.
+/// Flags for every kind of network fault.
 const FLAGS: &str = "--node-count 3 --concurrency 2n --time-limit 10 --rate 20 --nemesis partition \
                      --nemesis-interval 2 --loss 0.2 --duplicate 0.2 --latency 50 \
                      --latency-dist exponential";
@@ -101,7 +101,7 @@ fn run(workload: WorkloadKind, seed: u64) -> JudgedRun {
 }
 
 #[test]
-fn the_same_seed_gives_the_same_run_to_the_byte_and_another_seed_another() {
+fn runs_are_identical_if_and_only_if_their_seeds_are_equal() {
     for &workload in WorkloadKind::value_variants() {
         let name = workload.name();
         let mut journals = BTreeSet::new();
@@ -122,7 +122,7 @@ fn the_same_seed_gives_the_same_run_to_the_byte_and_another_seed_another() {
     }
 }
 
-/// Otherwise the test above would prove little.
+/// If a fault never occurred, the determinism test above would not cover it.
 #[test]
 fn every_fault_occurs() {
     let journal = run(Broadcast, 1).journal;
@@ -186,7 +186,7 @@ fn the_plan_does_not_depend_on_how_fast_nodes_reply() {
     check::<OneNode<Serial>>(TxnListAppend);
 }
 
-/// Sends a peer a number that doesn't depend on the seed, like the order of a `HashSet`.
+/// Sends a peer a number that the seed doesn't determine, as the order of a `HashSet` might be.
 struct Whim {
     node: Node,
 }

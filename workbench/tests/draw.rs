@@ -23,7 +23,7 @@ fn drawn(challenge: &str, more: &str) -> Vec<Options> {
     (1..=100).map(|seed| Options { drawing: Drawing::Off, ..options.for_seed(seed) }).collect()
 }
 
-/// The settings that differ between those seeds.
+/// The settings that differ between the first 100 seeds.
 fn varied(challenge: &str, more: &str) -> Vec<&'static str> {
     let runs = drawn(challenge, more);
     let varies =
@@ -43,7 +43,7 @@ fn varied(challenge: &str, more: &str) -> Vec<&'static str> {
 fn seeds_randomise_all_settings_except_those_after_the_flag() {
     let all = ["latency", "rate", "time-limit", "concurrency", "nemesis-interval"];
     assert_eq!(varied("broadcast-3c", "--draw"), all);
-    // These are the values that the challenge has anyway.
+    // Fix each setting to the value that the challenge already has.
     for (flag, value) in all.into_iter().zip(["0", "10", "20", "1n", "10"]) {
         let varied = varied("broadcast-3c", &format!("--draw --{flag} {value}"));
         assert!(!varied.contains(&flag) && varied.len() >= 2, "{flag}: {varied:?}");
@@ -64,7 +64,7 @@ fn nothing_is_randomised_without_the_flag_or_with_a_target() {
 }
 
 #[test]
-fn a_limit_on_messages_counts_in_the_runs_that_are_the_challenge_itself() {
+fn a_message_limit_applies_to_runs_of_the_unchanged_challenge() {
     let mut limited = drawn("kafka-5c", "--draw");
     limited.retain(|run| run.targets.max_msgs_per_op.is_some());
     assert_eq!(limited, vec![options("kafka-5c", ""); 5]);
@@ -108,7 +108,7 @@ fn one_message_in_ten_is_slow_until_latency_ends() {
 }
 
 #[test]
-fn what_a_stage_adds_to_its_challenge_follows_the_flag() {
+fn the_flags_that_a_stage_adds_come_after_draw() {
     let root = tempfile::tempdir().unwrap();
     let root = root.path();
     fs::create_dir(root.join("workbench")).unwrap();
@@ -130,7 +130,7 @@ fn what_a_stage_adds_to_its_challenge_follows_the_flag() {
 }
 
 #[test]
-fn time_passes_at_the_shortest_interval_that_the_flag_takes() {
+fn time_advances_even_with_the_shortest_nemesis_interval() {
     let flags = "-w echo --nemesis partition --nemesis-interval 0.001 --rate 0 --time-limit 1";
     let options: Options = flags.parse().unwrap();
     let steps = options.whole_plan(1).unwrap().steps;

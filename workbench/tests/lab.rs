@@ -1,4 +1,4 @@
-//! The lab without its page: experiments, their scenarios, and the answers to questions about them.
+//! Tests the lab without its page: experiments, their scenarios, and the lab's replies.
 
 use broadcast_3b::Server;
 use runner::cluster::tasks::Program;
@@ -35,7 +35,7 @@ fn in_a_test(scenario: &str) -> Simulated {
 }
 
 #[test]
-fn each_click_is_a_line_of_the_scenario_and_cuts_add_up() {
+fn each_step_is_a_line_of_the_scenario_and_cut_links_accumulate() {
     let experiment = experiment(&[
         link(0.3, "heal", "n0", "n1"),
         link(0.1, "cut", "n0", "n1"),
@@ -120,7 +120,7 @@ fn every_challenge_opens_in_the_lab() {
 }
 
 #[test]
-fn a_new_step_leaves_the_past_as_it_was() {
+fn a_new_step_does_not_change_earlier_events() {
     let journal = |steps| in_a_test(&experiment(steps).scenario().unwrap()).journal.clone();
     let cut = [link(0.15, "cut", "n1", "n2")];
     let (before, after) = (journal(&[]), journal(&cut));
@@ -131,7 +131,7 @@ fn a_new_step_leaves_the_past_as_it_was() {
 #[test]
 fn messages_are_numbered_as_a_scenario_names_them() {
     let fault = |nth, key: &str, value: Json| json!({"at": 0, "do": "message", "from": "n0", "to": "n1", "nth": nth, key: value});
-    // The first one is overtaken, and the second one has two lines in the journal.
+    // The first message is overtaken, and the second is duplicated, so it has two journal lines.
     let run = ask(json!({"run": experiment(&[
         broadcast(0.01, "n0"),
         broadcast(0.02, "n0"),

@@ -1,4 +1,4 @@
-//! The workbench's tests, in one program so that they link once. Tests of real processes are separate.
+//! The workbench's tests, in one executable to save linking. Tests of real processes are separate.
 
 mod any_bytes;
 mod architecture;

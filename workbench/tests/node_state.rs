@@ -1,4 +1,4 @@
-//! The state of nodes, disks and services in a trace: it is true at each moment, and recording it changes no run.
+//! Tests that a trace shows the true state of nodes, disks and services, without affecting the run.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -210,7 +210,7 @@ fn a_long_log_shows_its_end_with_labels() {
 }
 
 #[test]
-fn a_show_that_panics_or_has_an_effect_is_stopped_and_leaves_the_run_as_it_is() {
+fn a_show_that_panics_or_has_a_side_effect_does_not_change_the_run() {
     let journal = simulate(counter!().inspected(Inspection::Off), ADDS).journal;
     assert_eq!(simulate(shows_its_sum(), ADDS).journal, journal);
     for (program, error) in [
@@ -312,7 +312,7 @@ fn services_show_their_contents_even_in_a_window_that_starts_later() {
     assert_eq!(at(&later, 3, "service", &[550, 600]), json!([{"sum": 1}, {"sum": 3}]));
 }
 
-/// Replicates writes, and keeps whichever arrives last. If it `FORGETS`, a read deletes its key.
+/// Replicates writes, and keeps whichever arrives last. With `FORGETS`, a read deletes its key.
 struct LastArrival<const FORGETS: bool>(Node, Mutex<BTreeMap<String, Json>>);
 
 impl<const FORGETS: bool> Handler for LastArrival<FORGETS> {

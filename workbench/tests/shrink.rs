@@ -1,4 +1,4 @@
-//! Shrinking: what is left of a failing run, and that it still fails.
+//! Tests that shrinking makes a failing run small, and that the result still fails.
 
 use runner::cluster::tasks::Program;
 use serde_json::json;
@@ -18,7 +18,7 @@ fn shrunk(flags: &str, seed: u64) -> Result<Shrunk, Error> {
     shrink(&Program::of::<broadcast_3b::Server>(), &flags.parse().unwrap(), seed, |_, _| true)
 }
 
-/// The seeds among the first 30 whose run of 3b is invalid with those flags.
+/// The seeds among the first 30 for which stage 3b is invalid with `flags`.
 fn failing(flags: &str) -> Vec<u64> {
     let options: Options = flags.parse().unwrap();
     let is_invalid = |&seed: &u64| {

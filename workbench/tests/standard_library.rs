@@ -59,7 +59,7 @@ fn ids(run: &JudgedRun) -> Vec<Value> {
     replies.map(id).collect()
 }
 
-/// Everything at once, with allocations large enough to make an allocator look at its clock.
+/// Uses every simulated facility, and allocates enough to make the allocator read the clock.
 struct Everything;
 
 impl Source for Everything {
@@ -93,7 +93,7 @@ fn a_seed_gives_the_same_journal_on_any_number_of_threads() {
 }
 
 #[test]
-fn another_seed_gives_other_random_numbers_and_another_order() {
+fn a_different_seed_changes_random_numbers_and_hash_order() {
     if runner::system::skip_without_interception() {
         return;
     }
@@ -117,7 +117,7 @@ impl Source for Stopwatch {
 }
 
 #[test]
-fn clocks_show_virtual_time_and_never_the_same_twice() {
+fn clocks_show_virtual_time_and_never_repeat_a_reading() {
     if runner::system::skip_without_interception() {
         return;
     }

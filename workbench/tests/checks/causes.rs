@@ -269,7 +269,7 @@ fn a_route_around_a_partition_is_credited_only_if_partitions_explain_the_failure
     }
 }
 
-/// n0 is killed for good. A request to it times out, and then one to n1.
+/// n0 is killed and never restarted. A request to n0 times out, and then a request to n1.
 fn two_timeouts() -> Run {
     let mut run = Run::new();
     let served = run.invoke(0, 2, "generate", Value::None);
@@ -283,7 +283,7 @@ fn two_timeouts() -> Run {
 }
 
 #[test]
-fn the_first_failure_that_counts_is_explained() {
+fn the_first_unexcused_failure_is_explained() {
     let mut run = two_timeouts();
     assert!(!printed(&run, UniqueIds).contains("How a request"), "failures are allowed");
     run.availability = Some(Availability::Total);

@@ -56,7 +56,7 @@ fn nouns(run: &Run, workload: WorkloadKind) -> Vec<&'static str> {
 }
 
 #[test]
-fn a_reply_for_another_client_is_explained_instead_of_its_artefacts() {
+fn a_reply_for_another_client_is_reported_as_the_root_cause() {
     let mut run = Run::new();
     let reply = json!([["r", 0, null], ["append", 0, 6]]);
     transaction(&mut run, 2, reply.clone());
@@ -189,7 +189,7 @@ fn long_lists_and_values_show_where_they_differ() {
 }
 
 #[test]
-fn a_model_that_the_checker_cannot_see_is_not_reported_as_satisfied() {
+fn a_model_that_cannot_be_checked_is_not_reported_as_satisfied() {
     let mut run = Run::new();
     transaction(&mut run, 0, json!([["w", 0, 1]]));
     transaction(&mut run, 1, json!([["r", 0, 1], ["w", 1, 1]]));

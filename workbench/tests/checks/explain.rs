@@ -107,8 +107,8 @@ fn each_fate_of_a_copy_is_described() {
     }
 }
 
-/// These don't count: messages from clients, to other nodes or with other values, and protocol
-/// fields such as `msg_id` that happen to equal the value.
+/// Not counted: messages from clients, to other nodes or with other values, and fields such as
+/// `msg_id` that happen to equal the value.
 #[test]
 fn only_messages_that_carry_the_value_count_as_copies() {
     let journal = [

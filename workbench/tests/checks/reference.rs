@@ -40,7 +40,7 @@ fn judge(history: &History, value: usize) -> Element {
     let seen = reads.iter().map(|read| read.1).filter(|read| contains(read));
     let known = seen.chain(acknowledged).min_by_key(|event| event.index);
 
-    // Reads are ordered by invocation to find the last with the value and the last without it.
+    // Order the reads by invocation, to find the last read with the value and the last without it.
     let (present, absent): (Vec<_>, Vec<_>) = reads.iter().partition(|read| contains(read.1));
     let latest = |reads: Vec<(&Event, &Event)>| {
         let invocations = reads.into_iter().map(|read| read.0.clone());
@@ -78,7 +78,7 @@ fn judge(history: &History, value: usize) -> Element {
     }
 }
 
-/// What a worker does next: an idle one starts an operation, a busy one ends it.
+/// A worker's next step: it starts an operation if it is idle, and otherwise ends its operation.
 #[derive(Debug, Clone)]
 struct Step {
     worker: usize,

@@ -133,14 +133,14 @@ fn results_are_equal_if_their_output_is() {
     };
     assert_eq!(read(&[0]), read(&[0]));
     assert_ne!(read(&[0]), read(&[]));
-    // The results agree on Maelstrom's keys, but differ in one of ours.
+    // The results agree on Maelstrom's keys, but differ in a key that the workbench adds.
     assert_eq!(read(&[0]).to_edn(), read(&[0, 0]).to_edn());
     assert_ne!(read(&[0]), read(&[0, 0]));
 }
 
 /// As in Maelstrom, a comma or bracket after column 70 doesn't cause a line break.
 #[test]
-fn what_fits_in_70_columns_stays_on_one_line() {
+fn a_value_that_fits_in_70_columns_stays_on_one_line() {
     let pair = |width: usize| {
         let filling = "x".repeat(width - r#"["" 1]"#.len());
         Edn::Vector(vec![Edn::from(&*filling), Edn::Int(1)])

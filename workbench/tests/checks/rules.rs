@@ -117,7 +117,7 @@ fn msgs_per_op_counts_every_invocation() {
 }
 
 #[test]
-fn a_target_is_met_up_to_its_limit_and_unknown_where_nothing_was_measured() {
+fn a_target_is_met_at_its_limit_and_unknown_without_a_measurement() {
     let judged = |targets: Targets| {
         // 80 of these messages are between servers.
         let mut run = Run::new().traffic(90, 10);
@@ -189,7 +189,7 @@ fn malformed_replies_are_grouped_and_do_not_change_the_verdict() {
 
 /// The error text for a bad reply may quote details that differ between replies.
 #[test]
-fn bad_replies_that_differ_are_described_by_what_they_have_in_common() {
+fn bad_replies_that_differ_in_details_are_described_by_their_kind() {
     let message = |texts: [&str; 2]| {
         let mut run = Run::new();
         for text in texts {

@@ -1,4 +1,4 @@
-//! A scenario may be too small for statistics: it is invalid only if a correct server would have done better.
+//! A scenario is invalid only if a correct server would do better, even if it is very small.
 
 use std::collections::BTreeMap;
 

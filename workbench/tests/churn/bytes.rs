@@ -5,7 +5,7 @@ use world::checker::Verdict;
 use super::servers::NeedsMajority;
 use super::{explanation, findings, run_scenario};
 
-/// Two operations, in which one ping and its reply are delivered each. The pings to n2 are dropped.
+/// Two operations, each of which delivers one ping and its reply. The pings to n2 are dropped.
 fn scenario(limit: usize) -> String {
     format!(
         "workload = 'unique-ids'\nnode-count = 3\nmax-bytes-per-op = {limit}\nsteps = [
@@ -15,7 +15,7 @@ fn scenario(limit: usize) -> String {
 }
 
 #[test]
-fn the_bodies_that_are_delivered_between_servers_count() {
+fn only_bodies_delivered_between_servers_count_towards_the_limit() {
     let bytes = r#"{"type":"ping","msg_id":1}{"type":"ping_ok","in_reply_to":1}"#.len();
     assert_eq!(run_scenario::<NeedsMajority>(&scenario(bytes)).results.verdict, Verdict::Valid);
     let run = run_scenario::<NeedsMajority>(&scenario(bytes - 1));

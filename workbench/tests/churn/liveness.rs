@@ -62,7 +62,7 @@ fn nodes_that_are_down_or_paused_return_for_the_check() {
 }
 
 #[test]
-fn one_answer_within_the_limit_is_enough_and_replaces_never_ok() {
+fn one_timely_reply_passes_and_disables_the_never_ok_check() {
     let flags = "-w unique-ids --node-count 3 --time-limit 1";
     assert!(findings(&run::<StartsSlowly>(flags, 1)).contains(&"never-ok"));
     for seed in 1..=5 {

@@ -1,4 +1,4 @@
-//! What the consensus challenges add to a run: churn, races, the liveness check and those after it, and their flags.
+//! Tests the extras of the consensus challenges: churn, races, liveness and steady-state checks.
 
 mod bytes;
 mod liveness;
@@ -16,7 +16,6 @@ use workbench::options::Options;
 use workbench::simulation::{JudgedRun, judge_run};
 use world::plan::scenario::ScenarioFile;
 
-/// The run of servers of type `H` with those flags.
 #[track_caller]
 fn run<H: Handler>(flags: &str, seed: u64) -> JudgedRun {
     let options: Options = flags.parse().unwrap();
@@ -24,7 +23,6 @@ fn run<H: Handler>(flags: &str, seed: u64) -> JudgedRun {
     judge_run(Program::of::<H>(), &options, seed).unwrap()
 }
 
-/// The run of servers of type `H` in that scenario.
 #[track_caller]
 pub fn run_scenario<H: Handler>(text: &str) -> JudgedRun {
     let options = Options::of_scenario(ScenarioFile::new("the scenario", text)).unwrap();
@@ -39,7 +37,7 @@ fn explanation(run: &JudgedRun) -> String {
     run.explanation().in_words(&run.info.partitions)
 }
 
-/// Why those flags are rejected.
+/// The error message for invalid `flags`.
 #[track_caller]
 fn rejection(flags: &str) -> String {
     match flags.parse::<Options>() {

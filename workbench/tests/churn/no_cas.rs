@@ -7,7 +7,7 @@ use world::plan::scenario::ScenarioFile;
 use super::servers::{ReadsNull, WithoutCas};
 use super::{explanation, findings, rejection, run, run_scenario};
 
-/// A write at n0, and then a read at n1, which does not know of it.
+/// A write at n0, and then a read at n1, which has not seen the write.
 const MISSED_WRITE: &str = "workload = 'lin-kv'\nnode-count = 2\nsteps = [
     { at = 0, node = 'n1', op = 'read', value = [0] }, { at = 0.1, node = 'n0', op = 'write', value = [0, 3] },
     { at = 0.2, node = 'n0', op = 'read', value = [0] }, { at = 0.3, node = 'n1', op = 'read', value = [0] }]";

@@ -14,14 +14,14 @@ use super::{rejection, run, run_scenario};
 
 const CHURN: &str = "-w unique-ids --node-count 5 --time-limit 20 --liveness 5 --churn";
 
-/// The options that the first 100 seeds choose, with those flags added.
+/// The options that the first 100 seeds choose, with `flags` added.
 fn chosen(flags: &str) -> impl Iterator<Item = (Options, u64)> {
     let options: Options = format!("{CHURN} {flags}").parse().unwrap();
     options.check().unwrap();
     (1..=100).map(move |seed| (options.for_seed(seed), seed))
 }
 
-/// The values that some setting has among those seeds.
+/// The distinct values of a setting among the first 100 seeds.
 fn values<T: Ord>(flags: &str, setting: impl Fn(&Options) -> T) -> Vec<T> {
     Vec::from_iter(chosen(flags).map(|(options, _)| setting(&options)).collect::<BTreeSet<T>>())
 }
@@ -57,7 +57,7 @@ fn flags_after_draw_stay_fixed() {
 }
 
 #[test]
-fn the_kinds_of_fault_are_those_of_the_nemesis() {
+fn churn_uses_only_the_faults_of_the_nemesis() {
     let kind = |step: Step| match step.action {
         Action::Operation { .. } => None,
         Action::Partition(_) => Some("partition"),
@@ -76,7 +76,7 @@ fn the_kinds_of_fault_are_those_of_the_nemesis() {
 }
 
 #[test]
-fn a_node_that_is_cut_off_gets_a_request_and_one_that_is_killed_restarts_at_once() {
+fn isolated_nodes_get_a_request_and_killed_nodes_restart_at_once() {
     for steps in plans("--nemesis partition,kill --draw --rate 0") {
         for (index, Step { at, action }) in steps.iter().enumerate() {
             match (action, steps.get(index + 1)) {
@@ -115,7 +115,7 @@ fn the_scenario_of_a_run_reproduces_its_journal() {
 }
 
 #[test]
-fn without_draw_or_with_faults_a_run_is_an_ordinary_one() {
+fn churn_has_no_effect_without_draw_or_with_faults() {
     for flags in ["--nemesis partition", "--nemesis partition --draw --faults kill"] {
         assert_eq!(
             values(flags, |options| (options.time_limit.as_secs(), options.nodes.count())),
@@ -127,7 +127,7 @@ fn without_draw_or_with_faults_a_run_is_an_ordinary_one() {
 }
 
 #[test]
-fn a_limit_on_bytes_applies_to_the_one_seed_that_is_the_whole_challenge() {
+fn a_byte_limit_applies_only_to_the_seed_that_runs_the_unchanged_challenge() {
     let limited = chosen("--nemesis partition --max-bytes-per-op 9 --draw")
         .filter(|(options, seed)| options.plan(*seed).unwrap().max_bytes_per_op.is_some());
     let limited: Vec<_> =

@@ -19,7 +19,7 @@ fn scenario(flags: &str, seed: u64) -> String {
     options.render_scenario(&options.whole_plan(seed).unwrap(), seed)
 }
 
-/// The names of the races among the seeds, with those flags added.
+/// The names of the races that `SEEDS` choose, with `flags` added.
 fn races(flags: &str) -> BTreeSet<String> {
     let options: Options = format!("{CHURN} --consensus {flags}").parse().unwrap();
     let name = |seed| Some(options.for_seed(seed).introduction().split('"').nth(1)?.to_owned());

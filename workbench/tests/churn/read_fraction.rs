@@ -23,7 +23,7 @@ fn percent_read_only(flags: &str) -> usize {
 }
 
 #[test]
-fn the_share_adds_to_the_operations_that_are_read_only_by_chance() {
+fn the_fraction_is_in_addition_to_operations_that_are_already_read_only() {
     let churn = "--nemesis partition --liveness 5 --churn --draw --rate 200 --time-limit 10";
     for (workload, by_chance) in [("lin-kv", 50), ("txn-list-append", 23), ("txn-rw-register", 23)]
     {

@@ -8,8 +8,8 @@ use tokio::time::Instant;
 
 use crate::known_bad::registers::{KeysInMemory, Request, Response};
 
-/// Generates an ID once enough peers have acknowledged a ping: a majority of the cluster, or `ALL` of it. It forgets
-/// its counter in a restart, unless it `SAVES` it.
+/// Generates an ID once a majority of the cluster (or `ALL` nodes) has acknowledged a ping. Loses
+/// its counter on restart, unless `SAVES` is set.
 pub struct Pings<const ALL: bool, const SAVES: bool> {
     node: Node,
     count: Mutex<u64>,
@@ -51,7 +51,7 @@ impl<const ALL: bool, const SAVES: bool> Handler for Pings<ALL, SAVES> {
     }
 }
 
-/// Only n0 and n1 generate IDs, and only from 3 s after their start on. No node forwards a request.
+/// Only n0 and n1 generate IDs, starting 3 s after they start. No node forwards a request.
 pub struct StartsSlowly {
     node: Node,
     started: Instant,

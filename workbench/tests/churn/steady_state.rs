@@ -201,7 +201,7 @@ fn one_churn_seed_in_three_checks_downtime_unless_the_flag_is_fixed() {
 }
 
 #[test]
-fn nothing_follows_a_failed_liveness_check() {
+fn no_further_check_runs_after_a_failed_liveness_check() {
     let run = run_scenario::<NeedsAll>(
         "workload = 'unique-ids'\nnode-count = 3\nliveness = 1\nmax-downtime = 400",
     );
@@ -246,7 +246,7 @@ fn the_story_shows_the_faults_and_the_violation_without_the_other_probes() {
     insta::assert_snapshot!(runs.map(story).join("\n"));
 }
 
-/// Returns wrong lists from 10 s after its start on.
+/// Starts returning wrong lists 10 s after it starts.
 struct FailsLate(InLinKv<true>, tokio::time::Instant);
 
 impl Handler for FailsLate {

@@ -1,4 +1,4 @@
-//! The suite knows every workload, fault, command and finding that the product has. The help says what it has.
+//! Checks that the suite covers every workload, fault and command in the help, and every finding.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -55,7 +55,7 @@ fn every_command_is_exercised() -> Result<(), Failed> {
     require(names, EXERCISED.split(' ').chain(UNRELATED.split(' ')), "exercise.rs")
 }
 
-/// A workload's own findings come from one checker, and share its subject.
+/// A workload's own findings need no subject each, because they all come from one checker.
 fn every_common_finding_has_a_subject() -> Result<(), Failed> {
     let source =
         fs::read_to_string(format!("{REPOSITORY}/workbench/crates/world/src/checker/finding.rs"))?;
@@ -68,7 +68,7 @@ fn every_common_finding_has_a_subject() -> Result<(), Failed> {
     require(names.map(str::to_owned).collect(), known.copied(), "subjects.rs")
 }
 
-/// Fails unless there are `names`, and all of them are `known`.
+/// Fails if `names` is empty, or contains a name that is not `known`.
 fn require<'a>(
     names: Vec<String>,
     known: impl Iterator<Item = &'a str>,

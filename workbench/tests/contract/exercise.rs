@@ -1,4 +1,4 @@
-//! What each command is put through.
+//! The steps that the suite performs to test each command.
 
 use std::fs;
 
@@ -16,7 +16,7 @@ use crate::subjects::Symptom;
 /// Every bug shows in one of this many consecutive seeds.
 const MAX_SEEDS: u64 = 200;
 
-/// Finds a seed from `first` on that shows the bug in a simulation, and puts it through the case's command.
+/// Finds a seed, starting at `first`, that shows the bug, and runs the case's command with it.
 pub fn exercise(session: &mut Session, first: &mut u64) -> Attempt {
     let Some((seed, simulated)) = failing_seed(session, *first)? else { return Ok(()) };
     *first = seed + 1;
@@ -24,7 +24,7 @@ pub fn exercise(session: &mut Session, first: &mut u64) -> Attempt {
         let scenario = simulated.stored.as_ref().map(|stored| stored.text("scenario.toml"));
         let scenario = match scenario.filter(|text| !text.is_empty()) {
             Some(scenario) => scenario,
-            // An abort leaves nothing. The plan is the same for any server.
+            // An abort stores no run, so take the plan, which is the same for any server.
             None => plan_of(session, seed)?,
         };
         session.sandbox.write(SCENARIO, &scenario);
@@ -70,17 +70,17 @@ fn plan_of(session: &mut Session, seed: u64) -> Attempt<String> {
     Ok(stored.map(|stored| stored.text("scenario.toml")).unwrap_or_default())
 }
 
-/// Whether the bug takes the simulator down, so that there is nothing but its last words.
+/// Whether the bug aborts the simulator, which then leaves only an error message.
 fn aborts_simulator(session: &Session) -> bool {
     session.is_simulated() && matches!(session.case.subject.symptom, Symptom::Abort(_))
 }
 
-/// Whether a search ends with its first check that the program starts, before it has any run.
+/// Whether a search ends before its first run, because the program fails the start-up check.
 fn fails_to_start(session: &Session) -> bool {
     !session.is_simulated() && session.case.subject.bug == Bug::PanicsInInit
 }
 
-/// Whether a search ends with a smaller run. A target applies only to a whole run.
+/// Whether a search can shrink the failure. A missed target applies only to a whole run.
 fn is_shrinkable(session: &Session) -> bool {
     let subject = session.case.subject;
     let is_warning = matches!(subject.symptom, Symptom::Warning(_));
@@ -201,7 +201,8 @@ fn shrink(session: &mut Session, seed: u64) -> Attempt {
     Ok(())
 }
 
-/// A few seeds that include `seed`. If possible, it is not the first, which a printed command might name by mistake.
+/// A few seeds that include `seed`. If possible, `seed` is not the first, so that a printed command
+/// that names the first seed by mistake is caught.
 fn seeds_up_to(seed: u64) -> Vec<(&'static str, String)> {
     vec![("seed", seed.saturating_sub(3).max(1).to_string()), ("seeds", "4".to_owned())]
 }
@@ -300,7 +301,7 @@ fn check_lab(session: &mut Session, run: &serde_json::Value, output: &Output) {
     }
     let kind = &run["verdict"]["kind"];
     session.check(CommandsAgree, kind != "valid", output, &format!("the lab says {kind}"));
-    // The subjects of claims, liveness and availability use this workload too.
+    // Other subjects use the unique-ids workload too, but their banner must not blame the IDs.
     let blames_ids = run["promise"].as_str().is_some_and(|banner| banner.contains("ids are equal"));
     let has_duplicates = session.case.subject.symptom == Symptom::Invalid(&["duplicated-ids"]);
     let problem = format!("the lab's banner is {}", run["promise"]);

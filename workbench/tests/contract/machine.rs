@@ -6,7 +6,7 @@ use common::{Error, ErrorCode, Result};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
-/// The state of all workloads. A run uses the fields of one.
+/// The state of all workloads. A run uses only its own workload's fields.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Machine {
     /// A counter's sum, or the last ID.

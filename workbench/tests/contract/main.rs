@@ -1,8 +1,9 @@
-//! The contract suite: a wrong node gets the truth, from every command.
+//! The contract suite: checks that every command reports the truth about a buggy node.
 //!
-//! Features that work alone can fail together, and a learner meets their combinations when their code is wrong. So this
-//! suite tests rules (`rules.rs`), not cases. It puts known-bad nodes and their correct counterparts (`subjects.rs`)
-//! through every command, host and variation (`matrix.rs`), as a user would, and types each command that the output prints.
+//! Features that work alone can fail together, and a learner meets their combinations when their
+//! code is wrong. So this suite tests general rules (`rules.rs`). It runs known-bad nodes and their
+//! correct counterparts (`subjects.rs`) with every command, host and variation (`matrix.rs`), as a
+//! user would, and then runs each command that the output suggests.
 //!
 //! ```sh
 //! cargo test -p workbench --test contract                             # a sample that covers every pair of values
@@ -11,7 +12,7 @@
 //!
 //! A failing case lists its violations, and keeps its folder, in which `output/` has each command and what it printed.
 //!
-//! This program has several roles, which it tells apart by the name of the link that started it (`sandbox.rs`).
+//! The name of the symlink that starts this program selects its role (`sandbox.rs`).
 
 #[path = "../command.rs"]
 mod command;
@@ -41,7 +42,7 @@ use crate::session::Session;
 /// How many cases run at once on each processor. Real processes mostly wait.
 const CASES_PER_PROCESSOR: usize = 4;
 
-/// How often a case with real processes may start, each time with a later seed.
+/// How many attempts a case with real processes gets. Each attempt uses a later seed.
 const ATTEMPTS: usize = 5;
 
 fn main() -> ExitCode {

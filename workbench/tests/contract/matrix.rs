@@ -1,4 +1,4 @@
-//! The combinations that the suite tests: every subject, command, host and variation with every other.
+//! The test matrix: all combinations of a subject, a command, a host and a variation.
 
 use std::collections::BTreeSet;
 
@@ -71,12 +71,12 @@ pub struct Case {
 }
 
 impl Case {
-    /// The name of its test, such as `keys::sweep::simulated::churn`.
+    /// The name of the case's test, such as `keys::sweep::simulated::churn`.
     pub fn name(&self) -> String {
         self.values().join("::")
     }
 
-    /// Whether it needs interception, and this system has none.
+    /// Whether the case needs interception, which this system doesn't support.
     pub fn is_skipped(&self) -> bool {
         let needs_interception = self.subject.fault == Some("clock")
             || self.variation == Variation::Faults("clock")
@@ -119,15 +119,15 @@ impl Case {
                 !(subject.misses_targets() || faults == "any" && has_clock_faults)
             }
         };
-        // Real processes storm only as fast as the machine allows, so the outcome depends on it.
+        // With real processes, whether a storm is detected depends on the machine's speed.
         let needs_simulation =
             has_clock_faults || command == Command::Compare || subject.bug == Bug::Storms;
         variation_fits && !(is_real && needs_simulation)
     }
 
-    /// The pairs of values that it covers, each with the numbers of its two dimensions.
+    /// The pairs of values that this case covers, each with the indices of its two dimensions.
     fn pairs(&self) -> Vec<(usize, usize, String)> {
-        // A stage's runs are long, so the sample has just one. It also types the `make shrink` that this run prints.
+        // A stage's runs are long, so sample only the plain run, which also tests `make shrink`.
         let is_plain_run = (self.command, self.host, self.variation)
             == (Command::Run, Host::Simulated, Variation::Fixed);
         if self.subject.stage.is_some() && !is_plain_run {
@@ -138,7 +138,7 @@ impl Case {
         dimensions.map(|(i, j)| (i, j, format!("{} {}", values[i], values[j]))).collect()
     }
 
-    /// Roughly how long it takes. Real processes wait for final reads and for long runs, and a search has many runs.
+    /// Roughly how long the case takes. Real processes are slow, especially in a search.
     fn cost(&self) -> usize {
         let is_quick = ["echo", "unique-ids", "lin-kv"].contains(&self.subject.workload)
             && !self.subject.flags.contains("--liveness")
@@ -181,7 +181,7 @@ pub fn pairwise_sample(cases: &[Case]) -> BTreeSet<usize> {
     let number = |pair| all.binary_search(&pair).expect("one of all pairs");
     let pairs: Vec<Vec<usize>> = pairs.iter().map(|of| of.iter().map(number).collect()).collect();
     let (mut is_covered, mut sample) = (vec![false; all.len()], BTreeSet::new());
-    // Breaks ties, which would otherwise all go to one subject.
+    // Shuffle to break ties, which would otherwise all favour the same subject.
     let mut order: Vec<usize> = (0..cases.len()).collect();
     order.shuffle(&mut StdRng::seed_from_u64(1));
     while is_covered.contains(&false) {

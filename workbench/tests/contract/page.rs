@@ -1,4 +1,4 @@
-//! The page of `watch`, and its lab, as a browser talks to them.
+//! A client for the page of `watch` and its lab, which sends the same requests as a browser.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -13,7 +13,7 @@ pub struct Page {
 }
 
 impl Page {
-    /// Waits until a `watch` has announced its page. None if it ends first.
+    /// Waits until `watch` has printed the address of its page. `None` if it exits first.
     pub fn of(job: &mut Job) -> Option<Page> {
         let address = job.wait_for(|text| {
             let (_, rest) = text.split_once("The page is at http://")?;
@@ -29,7 +29,7 @@ impl Page {
         self.request("GET", "/state", &Json::Null)
     }
 
-    /// What it shows once a round is over.
+    /// The page's state, if the current round is over.
     pub fn final_state(&self) -> Option<Json> {
         let state = self.state();
         (state["doing"].is_null() && state["is_stale"] == false && state["kind"].is_string())
@@ -47,7 +47,7 @@ impl Page {
         self.request("POST", "/lab/read", &json!(scenario))
     }
 
-    /// What the lab shows of an experiment.
+    /// Runs an experiment in the lab, and returns the result.
     pub fn run(&self, experiment: &Json) -> Json {
         self.request("POST", "/lab/ask", &json!({"run": experiment}))
     }

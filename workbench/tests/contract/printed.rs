@@ -10,7 +10,8 @@ use crate::subjects::Symptom;
 /// How a command line starts.
 const PROGRAMS: [&str; 3] = ["make ", "workbench ", "cargo run "];
 
-/// Types each command in the output, and the first one on each page. `outcomes` are the runs that they refer to.
+/// Runs each command in the output, and the first command on each page. `outcomes` are the runs
+/// that the commands refer to.
 pub fn follow(session: &mut Session, output: &Output, outcomes: &[Outcome]) -> Attempt {
     let (latest, latest_run) =
         (session.latest(), Stored::at(&session.sandbox.path("store/latest")));
@@ -28,10 +29,10 @@ pub fn follow(session: &mut Session, output: &Output, outcomes: &[Outcome]) -> A
     for command in commands {
         let has_one_seed = command.matches(" --seed ").count() <= 1;
         session.check(PrintedCommandsWork, has_one_seed, output, "a command has two seeds");
-        // Each command is the first that the user types.
+        // Restore `store/latest`, so that each command runs as if it were typed first.
         latest_run.iter().for_each(|run| session.sandbox.link("store/latest", &run.0));
         if of_warnings.contains(&command) {
-            // That run may well be valid.
+            // A run with a warning may be valid, so don't check its verdict.
             session.run(&command)?;
         } else {
             type_command(session, &command, outcomes)?;
@@ -94,7 +95,7 @@ fn has_same_root(one: &Outcome, other: &Outcome) -> bool {
     one.verdict == other.verdict && one.findings.first() == other.findings.first()
 }
 
-/// Shrinking real processes takes minutes, and has its own cases. Here it has to start, and to end on Ctrl-C.
+/// Only checks that shrinking starts, and ends on Ctrl-C. Shrinking real processes takes minutes.
 fn start_shrinking(session: &mut Session, command: &str) -> Attempt {
     let mut job = session.sandbox.start(command);
     let has_started = job.wait_for(|text| text.contains("shrinking").then_some(())).is_some();

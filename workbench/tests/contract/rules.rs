@@ -1,4 +1,4 @@
-//! The eight rules, and the checks that several commands share.
+//! The eight rules for the workbench's output, and the checks that several commands share.
 
 use std::fmt;
 
@@ -17,11 +17,11 @@ pub enum Rule {
     NoPanicNoSilence = 1,
     /// A command that is printed to reproduce a failure fails in the same way.
     PrintedCommandsWork,
-    /// What a single run reports, a sweep counts, and `watch`, the report and the index show.
+    /// A single run, a sweep, `watch`, the report and the index agree on the result.
     CommandsAgree,
     /// Story, replay and diagram include the violation, and truncation never hides the deciding field.
     EvidenceContainsTheViolation,
-    /// Quotes are exact, and counts count what they label.
+    /// Quotes are exact, and each count matches its label.
     QuotesAndCountsAreExact,
     /// A cause is offered only if the record supports it, and the root finding comes first.
     CausesAreSupported,
@@ -39,10 +39,10 @@ impl fmt::Display for Rule {
 
 use Rule::*;
 
-/// The longest paragraph that still explains something, in lines.
+/// The most lines that a paragraph of an explanation may have.
 const MAX_PARAGRAPH: usize = 16;
 
-/// What holds for the output of any command.
+/// Checks the rules that apply to the output of any command.
 pub fn check_any_output(session: &mut Session, output: &Output) {
     let subject = session.case.subject;
     let panics = output.text.split("panicked at").skip(1).map(str::trim_start);
@@ -66,7 +66,7 @@ pub fn check_any_output(session: &mut Session, output: &Output) {
     }
 }
 
-/// What holds for a single run with the subject's symptom.
+/// Checks the rules for a single run with the subject's symptom.
 pub fn check_run(session: &mut Session, ran: &Ran) {
     let (output, subject) = (&ran.output, session.case.subject);
     let (Some(stored), Some(outcome)) = (&ran.stored, &ran.outcome) else { return };
@@ -96,7 +96,7 @@ pub fn check_run(session: &mut Session, ran: &Ran) {
     }
 }
 
-/// The replay reaches the last moment that the explanation names, and the diagram shows one of them.
+/// The replay must reach the explanation's last time, and the diagram must show one of its times.
 fn check_pictures(session: &mut Session, stored: &Stored, moments: &[f64], output: &Output) {
     let Some(last) = moments.iter().copied().reduce(f64::max) else { return };
     let reaches = replay_includes(&stored.json("trace.json"), last);
@@ -120,7 +120,7 @@ fn is_within(moment: f64, from: f64, to: f64) -> bool {
     (from - 0.001..=to + 0.001).contains(&moment)
 }
 
-/// What holds for the account of a smallest run: its size, its story, and its scenario.
+/// Checks the report of a smallest run: its size, its story and its scenario.
 pub fn check_story(session: &mut Session, output: &Output) {
     let subject = session.case.subject;
     let section = |heading: &str| {

@@ -1,7 +1,7 @@
 //! A stand-in for a reader's clone, in which commands are typed into a shell.
 //!
-//! It has the real Makefile, the real program behind it and the real workbench, but builds nothing. Its `cargo`, and the
-//! programs of its two stages `wrong` and `right`, are links to this test program.
+//! It has the real Makefile, `make` helper and workbench, but builds nothing. Its `cargo` and the
+//! programs of its two stages, `wrong` and `right`, are symlinks to this test program.
 
 use std::fs::{self, File};
 use std::os::unix::fs::symlink;
@@ -33,7 +33,7 @@ pub fn build_make_program() -> PathBuf {
     Path::new(REPOSITORY).join(target).join("make/program")
 }
 
-/// The sandbox's cargo. It runs the workbench, or names the program that already exists.
+/// The sandbox's fake `cargo`. It runs the workbench, or prints the path of an existing program.
 #[expect(clippy::print_stdout, reason = "as cargo does")]
 pub fn cargo() -> ExitCode {
     let words: Vec<String> = env::args().skip(1).collect();
@@ -115,7 +115,7 @@ impl Sandbox {
         let path = env::var("PATH").unwrap_or_default();
         let mut shell = Command::new("sh");
         shell.args(["-c", &format!("exec {line}")]).current_dir(self.path("")).process_group(0);
-        // The variables of the make and the cargo that run the tests are not the reader's.
+        // A reader wouldn't have the variables of the make and cargo that run these tests.
         shell.env_clear().env(SUBJECT, self.subject.name).env("TMPDIR", self.path("tmp"));
         shell.envs(std::env::vars_os().filter(|(name, _)| name == "WORKBENCH_NO_INTERCEPTION"));
         shell.env("WORKBENCH_SEED", default_seed());
@@ -139,12 +139,12 @@ pub struct Output {
     pub file: String,
     /// Stdout and stderr, as a terminal would show them.
     pub text: String,
-    /// Its exit status or, for make, that of the failed recipe. None after a signal.
+    /// The exit status or, for make, the failed recipe's exit status. `None` after a signal.
     pub status: Option<i32>,
 }
 
 impl Output {
-    /// Whether it contains these words, in any case and however its lines are wrapped.
+    /// Whether the output contains these words, ignoring case and line wrapping.
     pub fn says(&self, words: &str) -> bool {
         let text = self.text.split_whitespace().collect::<Vec<_>>().join(" ");
         text.to_lowercase().contains(&words.to_lowercase())
@@ -152,7 +152,6 @@ impl Output {
 }
 
 impl Job {
-    /// Its output so far.
     pub fn text(&self) -> String {
         String::from_utf8_lossy(&fs::read(&self.output).unwrap_or_default()).into_owned()
     }
@@ -174,7 +173,7 @@ impl Job {
     /// Presses Ctrl-C, and waits for the end.
     pub fn interrupt(self) -> Output {
         let _ = kill_process_group(Pid::from_child(&self.child), Signal::INT);
-        // Make reports the signal, or its own confusion, and not how its recipe has ended.
+        // After a signal, make doesn't report its recipe's exit status.
         Output { status: Some(130), ..self.finish() }
     }
 

@@ -19,7 +19,7 @@ use crate::subjects::Subject;
 /// What the wrong server logs just before its bug takes effect.
 pub const BUG_LOG: &str = "the bug strikes";
 
-/// What the wrong server says as it ends.
+/// The message that the wrong server prints as it exits.
 pub const LAST_WORDS: &str = "out of luck";
 
 const TIMEOUT: Duration = Duration::from_millis(400);
@@ -29,7 +29,7 @@ const TIMEOUT: Duration = Duration::from_millis(400);
 pub enum Bug {
     /// Each node has its own state.
     SharesNothing,
-    /// The same, but a node forwards each value once.
+    /// Each node has its own state, and forwards each value only once.
     NeverRetries,
     /// IDs are the node's name and a counter in its memory.
     CountsInMemory,
@@ -52,7 +52,7 @@ pub enum Bug {
     NeverCompacts,
     /// Saves a counter for every request.
     SavesOnReads,
-    /// Campaigns while it hears no peer, and rejects requests while a peer campaigns.
+    /// Campaigns while no peer replies, and rejects requests while a peer campaigns.
     DisruptsPeers,
     SendsTooMuch,
     SendsToNobody,
@@ -284,7 +284,7 @@ async fn elect(node: Node) {
     node.claim("leader", node.id());
 }
 
-/// Pings the peers. If none replies, campaigns instead, until one does.
+/// Pings the peers. While no peer replies, sends `campaign` instead of `ping`.
 async fn campaign_while_alone(node: Node) {
     let mut kind = "ping";
     loop {

@@ -1,4 +1,4 @@
-//! One user's visit to a sandbox: types the commands of a case, and collects the violations of the rules.
+//! A user's session in a sandbox. It runs a case's commands, and collects violations of the rules.
 
 use std::path::Path;
 
@@ -13,7 +13,7 @@ use crate::subjects::Symptom;
 /// The file that [`Variation::Scenario`] runs.
 pub const SCENARIO: &str = "my scenario.toml";
 
-/// The machine's timing hid the bug from real processes, or overloaded them. The case starts again.
+/// Real processes missed the bug or were overloaded, because of timing. The case is retried.
 pub struct Inconclusive;
 
 pub type Attempt<T = ()> = Result<T, Inconclusive>;
@@ -26,7 +26,6 @@ pub struct Ran {
 }
 
 impl Ran {
-    /// Whether the run has that symptom.
     pub fn shows(&self, symptom: Symptom) -> bool {
         let is_stored = self.outcome.as_ref().is_some_and(|outcome| outcome.shows(symptom));
         match symptom {

@@ -1,4 +1,4 @@
-//! What a run or a sweep leaves in `store/`, read as any script could read it.
+//! Reads the files that a run or a sweep leaves in `store/`, as a user's script would.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 
 use crate::subjects::Symptom;
 
-/// How a run ended. It is also the part of a line of `runs.jsonl` that a single run must agree with.
+/// How a run ended. These fields must agree between a single run and a sweep's `runs.jsonl`.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct Outcome {
     pub seed: u64,

@@ -6,7 +6,7 @@ use crate::server::{Bug, CORRUPT_ELEMENT, LAST_WORDS};
 /// The environment variable that tells the servers their subject.
 pub const SUBJECT: &str = "CONTRACT_SUBJECT";
 
-/// A bug, the challenge that exposes it, and what the workbench has to say about it.
+/// A bug, the challenge that exposes it, and what the workbench must report.
 #[derive(Debug)]
 pub struct Subject {
     pub name: &'static str,
@@ -14,12 +14,12 @@ pub struct Subject {
     pub bug: Bug,
     /// The stage of the book that supplies the challenge and the correct server, instead of the suite.
     pub stage: Option<&'static str>,
-    /// Flags of its challenge, besides the workload and the fault.
+    /// The challenge's flags, apart from the workload and the fault.
     pub flags: &'static str,
     /// The fault without which the bug stays hidden.
     pub fault: Option<&'static str>,
     pub symptom: Symptom,
-    /// Text that decides the matter, and that the account of the smallest run must not abridge.
+    /// Decisive text that the report of the smallest run must not truncate.
     pub evidence: &'static [&'static str],
 }
 
@@ -32,7 +32,7 @@ pub enum Symptom {
     Warning(&'static str),
     /// Without a verdict, and with these words in the error.
     NoVerdict(&'static str),
-    /// The node ends its process with these words. In a simulation, that is the workbench's process.
+    /// The node aborts with this message. In a simulation, that ends the workbench's process.
     Abort(&'static str),
 }
 
@@ -43,7 +43,7 @@ impl Subject {
         SUBJECTS.iter().find(|subject| subject.name == name).expect("the name of a subject")
     }
 
-    /// Whether it only misses a target. That applies to a whole run, and not with `--faults`.
+    /// Whether the bug only misses a target. Targets apply to whole runs, and not with `--faults`.
     pub fn misses_targets(&self) -> bool {
         self.symptom == Invalid(&["missed-targets"])
     }
@@ -96,7 +96,7 @@ pub const SUBJECTS: &[Subject] = &[
     subject("partition", "broadcast", Bug::NeverRetries, LOST).flags("--strict").fault("partition"),
     subject("kill", "unique-ids", Bug::CountsInMemory, DUPLICATED_IDS).flags("--concurrency 10n").fault("kill"),
     subject("clock", "unique-ids", Bug::TrustsTheClock, DUPLICATED_IDS).flags("--time-limit 5").fault("clock"),
-    // Findings whose evidence is easy to bury.
+    // Findings whose evidence is easily lost in the output.
     subject("altered_reply", "txn-list-append", Bug::MixesUpReplies, Invalid(&["altered-reply"])).flags("--key-count 2 --strict"),
     subject("long_lists", "txn-list-append", Bug::CorruptsLongLists, Invalid(&["incompatible-order", "unwritten-value"]))
         .flags("--key-count 1 --max-writes-per-key 256 --consistency-models read-committed --strict").evidence(&[CORRUPT_ELEMENT]),
@@ -123,7 +123,7 @@ pub const SUBJECTS: &[Subject] = &[
     subject("service", "echo", Bug::CallsAService, NoVerdict("called lin-tso")).flags("--no-services"),
     subject("exit", "echo", Bug::Exits, Abort(LAST_WORDS)),
     subject("overflow", "echo", Bug::OverflowsItsStack, Abort("overflowed its stack")),
-    // The electives, each against a server that is missing its lesson.
+    // The electives. Each wrong server is an earlier stage, which lacks the elective's technique.
     elective("raft-leadership", Bug::EarlierStage("raft-dedup"), &["downtime"]),
     elective("raft-reads", Bug::EarlierStage("raft-leadership"), &["writes-on-read"]),
     elective("raft-snapshots", Bug::EarlierStage("raft-reads"), &["disk-overhead"]),

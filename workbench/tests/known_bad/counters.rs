@@ -35,8 +35,8 @@ pub enum Response {
     TotalsOk,
 }
 
-/// How a server counts without a service. The defaults are correct: each node repeatedly sends the
-/// others every node's total, as far as it knows them.
+/// How a server counts without a service. The defaults are correct: each node repeatedly sends its
+/// peers the latest totals that it knows.
 pub trait Gossip: Send + Sync + 'static {
     /// If set, nodes send only deltas, with at most this many attempts each.
     const MAX_ATTEMPTS: Option<usize> = None;
@@ -139,7 +139,7 @@ impl Gossip for ForwardsTwice {
     const MAX_ATTEMPTS: Option<usize> = Some(2);
 }
 
-/// Forgets what others have added whenever n1 is read.
+/// n1 forgets the other nodes' adds whenever it is read.
 pub struct Forgets;
 impl Gossip for Forgets {
     fn read(node: &Node, totals: &mut BTreeMap<String, i64>) {
@@ -170,7 +170,7 @@ pub trait Store: Send + Sync + 'static {
     /// Whether it uses compare-and-set instead of a plain write.
     const COMPARES: bool = true;
 
-    /// Whether it writes something new before it reads: seq-kv then answers with the newest state.
+    /// Whether the node writes before it reads, which makes seq-kv answer with the newest state.
     const WRITES_BEFORE_READING: bool = false;
 }
 

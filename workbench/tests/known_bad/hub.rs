@@ -15,10 +15,10 @@ const HUB: &str = "n0";
 
 /// How the hub forwards values. The defaults are correct.
 pub trait Hub: Send + Sync + 'static {
-    /// How many times it sends each value to each node.
+    /// How many times the hub sends each value to each node.
     const COPIES: usize = 1;
 
-    /// How many milliseconds it waits before forwarding a value.
+    /// How many milliseconds the hub waits before forwarding a value.
     fn delay(_value: u64) -> u64 {
         0
     }

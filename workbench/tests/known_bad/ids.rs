@@ -9,8 +9,8 @@ use serde_json::value::RawValue;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-/// How a server makes its `count`th ID, counting from 1, `seconds` after it started. The ID is JSON
-/// text, since a [`Value`] can't hold every number.
+/// How a server makes its `count`th ID (counting from 1), `seconds` after it started. The ID is
+/// JSON text, because a [`Value`] can't hold every number.
 pub trait Recipe: Send + Sync + 'static {
     fn id(node: &str, count: u64, seconds: u64) -> String;
 }

@@ -1,5 +1,5 @@
-//! Servers for lists that are safe and live, because their data is in `lin-kv`, but that waste their disks or let a
-//! minority disturb them.
+//! List servers that are safe and live, because their data is in `lin-kv`. They waste disk space,
+//! or let a minority disrupt the cluster.
 
 use std::marker::PhantomData;
 use std::sync::Arc;
@@ -22,7 +22,7 @@ pub trait Habits: Send + Sync + 'static {
     const LOGS_RESULTS: bool = false;
     /// How long a transaction waits for others, so that one save covers them all.
     const BATCH: Duration = Duration::ZERO;
-    /// Whether a node that hears no peer starts an election, during which the others reject requests.
+    /// Whether an isolated node starts an election, during which its peers reject requests.
     const DISRUPTS: bool = false;
     /// Whether only n0 accepts requests.
     const HAS_FIXED_LEADER: bool = false;
@@ -140,7 +140,7 @@ impl<H: Habits> Logged<H> {
         }
     }
 
-    /// Pings the peers. If none replies, campaigns instead, until one does.
+    /// Pings the peers. While no peer replies, sends `campaign` instead of `ping`.
     async fn campaign_while_alone(self: Arc<Self>) {
         let mut kind = "ping";
         loop {

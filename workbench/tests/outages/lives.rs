@@ -50,7 +50,7 @@ fn ids(program: Program, steps: &str) -> JudgedRun {
     run(program, &format!("workload = 'unique-ids'\nnode-count = 2\nsteps = [{steps}]"))
 }
 
-/// The messages of that type: when each was sent, in milliseconds, and the number in that field, or 0.
+/// For each message of type `kind`: its send time in milliseconds, and its `field` (or 0).
 fn sent(run: &JudgedRun, kind: &str, field: &str) -> Vec<(i64, i64)> {
     let lines = run.journal.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
     let lines = lines.filter(|line| line["body"]["type"] == kind);

@@ -11,7 +11,6 @@ use workbench::options::Options;
 use workbench::simulation::{JudgedRun, judge_run};
 use world::plan::scenario::ScenarioFile;
 
-/// The run of `program` in that scenario.
 #[track_caller]
 fn run(program: Program, scenario: &str) -> JudgedRun {
     let options = Options::of_scenario(ScenarioFile::new("the scenario", scenario)).unwrap();

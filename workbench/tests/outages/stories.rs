@@ -1,4 +1,4 @@
-//! What the smallest run says about disks and restarts, and how runs with many faults shrink.
+//! Tests how the smallest run describes disks and restarts, and how runs with many faults shrink.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! What the workbench finds in runs with kills and pauses, and how it says so.
+//! Tests the verdicts and explanations of runs with kills and pauses.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +16,7 @@ use super::wrong::{CASES, named};
 use super::{run, server};
 use crate::known_bad::transactions::one_node::{OneNode, Serial};
 
-/// A short run for the server of that name, with more `flags`.
+/// The options of a short run for the server `name`, with `flags` added.
 fn options(name: &str, flags: &str) -> Options {
     let workload = if name.starts_with("ids") { "unique-ids --rate 100" } else { "broadcast" };
     let shared = "--node-count 2 --time-limit 10 --concurrency 10n --nemesis-interval 1";
@@ -39,7 +39,7 @@ fn each_scenario_fails_the_wrong_nodes_and_passes_the_right_one() {
 }
 
 #[test]
-fn a_sweep_finds_each_wrong_node_with_its_fault_and_not_without() {
+fn a_sweep_finds_each_wrong_node_only_with_its_fault() {
     for case in CASES {
         let (name, program) = (case.name, (case.simulated)());
         assert!(judge_seed(&program, &options(name, ""), 1).is_valid(), "{name}");

@@ -23,7 +23,7 @@ fn innocent(workload: &str) -> Html {
     Html::parse_document(&stored.page())
 }
 
-/// Puts the words wherever a node can put text.
+/// Puts `words` into every place where a node can put text.
 fn fill(stored: &mut Stored, workload: &str, words: &[&str]) {
     let mut log = vec![];
     for word in words {
@@ -56,7 +56,7 @@ fn fill(stored: &mut Stored, workload: &str, words: &[&str]) {
     stored.run["unexpected-replies"] = lines("n1");
 }
 
-/// The names of all elements, in their order, and of all attributes.
+/// The names of all elements and their attributes, in document order.
 fn structure(page: &Html) -> Vec<String> {
     let every = Selector::parse("*").unwrap();
     let names = page.select(&every).map(|element| {

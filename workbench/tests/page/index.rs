@@ -1,4 +1,4 @@
-//! The list of all runs, `index.html`, made from stores as runs leave them.
+//! Tests `index.html`, the list of all runs, on hand-made stores.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -13,7 +13,7 @@ use crate::page::hostile::ATTACKS;
 use crate::page::stored::{Stored, count, text};
 use crate::page::sweep::run;
 
-/// A store in which a folder is made for each run, a second after the one before.
+/// A fake store. Each new run's folder is dated one second after the previous one.
 struct RunsOnDisk {
     root: TempDir,
     seconds: usize,
@@ -38,7 +38,7 @@ impl RunsOnDisk {
         path
     }
 
-    /// A run with that outcome and, unless it is null, that summary.
+    /// Adds a run with this outcome, and with this summary unless it is null.
     fn run(&mut self, outcome: Json, summary: Json) -> PathBuf {
         let path = self.folder("broadcast", "node-logs");
         let mut info = Stored::new().run;

@@ -1,4 +1,4 @@
-//! The pictures of a run and the page that shows it, made from files as runs leave them.
+//! Tests a run's report and pictures, rendered from stored files.
 
 mod hostile;
 pub mod index;

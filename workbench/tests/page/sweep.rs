@@ -1,4 +1,4 @@
-//! The page of a sweep, made from files as a sweep leaves them.
+//! Tests the report of a sweep, rendered from stored files.
 
 use std::fs;
 
@@ -11,7 +11,7 @@ use workbench::store::Store;
 use crate::page::hostile::ATTACKS;
 use crate::page::stored::{Stored, count, text};
 
-/// The folder of a sweep of three seeds, of which the second lost a value and the third did not finish.
+/// The folder of a sweep of three seeds. The second run lost a value, and the third did not finish.
 struct StoredSweep {
     root: TempDir,
     info: Json,
@@ -140,7 +140,7 @@ fn the_example_in_the_folder_is_replayed() {
 }
 
 #[test]
-fn more_failing_runs_than_are_listed_are_counted() {
+fn failing_runs_that_are_not_listed_are_counted() {
     let mut sweep = StoredSweep::new();
     sweep.runs = (0..70).map(|seed| run(seed, json!("invalid"))).collect();
     sweep.info["numbers"]["runs"] = json!(70);

@@ -82,7 +82,7 @@ fn scenario<const BUG: u8>(settings: &str) -> ScenarioFile {
     ScenarioFile::new("the scenario", scenario)
 }
 
-/// What a run's folder shows.
+/// The evidence in a run's folder.
 struct Evidence {
     headline: String,
     /// When the replay ends, in seconds.

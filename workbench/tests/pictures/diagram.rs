@@ -43,7 +43,7 @@ fn explained(run: &JudgedRun) -> (Explanation, String) {
     (explanation, diagram(&run.window(window).about(subject), &[]))
 }
 
-/// How often `piece` is in the picture, without its style.
+/// How often `piece` occurs in the picture, outside its style sheet.
 fn count(picture: &str, piece: &str) -> usize {
     let (_, drawn) = picture.split_once("</style>").unwrap();
     drawn.matches(piece).count()
@@ -60,7 +60,7 @@ fn messages_dropped_by_a_partition_are_drawn() {
     let is_dropped = |message: &&Message| matches!(message.fate, Fate::Dropped { .. });
     let dropped = message_window.messages.iter().filter(is_dropped).count();
     assert!(dropped > 0);
-    // The legend adds one.
+    // The legend has one more.
     assert_eq!(count(&picture, "<g class=\"dropped\">"), dropped + 1);
     assert!(picture.contains("dropped at 0.000 s by the partition n2 n3 | n0 n1 n4"), "{picture}");
 }
@@ -81,7 +81,7 @@ fn only_messages_about_the_first_lost_value_are_drawn() {
         .filter(|line| !own.iter().any(|own| line.contains(own)) && !line.contains("broadcast_ok"));
     assert_eq!(others.collect::<Vec<_>>(), [""; 0]);
     assert!(picture.contains(&own[0]) && picture.contains("broadcast_ok"));
-    // The legend adds one.
+    // The legend has one more.
     let kept = missing.lacking.iter().flat_map(|lacking| &lacking.copies);
     let kept = kept.filter(|copy| matches!(copy.fate, Fate::Dropped { .. }));
     assert_eq!(count(&picture, "<g class=\"dropped\">"), kept.count() + 1);
@@ -143,14 +143,14 @@ fn the_first_wrong_echo_is_drawn_with_its_reply() {
 }
 
 #[test]
-fn a_value_has_its_ring_whatever_the_workload_calls_its_operation() {
+fn an_added_value_is_marked_with_a_ring_in_any_workload() {
     let options = "-w g-set --node-count 2 --time-limit 1 --rate 5".parse().unwrap();
     let run = judge_run(Program::of::<Same>(), &options, 1).unwrap();
     let history = run.recording.history.pairs();
     let added = history.filter(|(_, invocation, _)| invocation.f == "add").count();
     assert!(added > 1);
     let picture = diagram(&whole(&run), &[]);
-    // The legend adds one.
+    // The legend has one more.
     assert_eq!(count(&picture, "class=\"ring\""), added + 1, "{picture}");
     assert_eq!(count(&picture, ">a client adds a value</text>"), 1, "{picture}");
 }

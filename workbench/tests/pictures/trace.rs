@@ -223,7 +223,7 @@ fn the_command_writes_the_trace_of_a_store() {
             assert_eq!(String::from_utf8(output.stdout).unwrap(), trace(&unmarked) + "\n");
         }
     }
-    // With the history, it marks the violation too.
+    // If the store has a history, the trace also marks the violation.
     run.finished().write_record(&Store::open(store.path()).unwrap()).unwrap();
     let output = workbench().arg("trace").arg(store.path()).output().unwrap();
     let marked = Unpacked::new(&String::from_utf8(output.stdout).unwrap());

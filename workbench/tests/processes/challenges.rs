@@ -144,7 +144,7 @@ fn a_sweep_prints_a_short_command_that_reproduces_its_run() {
     );
 }
 
-/// The sweep itself becomes the latest run.
+/// The printed command must not use `store/latest`, which the sweep itself replaces.
 fn a_printed_command_outlives_the_link_to_the_latest_run() {
     let folder = TempDir::new().expect("a folder");
     let failing_run = |line: &str| {

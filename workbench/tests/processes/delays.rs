@@ -112,7 +112,7 @@ fn a_stopped_simulation_is_not_mistaken_for_a_node_that_blocks() {
     assert!(!finished.stdout.contains("block"), "{}", finished.stdout);
 }
 
-/// Imitates `2>&1 | less`. The log fills the pipe, and stays unread for longer than the stall timeout.
+/// Imitates `2>&1 | less`: the log fills the pipe, and stays unread beyond the stall timeout.
 fn a_simulation_whose_output_is_not_read_has_not_stalled() {
     let (mut pager, stderr) = io::pipe().expect("a pipe");
     let launcher =

@@ -1,4 +1,4 @@
-//! Lines on a node's stdout that are not messages: dropped, and reported everywhere.
+//! Tests that lines on a node's stdout that are not messages are dropped and reported.
 
 use crate::files;
 use crate::harness::{Finished, Launcher};

@@ -45,7 +45,7 @@ use std::process::ExitCode;
 
 use libtest_mimic::Arguments;
 
-/// How many tests run at the same time. Most of them wait most of the time.
+/// How many tests run at the same time. They spend most of their time waiting.
 const AT_ONCE: usize = 12;
 
 /// Registers a module's test functions. The test after `ignored:` is slow, and only runs with

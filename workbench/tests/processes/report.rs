@@ -72,7 +72,7 @@ fn a_failure_to_write_the_report_does_not_change_the_verdict() {
     assert!(!finished.stdout.contains("Report "), "{}", finished.stdout);
 }
 
-/// A run, and a fake browser that records its process ID and runs until the pipe `end` is written to.
+/// A run, and a fake browser that records its process ID and waits for a write to the pipe `end`.
 fn run_with_browser() -> Finished {
     let finished = Launcher::of("good").flags("-w echo --node-count 1 --time-limit 0.1").run();
     let browser = "#!/bin/sh\necho $$ >\"$HERE/new\"\nmv \"$HERE/new\" \"$HERE/browser.pid\"\nread end <\"$HERE/end\"\n";

@@ -47,8 +47,8 @@ fn a_restart_waits_for_the_children_of_the_killed_process() {
 
 const GENERATE_OK: &str = r#"reply '"type":"generate_ok","id":'$$"#;
 
-/// A request, and then a restart with a simultaneous second request. The node runs
-/// `on_early_request` for that request, and `before_init_ok` for its second `init`.
+/// Sends a request, and then a second one at the moment of a restart. The node runs
+/// `on_early_request` for the second request, and `before_init_ok` for its second `init`.
 fn restart(on_early_request: &str, before_init_ok: &str, time_limit: f64) -> Finished {
     let scenario = format!(
         "workload = 'unique-ids'\nnode-count = 1\nconcurrency = 2\ntime-limit = {time_limit}\nsteps = [

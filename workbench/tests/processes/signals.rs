@@ -72,7 +72,7 @@ fn ctrl_c_ends_the_writing_of_files() {
     let mut running = Launcher::of("good").flags("-w echo --node-count 1").start();
     running.wait_for("main phase");
     let folder = running.latest();
-    // Opening a named pipe for writing blocks until it has a reader.
+    // Opening a named pipe for writing blocks until the pipe has a reader.
     let pipe = folder.join("history.json.part");
     let made = Command::new("mkfifo").arg(&pipe).status().expect("mkfifo");
     assert!(made.success());

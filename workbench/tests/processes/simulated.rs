@@ -270,7 +270,7 @@ fn a_busy_run_is_the_same_whether_or_not_it_listens_for_ctrl_c() {
     assert!(!printed.contains("may mislead"), "{printed}");
 }
 
-/// The server counts in memory. With one client for each node, both wait for a dead node until the run is over.
+/// The server counts in memory. Each node's only client waits for its dead node until the end.
 fn a_run_in_which_no_restarted_node_answers_says_so() {
     let run = |flags: &str| {
         let kills = "-w unique-ids --node-count 2 --time-limit 5 --rate 20 --faults kill --seed 1";

@@ -198,7 +198,7 @@ fn a_node_whose_process_exits_is_named() {
     counting("exits", &format!("test {KILLS}")).run().fails(255, &words);
 }
 
-/// With echo, the check for shared state is skipped. That check would stall too.
+/// Uses echo, for which the state leak probe is skipped. Otherwise the probe would stall too.
 const KILLED_ECHO: &str = "test -w echo --node-count 1 --faults kill --log-stderr";
 
 fn a_node_that_loops_in_its_process_is_named() {

@@ -95,7 +95,7 @@ fn a_store_may_have_any_name() {
     files::check(&finished.ends(0, &["Store           a/b/store/latest"]));
 }
 
-/// Some file systems reject such names, so a second `--store` overrides the first.
+/// The path is overridden by a second `--store`, because some file systems reject such names.
 fn an_argument_need_not_be_utf_8() {
     let launcher = Launcher::of("good").flags("-w echo --node-count 1").with(|command, folder| {
         command.arg("--store").arg(OsStr::from_bytes(b"gr\xf6\xdfe"));

@@ -1,4 +1,4 @@
-//! A node that keeps what aborted transactions wrote, as a process.
+//! Tests a real process that keeps the writes of aborted transactions.
 
 use std::collections::BTreeMap;
 

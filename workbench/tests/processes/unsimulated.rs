@@ -62,7 +62,7 @@ impl Handler for UsesSystem {
             "pid" => id = json!(std::process::id()),
             "stderr" => eprintln!("debugging"),
             "files" => {
-                // Another run may remove them at any time.
+                // Ignore errors, because another run may remove these files at any time.
                 let _ = fs::create_dir_all("data/n0").and_then(|()| fs::write("data/n0/new", "0"));
                 let _ = fs::rename("data/n0/new", "state").and_then(|()| fs::write("older", "0"));
             }
@@ -208,7 +208,7 @@ fn a_node_that_ends_the_process_is_explained_in_every_command() {
         ("exit", "giving up", Some(255)),
     ] {
         for command in ["test", "sweep --seeds 1", "shrink"] {
-            // With echo, the check for shared state is skipped, so the run itself fails.
+            // Echo has no state leak probe, so the failure happens in the run itself.
             let launcher = using(what, &format!("{command} -w echo --seed 1"));
             let finished = launcher.with(|command, _| command.env("RUST_BACKTRACE", "1")).run();
             let output = output(&finished);

@@ -1,6 +1,6 @@
 //! `workbench watch` and `progress` as make starts them. Tests save real files, and check the page and the terminal.
 //!
-//! Cargo is a script, and what it "builds" is this program, as the simulation that the source names.
+//! Cargo is faked by a script. The stage's "source" only names a simulation of this program.
 
 use std::fs::{self, File};
 use std::io::{Read, Write};

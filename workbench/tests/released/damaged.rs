@@ -1,5 +1,5 @@
-//! Files that have lost their end, as after an interrupted copy or on a full disk, or were changed by mistake: no
-//! command makes anything of them, and what is in the folder stays.
+//! Tests truncated or corrupted files in a store, as after an interrupted copy or on a full disk.
+//! Every command must reject them, and leave the folder unchanged.
 
 use std::fs;
 
@@ -10,19 +10,18 @@ const RUN: &str = "broadcast/20261222T124018.184Z";
 
 const SWEEP: &str = "sweep/20261222T124012.844Z";
 
-/// The text without its last lines, as many as that.
+/// The text without its last `count` lines.
 fn without_lines(text: &str, count: usize) -> String {
     let lines: Vec<&str> = text.split_inclusive('\n').collect();
     lines[..lines.len() - count].concat()
 }
 
-/// The first half of the text.
 fn half(text: &str) -> String {
     text[..text.len() / 2].to_owned()
 }
 
-/// Damages a file in a folder of the third version's store. Asserts that no command accepts the folder or changes a
-/// file in it. Gives what `workbench report` says of the file.
+/// Damages a file in the third release's store. Asserts that every command rejects the folder and
+/// changes no file. Returns the error message of `workbench report`.
 #[track_caller]
 fn refusal(folder: &str, name: &str, damage: impl Fn(&str) -> String, commands: &[&str]) -> String {
     let store = store("3");
@@ -48,11 +47,11 @@ fn of_run(name: &str, damage: impl Fn(&str) -> String) -> String {
 }
 
 #[test]
-fn a_run_with_a_file_that_lost_its_end_gets_no_new_verdict() {
+fn a_run_with_a_truncated_file_gets_no_new_verdict() {
     for (name, damage, what) in [
         ("history.json", half as fn(&str) -> String, "it ends in the middle of an object"),
         ("history.json", |text| without_lines(text, 3), "it ends in the middle of an array"),
-        // An editor, or its user, has added the bracket.
+        // The file was truncated, and then someone added the closing bracket.
         (
             "history.json",
             |text| without_lines(text, 2).trim_end_matches(",\n").to_owned() + "]\n",
@@ -106,7 +105,7 @@ fn a_mistake_is_named_with_its_line() {
     }
 }
 
-/// Results are made from the other files, so they can be made again.
+/// Results are derived from the other files, so they can be regenerated.
 #[test]
 fn damaged_results_are_replaced() {
     for name in ["results.json", "results.edn", "summary.json", "report.html", "trace.json"] {

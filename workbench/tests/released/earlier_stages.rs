@@ -1,4 +1,4 @@
-//! Stages of earlier versions: what they use still compiles, and does the same.
+//! Tests that the API used by stages from earlier releases still compiles and behaves the same.
 
 use std::fs;
 use std::time::Duration;
@@ -47,7 +47,7 @@ fn a_run_has_the_earlier_names_as_well() {
 }
 
 #[test]
-fn a_sweep_and_a_journal_are_where_they_were_at_first() {
+fn sweeps_and_journals_keep_their_original_import_paths() {
     use runner::cluster::tasks::Program;
     use workbench::carried::carried;
     use workbench::journal::Line;
@@ -68,7 +68,7 @@ fn a_sweep_and_a_journal_are_where_they_were_at_first() {
 }
 
 #[test]
-fn a_run_can_be_explained_written_and_printed_with_the_first_functions() {
+fn the_original_functions_still_explain_write_and_print_a_run() {
     use workbench::explain::explain;
     use workbench::report::diagram::telling;
     use workbench::report::history::{write_json, write_text};
@@ -106,7 +106,7 @@ fn a_transcript_has_the_earlier_names_as_well() {
 }
 
 #[test]
-fn the_ids_of_a_header_are_numbers_or_as_they_were_written() {
+fn the_ids_of_a_header_can_be_read_as_numbers_or_as_message_ids() {
     let message = Message::parse(INIT.as_bytes()).unwrap();
     let Header { kind, msg_id, in_reply_to } = message.header().unwrap();
     let next: u64 = msg_id.map_or(0, |id| id + 1);

@@ -1,4 +1,4 @@
-//! Stores as released versions left them: what people have must open, whatever changes.
+//! Tests that stores written by earlier releases still open.
 //!
 //! `1` was written by commit b6e8ecf, `2` by 21b685c, `3` by d4d4841. Pages and pictures are left out. The broadcasts of
 //! the first two have lost most of their messages, and the first one some operations: their counts are those of the rest.
@@ -22,7 +22,7 @@ use crate::command;
 use crate::page::index::rows;
 use crate::page::stored::{count, text};
 
-/// A copy of the store of a version, since opening a run draws its page there.
+/// A temporary copy of a release's store, because opening a run writes its page into the store.
 fn store(version: &str) -> TempDir {
     let root = tempfile::tempdir().unwrap();
     let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released").join(version);
@@ -41,7 +41,7 @@ fn copy(from: &Path, to: &Path) {
     }
 }
 
-/// Every file in a folder, with what is in it.
+/// Every file in a folder, with its contents.
 fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let entries = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     let files = entries.flat_map(|path| match path.is_dir() {
@@ -130,7 +130,7 @@ fn the_index_knows_runs_and_sweeps_of_the_second_version() {
 }
 
 #[test]
-fn every_released_run_is_drawn_and_judged_as_it_was() {
+fn every_released_run_still_gets_a_report_and_the_same_verdict() {
     for (version, run, status, verdict, messages) in [
         ("1", "broadcast/20261217T210157.438", 1, "✗ Invalid", "45 ("),
         ("1", "echo/20261217T210159.651", 0, "✓ Valid", "110 ("),
@@ -151,7 +151,7 @@ fn every_released_run_is_drawn_and_judged_as_it_was() {
             let (drawn, picture) = workbench("diagram", &folder);
             assert!(drawn == 0 && picture.starts_with("<svg"), "{run}: {picture}");
         }
-        // Checked twice: the first time writes today's files.
+        // Check twice, because the first check rewrites the files in the current format.
         for _ in 0..2 {
             let (checked, words) = workbench("check", &folder);
             assert_eq!(checked, status, "{run}: {words}");

@@ -182,7 +182,7 @@ use workbench::{
     spread as _, stage as _,
 };
 
-/// Those that only b6e8ecf or 21b685c had.
+/// Names that only commit b6e8ecf or 21b685c had.
 mod earlier {
     use workbench::bench::bench as _;
     use workbench::carried::carried as _;

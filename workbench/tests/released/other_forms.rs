@@ -1,4 +1,4 @@
-//! Files that other programs have saved again: they mean the same, or the message says what to do.
+//! Stored files that another program has reformatted give the same verdict, or a helpful error.
 
 use std::fs;
 
@@ -8,23 +8,23 @@ use super::{store, workbench};
 
 const RUNS: [&str; 2] = ["broadcast/20261222T124018.184Z", "txn-list-append/20261222T123934.137Z"];
 
-/// Every JSON value of a file, one after the other: there are several in a file of lines.
+/// Parses all JSON values in a file. A JSON Lines file has several.
 fn values(text: &str) -> Vec<Json> {
     serde_json::Deserializer::from_str(text).into_iter().map(Result::unwrap).collect()
 }
 
-/// As `jq .` writes it, and most editors.
+/// Formats the file as `jq .` and most editors do.
 fn formatted(text: &str) -> String {
     let pretty = |value: &Json| serde_json::to_string_pretty(value).unwrap() + "\n";
     values(text).iter().map(pretty).collect()
 }
 
-/// As `jq -c .` writes it.
+/// Formats the file as `jq -c .` does.
 fn compact(text: &str) -> String {
     values(text).iter().map(|value| format!("{value}\n")).collect()
 }
 
-/// As Python's `json.dumps` writes it, but for strings.
+/// Adds spaces after separators, roughly as Python's `json.dumps` does.
 fn spaced(text: &str) -> String {
     text.replace("\":", "\": ").replace(",\"", ", \"").replace(",{", ", {")
 }

@@ -1,4 +1,4 @@
-//! A seed gives the run that it has always given: people have seeds in their tests and their notes.
+//! Tests that each seed still produces the same run, because users keep seeds in tests and notes.
 
 use workbench::options::Options;
 use workbench::output::history::{write_json, write_text};
@@ -34,7 +34,7 @@ fn results(run: &JudgedRun) -> Vec<u8> {
     format!("{}\n{}", run.results.to_edn().pretty(), run.explanation().to_json()).into_bytes()
 }
 
-/// A hash of that part of each run.
+/// The hash of `part` of each run.
 fn hashes(runs: &[JudgedRun], part: fn(&JudgedRun) -> Vec<u8>) -> String {
     let hashes = runs.iter().map(|run| {
         let [a, b, c, d, ..] = hmac_sha256::Hash::hash(&part(run));
@@ -43,8 +43,8 @@ fn hashes(runs: &[JudgedRun], part: fn(&JudgedRun) -> Vec<u8>) -> String {
     hashes.collect()
 }
 
-/// Nothing accepts these hashes anew. Only those of results may ever change, by hand, if a result was wrong. The
-/// journals without outages are those of commit d4d4841.
+/// These hashes are never updated automatically. Only a hash of results may change, and only if a
+/// result was wrong. The journals without outages date from commit d4d4841.
 #[test]
 fn five_seeds_of_every_workload_give_the_same_journal_history_and_results() {
     let mut lines = vec![];

@@ -1,4 +1,4 @@
-//! The step `hold`: a link keeps its messages, and releases them later.
+//! Tests the `hold` step, which makes a link hold its messages and release them later.
 
 use runner::cluster::tasks::Program;
 use workbench::lab::Experiment;

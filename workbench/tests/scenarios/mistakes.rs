@@ -97,7 +97,7 @@ fn a_flag_with_an_invalid_value_is_rejected() {
 }
 
 #[test]
-fn characters_that_only_look_like_typed_ones_are_named() {
+fn lookalike_characters_are_named_in_the_error() {
     for (line, what) in [
         (
             "node-count =\u{a0}2",

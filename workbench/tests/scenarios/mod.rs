@@ -12,7 +12,7 @@ use workbench::simulation::{JudgedRun, judge_run};
 use world::plan::scenario::ScenarioFile;
 use world::time::Time;
 
-/// A run of `H` in the scenario of that text.
+/// A run of `H` in the scenario `text`.
 fn run<H: Handler>(text: &str) -> JudgedRun {
     let options = Options::of_scenario(ScenarioFile::new("scenario", text));
     let options = options.unwrap_or_else(|error| panic!("{error}\n\n{text}"));

@@ -44,7 +44,7 @@ fn the_same_seed_gives_the_same_answers() {
 }
 
 #[test]
-fn a_partition_stops_messages_between_nodes_but_none_of_a_service() {
+fn a_partition_blocks_messages_between_nodes_but_not_to_services() {
     let dropped = |run: &JudgedRun, of_services: bool| {
         let messages = messages(run);
         let of = messages.iter().filter(|message| is_service(message) == of_services);

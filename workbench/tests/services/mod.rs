@@ -12,7 +12,7 @@ use workbench::simulation::{JudgedRun, judge_run};
 
 use self::ids::{Recipe, Server};
 
-/// A run whose ids are made by `R`, at 100 a second unless the flags say otherwise.
+/// A run in which `R` generates the IDs, at 100 per second unless `flags` sets another rate.
 fn run<R: Recipe>(flags: &str, seed: u64) -> JudgedRun {
     run_of(Program::of::<Server<R>>(), flags, seed)
 }
@@ -22,7 +22,7 @@ fn run_of(program: Program, flags: &str, seed: u64) -> JudgedRun {
     judge_run(program, &flags.parse().expect("flags"), seed).expect("a verdict")
 }
 
-/// The messages of a run, as its journal has them.
+/// The messages in a run's journal.
 fn messages(run: &JudgedRun) -> Vec<Map<String, Json>> {
     run.journal.lines().map(|line| serde_json::from_str(line).expect("a line")).collect()
 }

@@ -26,7 +26,7 @@ fn window(run: &JudgedRun) -> Window {
 fn a_service_has_a_lifeline_and_labelled_messages() {
     let run = run::<Sequential>("--rate 5 --latency 20", 1);
     let picture = diagram(&run.window(window(&run)), &[]);
-    // On the left and on the right.
+    // The label appears on the left and on the right.
     assert_eq!(picture.matches(">seq-kv</text>").count(), 2);
     assert!(!picture.contains(">lin-kv</text>"), "it has nothing to do with the run");
     for words in ["read &quot;ids&quot;", "error 20", "cas &quot;ids&quot; 0 1", "cas_ok"] {

@@ -1,4 +1,4 @@
-//! What the story of a small failure shows of the calls to a service.
+//! Tests which calls to a service appear in the story of a small failure.
 
 use std::time::Duration;
 
@@ -13,8 +13,8 @@ use world::plan::scenario::ScenarioFile;
 use super::ids::ask;
 use crate::outages::stories::story_of;
 
-/// Reads every list as empty. Before it replies, it locks its first key, overwrites a commit record, and makes
-/// `CALLS` rounds of calls that decide nothing.
+/// Reads every list as empty. Before it replies, it locks its first key, overwrites a commit
+/// record, and makes `CALLS` rounds of irrelevant calls.
 struct Chatty<const CALLS: u64>(Node);
 
 impl<const CALLS: u64> Handler for Chatty<CALLS> {

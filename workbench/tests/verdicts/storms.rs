@@ -41,7 +41,7 @@ impl Handler for Parrot {
     }
 }
 
-/// Its first broadcast never returns.
+/// A server whose handler never returns from the first broadcast.
 struct Stuck;
 
 impl Handler for Stuck {

@@ -347,7 +347,7 @@ fn valid_yet() -> Vec<Row> {
         row("makes values up", registers!("read-committed"), one_node::<Invents>(), Always(Valid), &[Finding("unwritten-value")]),
         row("omits the last of four", registers!("read-uncommitted"), one_node::<OmitsTheLastStep>(), Always(Valid), &[Finding("altered-reply")]),
         row("tells the other nothing", TOGETHER, replicated::<ReplicatesNothing>(), Always(Valid), &[Finding("never-shown")]),
-        // The values of a key only grow.
+        // Valid, because clients write increasing values to each key.
         row("prefers the greater of two values", FINAL_READS, versioned::<PrefersTheGreater>(), Always(Valid), &[]),
         row("prints an invalid line", IDS, sends_to_an_invalid_name::<ids::Server<EveryTypeOfId>>(), Always(Valid), &[INVALID_OUTPUT]),
     ]
@@ -523,7 +523,7 @@ fn assert_is_judged_again(judged: &JudgedRun) {
     assert_eq!(text.replace(path, "store/latest"), judged.printed());
 }
 
-/// Runs every row until `enough` seeds have its outcome, and reports all rows with too many others.
+/// Runs every row until `enough` seeds have its outcome, and reports the rows that fail too often.
 fn check(rows: &[Row], enough: u64) {
     let mut stored = vec![];
     let wrong = rows.iter().filter_map(|row| row.check(enough, &mut stored).err());
@@ -532,8 +532,8 @@ fn check(rows: &[Row], enough: u64) {
 }
 
 impl Row {
-    /// Also checks a run again from its files, unless its kind is already in `stored`. Once per
-    /// kind is enough, because that tests the files and not the node.
+    /// Also re-checks a run from its stored files, unless `stored` already has a run of that kind.
+    /// Once per kind is enough, because this tests the files and not the node.
     fn check(&self, enough: u64, stored: &mut Vec<RunKind>) -> Result<(), String> {
         let options: Options = self.flags.parse().map_err(|error| format!("{error}"))?;
         let kind = (options.workload.name(), self.findings);

@@ -15,7 +15,7 @@ use crate::checks::kafka::reference;
 
 const KEYS: [&str; 3] = ["1", "2", "3"];
 
-/// What a process does next: an idle one starts an operation, a busy one ends it.
+/// A process's next step: it starts an operation if it is idle, and otherwise ends its operation.
 #[derive(Debug, Clone)]
 struct Step {
     worker: usize,

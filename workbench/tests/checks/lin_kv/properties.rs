@@ -11,7 +11,7 @@ use world::record::history::{History, Kind, OperationId};
 use crate::checks::lin_kv::histories::{Register, verdict};
 use crate::checks::lin_kv::reference::is_linearizable;
 
-/// What a process does next: an idle one starts an operation, a busy one ends it.
+/// A process's next step: it starts an operation if it is idle, and otherwise ends its operation.
 #[derive(Debug, Clone)]
 struct Step {
     worker: usize,

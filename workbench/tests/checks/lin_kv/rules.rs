@@ -1,4 +1,4 @@
-//! What is linearizable, and what is not.
+//! Examples of histories that are and are not linearizable.
 
 use serde_json::{Value as Json, json};
 use world::checker::Verdict::{self, Invalid, Unknown, Valid};

@@ -24,13 +24,13 @@ pub struct Behaviour {
     pub forwards: f64,
     /// The maximum number of attempts to send to a peer.
     pub max_attempts: usize,
-    /// Sends everything it knows, not only what is new.
+    /// Sends all known values, not only new ones.
     pub forwards_all: bool,
     /// How values are encoded for peers.
     pub notation: Notation,
     /// How a counter is stored and replicated.
     pub counts: Counts,
-    /// What it does if a service rejects a compare-and-set.
+    /// What a node does if a service rejects a compare-and-set.
     pub if_rejected: IfRejected,
     /// The key-value service to use.
     pub service: &'static str,

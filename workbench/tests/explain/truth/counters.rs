@@ -193,7 +193,7 @@ fn is_true(
                     && (done.started, done.value) == (number("read-at"), number("read"))
                     && done.replied.is_some_and(|replied| replied <= write.started)
             });
-            // The written value must be the value it read plus one of its adds.
+            // The written value must be the value that the node read, plus one of the node's adds.
             let mut own = facts.of("add").filter(|add| add.node == write.node);
             let is_add = own.any(|add| number("read") + delta(add) == write.value);
             (value, by, since) == (number("value"), text("by"), number("by-at"))

@@ -12,7 +12,7 @@ pub struct Facts {
     pub hits: Vec<Hit>,
 }
 
-/// What the nemesis did to a node: `kill`, `start`, `pause` or `resume`.
+/// A fault that the nemesis injected into a node: `kill`, `start`, `pause` or `resume`.
 pub struct Hit {
     pub node: String,
     pub f: &'static str,

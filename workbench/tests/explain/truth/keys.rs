@@ -5,7 +5,7 @@ use serde_json::{Value as Json, json};
 use super::Explained;
 use super::journal::{Answer, Facts, Operation};
 
-/// An operation on the key that an order may include.
+/// An operation on the key, which a linearization may include.
 #[derive(Clone)]
 struct Candidate {
     action: Json,
@@ -101,8 +101,8 @@ fn describes(operation: &Operation, key: &Json, told: &Json, is_ok: bool) -> boo
         && action == told["action"]
 }
 
-/// Whether some order explains the operations in `left`, given that the register holds `held` at
-/// `now`. Each of the `others` may take effect at most once.
+/// Whether the operations in `left` have a linearization, if the register holds `held` at `now`.
+/// Each of the `others` may take effect at most once.
 fn is_explained(
     left: &mut Vec<Candidate>,
     others: &mut Vec<Candidate>,
@@ -123,7 +123,7 @@ fn is_explained(
     false
 }
 
-/// Whether `next` can come next, after at most `steps` of the `others`, in an order that also explains `left`.
+/// Whether `next`, after at most `steps` of the `others`, can start a linearization of `left`.
 fn follows(
     next: &Candidate,
     left: &mut Vec<Candidate>,

@@ -9,18 +9,18 @@ use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
 use crate::known_bad::logs::in_memory::{Faultless, Log, LogFlaw};
 use crate::known_bad::logs::{Commits, Request, Response, list};
 
-/// What a node does if the leader has not answered in time.
+/// How a node forwards requests to a leader, and what it does after a timeout.
 pub trait Forwarding: Send + Sync + 'static {
     const TIMEOUT: Duration = Duration::from_secs(4);
-    /// How many attempts it makes.
+    /// How many attempts a node makes.
     const MAX_ATTEMPTS: usize = 1;
-    /// The error that it returns after the last attempt.
+    /// The error that a node returns after the last attempt.
     const ERROR: ErrorCode = ErrorCode::Timeout;
     /// Whether every node leads all keys.
     const LEADS_ALL: bool = false;
-    /// Whether it forwards polls to the leader.
+    /// Whether a node forwards polls to the leader.
     const FORWARDS_POLLS: bool = true;
-    /// Whether it forwards commits to the leader. Otherwise, it keeps its own clients' commits.
+    /// Whether a node forwards commits to the leader, instead of storing them itself.
     const FORWARDS_COMMITS: bool = false;
 }
 

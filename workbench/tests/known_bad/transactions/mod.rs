@@ -1,4 +1,4 @@
-//! Transaction servers and their message types. Some are correct, and each anomaly has at least one that causes it.
+//! Transaction servers and their message types: correct ones, and at least one for each anomaly.
 
 pub mod at_service;
 pub mod led;

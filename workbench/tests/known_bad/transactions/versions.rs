@@ -14,8 +14,8 @@ use tokio::time::{Instant, sleep};
 
 use super::Step;
 
-/// Decides which of two writes is later. The defaults are correct: a transaction gets a number
-/// above all that its node has seen.
+/// Decides which of two writes is later. The defaults are correct: a transaction gets a higher
+/// number than any that its node has seen.
 pub trait Rule: Send + Sync + 'static {
     /// Whether a write replaces another.
     fn is_later(write: &Write, held: &Write) -> bool {
@@ -50,7 +50,7 @@ pub trait Rule: Send + Sync + 'static {
 pub struct Write {
     time: u64,
     node: String,
-    /// Its index in the transaction.
+    /// The write's index in the transaction.
     place: usize,
     key: u64,
     value: Json,

@@ -1,4 +1,4 @@
-//! A server of ids that keeps its count on the disk, and ways to get that wrong.
+//! An ID server that keeps its counter on disk, and buggy variants of it.
 
 use std::sync::Arc;
 use std::time::Duration;

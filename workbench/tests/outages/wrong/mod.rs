@@ -10,7 +10,7 @@ use runner::cluster::tasks::Program;
 
 /// A server, and the fault to test it with.
 pub struct Case {
-    /// Its module and its bug: `ids::COUNTS_IN_MEMORY`.
+    /// The server's module and bug, as in `ids::COUNTS_IN_MEMORY`.
     pub name: &'static str,
     /// The fault that shows the bug.
     pub fault: &'static str,
@@ -55,7 +55,6 @@ cases! {
         RIGHT EVICTS_A_SILENT_PEER SKIPS_A_SUSPECTED_PEER UNWRAPS_A_TIMEOUT CLEARS_ITS_QUEUE_ON_A_TIMEOUT;
 }
 
-/// The first case of that name, if there is one.
 pub fn named(name: &str) -> Option<&'static Case> {
     CASES.iter().find(|case| case.name == name)
 }

@@ -1,4 +1,4 @@
-//! A broadcast that saves every value and retries until each peer has saved it, and ways to get that wrong.
+//! A broadcast server that saves and retries each value, and buggy variants of it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
@@ -35,7 +35,7 @@ pub struct Server<const BUG: u8> {
     node: Node,
     values: Arc<Mutex<Values>>,
     topology: OnceLock<Value>,
-    /// The highest number of a batch from each peer.
+    /// The highest batch number received from each peer.
     batches: Arc<Mutex<BTreeMap<String, u64>>>,
 }
 
@@ -126,7 +126,7 @@ impl<const BUG: u8> Server<BUG> {
         }
     }
 
-    /// Keeps sending `peer` the values that it is missing. It already `has` some.
+    /// Keeps sending `peer` the values that it is missing. `has` is the set that it already has.
     async fn gossip(self, peer: String, mut has: Values) {
         let (mut batches, mut is_suspected) = (0, false);
         loop {

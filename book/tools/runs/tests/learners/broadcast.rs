@@ -1,4 +1,4 @@
-//! Solutions of all broadcast challenges. The first twist of each says how it forwards values.
+//! Solutions to all broadcast challenges. A solution's first twist selects how it forwards values.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::mem::{replace, take};
@@ -82,19 +82,19 @@ enum Twist {
     Once,
     Tries(usize),
     InTheHandler,
-    /// A queue for each peer, with that many milliseconds between two batches.
+    /// A queue for each peer. The parameter is the time between batches, in milliseconds.
     Queues(u64),
     OneQueue,
     Timer,
     WithTheNext,
     Everything,
     Heartbeat,
-    // To whom.
+    // Which nodes values are forwarded to.
     Neighbours,
     Star,
     TwoPeers,
     NoRelay,
-    // The rest.
+    // Other variations.
     Saves,
     Slow,
     StoresLater,
@@ -230,7 +230,7 @@ impl Broadcast {
         self.forward(self.store(vec![value], client), client).await
     }
 
-    /// Gives those that are new.
+    /// Stores values, and returns the new ones.
     fn store(&self, mut values: Vec<u64>, src: &str) -> Vec<u64> {
         let mut state = self.state.lock();
         if self.twists.has(OnlyHigher) {
@@ -297,7 +297,7 @@ impl Broadcast {
         is_acknowledged(&self.node, peer, &Request::Gossip { messages }).await
     }
 
-    /// False if the peer did not answer.
+    /// Sends `peer` its queued values. Returns false if the peer did not reply.
     async fn send_batch(&self, peer: &str) -> bool {
         let batch = self.state.lock().queues.get(peer).cloned().unwrap_or_default();
         if batch.len() < if self.twists.has(WaitsForFive) { 5 } else { 1 } {

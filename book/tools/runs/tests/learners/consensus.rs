@@ -10,10 +10,10 @@ use super::design::twisted;
 use super::raft::Twist::{self, *};
 use super::{Is, Solution, raft};
 
-/// The seeds of `make watch` for these challenges.
+/// The seeds that `make watch` sweeps for these challenges.
 pub const WATCHED: RangeInclusive<u64> = 1..=1_000;
 
-/// Each bug, and the challenge that must find it. The server executes transactions, so none is `raft-election`.
+/// Each bug, and the challenge that must find it. `raft-election` has a different workload.
 const BUGS: [(Twist, &str); 25] = [
     (ReadsFromAnyCopy, "raft-replication"),
     (MajorityTooSmall, "raft-replication"),

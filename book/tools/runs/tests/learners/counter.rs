@@ -1,4 +1,4 @@
-//! Solutions of the counter. The first twist of each says where it keeps the sum.
+//! Solutions to the counter challenge. A solution's first twist selects where it keeps the sum.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -39,9 +39,9 @@ enum Twist {
     Flushes,
     Gossips,
     SendsCounts,
-    /// With that many tries.
+    /// Sends each delta to the peers, with at most this many attempts.
     Deltas(usize),
-    // The rest.
+    // Other variations.
     Writes,
     ThreeTries,
     RetriesAll,
@@ -112,7 +112,7 @@ impl Counter {
         if self.twists.has(OneCount) { "all" } else { self.node.id() }.to_owned()
     }
 
-    /// Adds to this node's count, and gives it.
+    /// Adds to this node's count, and returns the new count.
     fn count(&self, delta: u64) -> u64 {
         *self.counts.lock().entry(self.name()).and_modify(|count| *count += delta).or_insert(delta)
     }

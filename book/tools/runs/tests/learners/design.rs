@@ -1,4 +1,4 @@
-//! A design is a right server with twists: each is a mistake, or just another way to write it.
+//! A design is a correct server with *twists*: switches that add a bug or a harmless variation.
 
 use std::any::Any;
 use std::time::Duration;
@@ -21,7 +21,7 @@ tokio::task_local! {
 pub struct Twists<T: 'static>(&'static [T]);
 
 impl<T: Copy + PartialEq> Twists<T> {
-    /// Those of the server that is being initialised.
+    /// The twists of the server that is being initialised.
     pub fn of_this_node() -> Twists<T> {
         TWISTS.with(|twists| *twists.downcast_ref().expect("twists of this design"))
     }
@@ -40,14 +40,14 @@ impl<T: Copy + PartialEq> Twists<T> {
     }
 }
 
-/// Servers of type `H` with those twists.
+/// Servers of type `H` with the given twists.
 pub fn twisted<H: Handler, T: Sync>(twists: &'static [T]) -> Program {
     Program::new(move |inbox, outbox, seed| {
         TWISTS.scope(Box::new(Twists(twists)), serve::<H>(inbox, outbox, seed))
     })
 }
 
-/// 3 for `n3`.
+/// The number in a node's name: 3 for `n3`.
 pub fn number(node: &Node) -> usize {
     node.id()[1..].parse().expect("a name like n3")
 }
@@ -61,7 +61,7 @@ pub async fn is_acknowledged(node: &Node, peer: &str, request: &(impl Serialize 
     node.rpc::<IgnoredAny>(peer, request, RPC_TIMEOUT).await.is_ok()
 }
 
-/// Sends a request until it is acknowledged, at most that many times.
+/// Sends a request until it is acknowledged, at most `tries` times.
 pub async fn deliver(node: Node, peer: String, request: impl Serialize + Sync, tries: usize) {
     for _ in 0..tries {
         if is_acknowledged(&node, &peer, &request).await {
@@ -102,7 +102,7 @@ impl Store {
         }
     }
 
-    /// Adds to a number by compare-and-set. Gives what it was before.
+    /// Adds to a number with compare-and-set, and returns the previous value.
     pub async fn add(&self, key: &str, delta: u64) -> Result<u64> {
         loop {
             let before = self.read(key).await?.unwrap_or(0);

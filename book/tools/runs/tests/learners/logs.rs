@@ -1,4 +1,4 @@
-//! Solutions of 5a to 5c. The first twist of each says where it keeps the logs.
+//! Solutions to challenges 5a to 5c. A solution's first twist selects where it keeps the logs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -109,7 +109,7 @@ enum Request {
     Copy { key: String, offset: u64, msg: u64 },
 }
 
-/// Any response, with the fields that it has.
+/// A response of any type. Fields that the type doesn't use are omitted.
 #[derive(Default, Serialize, Deserialize)]
 struct Response {
     r#type: String,
@@ -276,7 +276,7 @@ impl Logs {
         Ok(msgs)
     }
 
-    /// What this node has in memory of a log.
+    /// The entries of a log that this node has in memory, starting at offset `from`.
     fn known(&self, key: &str, from: u64) -> Entries {
         let (state, has) = (self.state.lock(), |twist| self.twists.has(twist));
         let from = from + u64::from(has(PollsAfter));

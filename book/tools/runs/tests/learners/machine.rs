@@ -12,12 +12,12 @@ pub type Txn = Vec<(String, u64, Value)>;
 /// A register is a list of one element.
 pub type Lists = BTreeMap<u64, Vec<Value>>;
 
-/// An entry of a log. The default does nothing.
+/// A log entry. The default is a no-op.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Command {
     pub id: u64,
     pub txn: Txn,
-    /// With sessions, the lowest ID that its sender still waits for.
+    /// With sessions: the lowest ID whose reply the sender is still waiting for.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub oldest: Option<u64>,
 }
@@ -59,7 +59,7 @@ pub fn existing(value: Value) -> Result<Value> {
     }
 }
 
-/// Fails as a `cas` does that expected `from`, but found something else.
+/// The comparison of a `cas`: fails unless `found` equals `from`.
 pub fn compare(found: Value, from: &Value) -> Result<()> {
     match existing(found)? == *from {
         true => Ok(()),

@@ -1,6 +1,7 @@
-//! Solutions of every challenge as learners write them, right and wrong, judged as `make watch` judges them.
+//! Correct and wrong solutions to every challenge, as learners write them, and their verdicts.
 //!
-//! `make soak` prints the table of all, and sweeps the right ones for longer. `SOLUTIONS=kafka-5b` chooses some.
+//! `make soak` prints a table of all solutions, and sweeps the correct ones with more seeds.
+//! `SOLUTIONS=kafka-5b` selects solutions by name.
 
 mod broadcast;
 mod commit;
@@ -33,10 +34,10 @@ use workbench::sweep::judge_seed;
 #[global_allocator]
 static ALLOCATOR: workbench::Allocator = workbench::Allocator;
 
-/// The seeds of `make watch`.
+/// The seeds that `make watch` sweeps.
 const WATCHED: RangeInclusive<u64> = 1..=100;
 
-/// The most operations of a smallest run.
+/// The most operations that a shrunk run may have.
 const SMALL: usize = 10;
 
 struct Solution {
@@ -52,7 +53,7 @@ enum Is {
     Wrong,
     /// Wrong in a way that only a large run shows: it misses a target, or runs out of something.
     Large,
-    /// Wrong in a way that no run shows. Its page says so, under "What this check can't see".
+    /// Wrong in a way that no run shows. The chapter says so, under "What this check can't see".
     Unseen,
 }
 
@@ -63,7 +64,7 @@ struct Table {
 }
 
 impl Table {
-    /// The solutions that follow are for that challenge.
+    /// Sets the challenge of the solutions that are added next.
     fn challenge(&mut self, name: &'static str) {
         self.challenge = name;
     }
@@ -88,7 +89,7 @@ impl Table {
         self.solutions.push(Solution { challenge: self.challenge, does, program, is });
     }
 
-    /// The solutions of those kinds whose names contain `$SOLUTIONS`.
+    /// The solutions of the given `kinds` whose names contain `$SOLUTIONS`.
     fn chosen(mut self, kinds: &[Is]) -> Vec<Solution> {
         let chosen = std::env::var("SOLUTIONS").unwrap_or_default();
         self.solutions.retain(|one| kinds.contains(&one.is) && one.name().contains(&chosen));
@@ -96,7 +97,6 @@ impl Table {
     }
 }
 
-/// The solutions of those kinds.
 fn solutions(kinds: &[Is]) -> Vec<Solution> {
     let mut table = Table::default();
     for add in [
@@ -131,13 +131,14 @@ impl Solution {
         seeds.map(|seed| judge_seed(&self.program, &options, seed)).find(|run| !run.is_valid())
     }
 
-    /// What it is blamed for with one of those seeds, in a line.
+    /// A line that describes the solution's first failing run among `seeds`, if there is one.
     fn blame(&self, seeds: RangeInclusive<u64>) -> Option<String> {
         let run = self.first_failing(seeds)?;
         Some(format!("{}: seed {}: {}\n", self.name(), run.seed, run.reason()))
     }
 
-    /// The operations of the smallest run that fails like that of `seed`. Asserts that its file fails like that, too.
+    /// Shrinks the run of `seed`, and returns how many operations remain. Asserts that the shrunk
+    /// scenario file fails in the same way.
     fn smallest(&self, seed: u64) -> usize {
         let shrunk = shrink(&self.program, &self.options(), seed, |_, _| true).unwrap();
         let written = shrunk.options(&self.options(), seed).unwrap();
@@ -150,7 +151,7 @@ impl Solution {
     }
 }
 
-/// Shrinks every fourth; `make soak` shrinks all.
+/// Shrinks only every fourth solution. `make soak` shrinks all of them.
 #[test]
 fn wrong_solutions_are_found_and_their_smallest_runs_are_small() {
     let missed = solutions(&[Is::Wrong]).into_iter().enumerate().filter(|(place, wrong)| {
@@ -161,14 +162,14 @@ fn wrong_solutions_are_found_and_their_smallest_runs_are_small() {
 }
 
 #[test]
-fn mistakes_about_size_are_found() {
+fn bugs_that_need_a_large_run_are_found() {
     for wrong in solutions(&[Is::Large]) {
         assert!(wrong.first_failing(WATCHED).is_some(), "{}", wrong.name());
     }
 }
 
 #[test]
-fn the_flags_that_pages_name_find_what_their_challenges_cannot() {
+fn the_flags_that_chapters_suggest_find_bugs_that_the_challenges_miss() {
     for wrong in solutions(&[Is::Unseen]) {
         let more = match wrong.challenge {
             "broadcast-3c" => "--time-limit 99 --nemesis-interval 70",
@@ -205,7 +206,7 @@ fn assert_valid_with_a_thousand_seeds(solutions: Vec<Solution>) {
 
 #[test]
 #[ignore = "measures: prints book/performance/solutions.txt"]
-fn only_the_wrong_solutions_that_pages_name_pass() {
+fn a_wrong_solution_passes_only_if_its_chapter_says_so() {
     assert_only_unseen_pass(solutions(&[Is::Wrong, Is::Large, Is::Unseen]), WATCHED, SMALL);
 }
 

@@ -1,4 +1,4 @@
-//! A correct Multi-Paxos. Unlike Raft, any node may lead, and it takes over each slot from a majority's promises.
+//! A correct Multi-Paxos. Any node may lead: it recovers each slot from a majority's promises.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -35,7 +35,7 @@ pub enum Message {
     Promise {
         accepted: Vec<(usize, (Ballot, Command))>,
     },
-    /// Without commands, it is a heartbeat.
+    /// An `Accept` without commands is a heartbeat.
     Accept {
         commands: Vec<(usize, Command)>,
     },
@@ -117,7 +117,7 @@ struct Acceptor {
     accepted: BTreeMap<usize, (Ballot, Command)>,
 }
 
-/// What a node does with the ballot that it has promised, if the ballot is its own.
+/// The node's role as a proposer. It is `Idle` unless the promised ballot is the node's own.
 enum Phase {
     Idle,
     /// The peers that have promised, and the proposal with the highest ballot for each slot.
@@ -133,7 +133,7 @@ struct Replica {
     deadline: Instant,
     applied: usize,
     lists: Lists,
-    /// Both by the ID of the command.
+    /// Both maps are keyed by command ID.
     results: BTreeMap<u64, Txn>,
     clients: BTreeMap<u64, oneshot::Sender<Txn>>,
 }
@@ -237,7 +237,7 @@ impl Replica {
         }
     }
 
-    /// Proposes what a majority has accepted again, and fills the gaps with commands that do nothing.
+    /// Re-proposes the commands that the promises reported, and fills the gaps with no-ops.
     fn take_over(&mut self, mut highest: BTreeMap<usize, (Ballot, Command)>) {
         let end = highest.last_key_value().map_or(0, |(slot, _)| slot + 1);
         let command = |slot| (slot, highest.remove(&slot).unwrap_or_default().1);

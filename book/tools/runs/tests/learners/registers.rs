@@ -21,12 +21,12 @@ pub enum Twist {
     Abd,
     Paxos,
     // Bugs.
-    /// A timestamp is only the highest counter seen plus one, and the node.
+    /// Concurrent writes at one node can get the same timestamp: the highest counter plus one.
     SharedTimestamps,
     PromisesNotSaved,
     /// A proposer's counter starts at 0 again after a restart.
     ReusesBallots,
-    /// A proposer never learns how high the ballot was that beat its own.
+    /// A rejected proposer never learns the higher ballot that beat it.
     IgnoresRejections,
     // Correct variations.
     /// A proposer whose first phase fails tries again after a random backoff.
@@ -48,7 +48,7 @@ pub struct Register {
 #[derive(Default, Serialize, Deserialize)]
 struct State {
     registers: BTreeMap<u64, Register>,
-    /// For each key, the highest counter that this node has used, or that has beaten one of its ballots.
+    /// For each key, the highest counter that this node has used or seen in a rejection.
     counters: BTreeMap<u64, u64>,
 }
 
@@ -135,7 +135,7 @@ impl Server {
         }
     }
 
-    /// The first phase. Returns its ballot, and the latest register of a majority.
+    /// The first phase. Returns its ballot, and the latest register among a majority's replies.
     async fn query(&self, key: u64) -> Result<(Version, Register)> {
         for _ in 0..if self.twists.has(Retries) { 3 } else { 1 } {
             let ballot = if self.twists.has(Paxos) { self.next_version(key, 0)? } else { (0, 0) };

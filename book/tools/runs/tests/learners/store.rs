@@ -1,4 +1,4 @@
-//! Solutions of lin-kv. The first twist of each says who has a key.
+//! Solutions to the lin-kv challenge. A solution's first twist selects which node stores a key.
 
 use std::collections::BTreeMap;
 

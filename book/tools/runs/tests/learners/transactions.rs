@@ -1,4 +1,4 @@
-//! Solutions of 6a to 6c. The first twist of each says how it replicates.
+//! Solutions to challenges 6a to 6c. A solution's first twist selects how it replicates.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -61,7 +61,7 @@ enum Twist {
     WriteByWrite,
     SendsTheFirst,
     ClearsAfterAck,
-    // How a transaction is carried out.
+    // How a transaction is executed.
     Slow,
     Locks,
     Buffers,
@@ -81,7 +81,7 @@ enum Twist {
 /// `"r"` or `"w"`, a key, and a value.
 type Step = (char, u64, Option<u64>);
 
-/// The greater of two is the later one.
+/// A write. The derived order decides which of two writes is later.
 #[derive(Clone, Copy, PartialEq, PartialOrd, Serialize, Deserialize)]
 struct Write {
     time: u64,
@@ -117,7 +117,7 @@ struct Registers {
 struct State {
     time: u64,
     registers: BTreeMap<u64, Write>,
-    /// All that is to be sent, in parts that travel together.
+    /// The writes to send, in batches that are delivered together.
     outbox: Vec<Vec<Write>>,
 }
 
@@ -162,7 +162,7 @@ impl Registers {
         state.time
     }
 
-    /// Fills in the reads, and gives the writes.
+    /// Executes a transaction: fills in its reads, and returns its writes.
     async fn carry_out(&self, txn: &mut [Step]) -> Vec<Write> {
         let has = |twist| self.twists.has(twist);
         let _alone = if has(Locks) { Some(self.running.lock().await) } else { None };
