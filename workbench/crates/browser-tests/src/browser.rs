@@ -8,7 +8,7 @@ use tokio::task::JoinHandle;
 use crate::program::program;
 use crate::{Page, Result, View};
 
-/// A running Chromium with a profile of its own. It ends with [`Browser::close`].
+/// A running Chromium with a temporary profile. Stop it with [`Browser::close`].
 pub struct Browser {
     chromium: Chromium,
     messages: JoinHandle<()>,
@@ -19,7 +19,7 @@ pub struct Browser {
 impl Browser {
     /// Starts Chromium without a window.
     ///
-    /// Fails if there is none, or if it does not start.
+    /// Fails if no browser is installed, or if it does not start.
     pub async fn start() -> Result<Browser> {
         let (program, profile) = (program()?, tempfile::tempdir()?);
         let mut config = BrowserConfig::builder()
@@ -34,13 +34,13 @@ impl Browser {
         let launched = Chromium::launch(config.build()?).await;
         let (chromium, mut handler) = launched.map_err(|error| {
             let program = program.display();
-            format!("{program} does not start: {error}\nTo take another one: CHROMIUM=/path/to/it")
+            format!("{program} does not start: {error}\nTo use another one: CHROMIUM=/path/to/it")
         })?;
         let messages = tokio::spawn(async move { while handler.next().await.is_some() {} });
         Ok(Browser { chromium, messages, _profile: profile })
     }
 
-    /// Opens an empty page with that view.
+    /// Opens an empty page with the given window size and preferences.
     pub async fn page(&self, view: View) -> Result<Page> {
         Page::new(self.chromium.new_page("about:blank").await?, view).await
     }

@@ -18,7 +18,7 @@ pub const MAX_INBOX_MESSAGES: usize = 100_000;
 /// The messages for a node.
 pub type Inbox = mpsc::Receiver<Message>;
 
-/// Adds a message to an inbox. Fails if that is full.
+/// Adds a message to an inbox. Fails if the inbox is full.
 pub type Deliver = Box<dyn Fn(Message) -> Result<(), Backlogged> + Send + Sync>;
 
 /// Creates an inbox, and the function that delivers to it.
@@ -57,7 +57,7 @@ pub fn queue() -> (Deliver, impl FnMut(&mut Context) -> Poll<Option<Message>>) {
 }
 
 fn backlogged() -> Backlogged {
-    Backlogged(format!("{MAX_INBOX_MESSAGES} messages wait for it in its inbox"))
+    Backlogged(format!("{MAX_INBOX_MESSAGES} messages are waiting in its inbox"))
 }
 
 #[cfg(test)]
