@@ -13,11 +13,12 @@ use world::text::counted;
 use super::background::{Interrupt, POLL};
 use super::node_program::{DrawByDefault, NodeProgram, check_for_processes};
 use super::shrinking::{RUN_AGAIN, Shrinking, scenario_command};
-use super::single_run::conclude::{conclude, print_what_is_left};
+use super::single_run::conclude::{conclude_with, print_what_is_left};
 use super::single_run::no_verdict;
 use super::single_run::scenario_file::write_scenario;
 use super::status_line::StatusLine;
 use crate::options::Options;
+use crate::output::plan_source::PlanSource;
 use crate::process_pool::ProcessPool;
 use crate::process_pool::ProcessRun;
 use crate::report::index::update_index;
@@ -141,7 +142,7 @@ fn store(mut run: ProcessRun, program: &NodeProgram, typed: &Options) -> Result<
     // The stored run needs only the error's text.
     let error = run.outcome.as_mut().err();
     let error = error.map(|error| replace(error, Error::Asked(error.to_string())));
-    print(&conclude(&run.store(&store)?, &store, &console)?)?;
+    print(&conclude_with(&run.store(&store)?, PlanSource::of(&options), &store, &console)?)?;
     let status = error.map_or(Verdict::Invalid.exit_status(), |error| {
         print_what_is_left(&store, &error, &options, &console);
         no_verdict(&error, seed)

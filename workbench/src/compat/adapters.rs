@@ -18,14 +18,17 @@ use world::record::partitions::{PartitionRecord, PartitionSpan};
 use world::workload::client::after_reply;
 use world::workload::{ClientStep, Explanation, Request, Results, Session, WorkloadKind};
 
+use crate::command::single_run::conclude::conclude_with;
 use crate::command::single_run::run_and_judge;
 use crate::options::Options;
+use crate::output::plan_source::PlanSource;
 use crate::output::print::render_summary;
 use crate::output::reread::read_history;
 use crate::output::run_info::RunInfo;
 use crate::report::diagram::busiest_window;
 use crate::report::message_window::{MessageWindow, Window};
 use crate::report::operations::{ShownOperation, operations};
+use crate::run::FinishedRun;
 use crate::store::Store;
 
 /// Runs the cluster that `start` starts, judges it, and prints the summary. Returns the exit status.
@@ -37,6 +40,25 @@ pub async fn bench(
     start: impl FnOnce(u64, &Store) -> Result<Cluster, Error>,
 ) -> u8 {
     run_and_judge(options, console, &mut ctrl_c, watchdog, start, Box::new(|_, _| vec![])).await
+}
+
+impl RunInfo {
+    /// Runs the configured checks on the run's history.
+    pub fn check(&self, history: &History) -> Results {
+        PlanSource::inferred(self).check(&self.input(history))
+    }
+}
+
+impl FinishedRun<'_> {
+    /// Writes the history, the nodes' states, any conflict between claims, and `run.json`.
+    pub fn write_record(&self, store: &Store) -> Result<(), Error> {
+        self.write_record_with(PlanSource::inferred(&self.info), store)
+    }
+}
+
+/// Writes a run's files, except its journal, and renders its report. Returns the summary to print.
+pub fn conclude_run(run: &FinishedRun, store: &Store, console: &Console) -> Result<String, Error> {
+    conclude_with(run, PlanSource::inferred(&run.info), store, console)
 }
 
 /// The name of node number `index`: `n0`, `n1`, …

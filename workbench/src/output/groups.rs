@@ -111,7 +111,7 @@ impl RunGroups {
     fn fail(&mut self, outcome: &SeedOutcome) {
         let kind =
             outcome.failure.as_ref().or(outcome.findings.first().filter(|_| outcome.is_measured()));
-        let with = describe(kind.map_or("no verdict", String::as_str));
+        let with = kind.map_or_else(|| "no verdict".to_owned(), |kind| describe(kind));
         let group = self.failed.entry(with.clone()).or_insert_with(|| FailedRuns {
             with,
             runs: 0,
@@ -232,7 +232,6 @@ fn describe(failure: &str) -> String {
         "no-progress" => "a majority that did not answer in time",
         "failures" => "too many failed operations",
         "a node failed" => "a failed node",
-        "no verdict" => "no verdict",
         "invalid-output" => "invalid output",
         PANICS => "panics or uncaught exceptions",
         OVERLOAD => "too much load to be judged",

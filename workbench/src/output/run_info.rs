@@ -16,7 +16,7 @@ use world::record::outages::{Outage, outages};
 use world::record::partitions::PartitionRecord;
 use world::record::recording::Recording;
 use world::time::Time;
-use world::workload::{self, Input, Results, WorkloadKind, WorkloadOptions};
+use world::workload::{Input, WorkloadKind, WorkloadOptions};
 
 use super::panics::panics_in_activity;
 use super::upgrade;
@@ -132,15 +132,6 @@ impl RunInfo {
         Invocation::read(&self.reproduce)?.title()
     }
 
-    /// Runs the configured checks on the run's history.
-    pub fn check(&self, history: &History) -> Results {
-        // This released struct can't gain a field, so only the introduction reveals a scenario.
-        let is_scenario = crate::options::introduces_scenario(&self.introduction);
-        let is_small = is_scenario && is_too_small_for_statistics(history);
-        let check = if is_small { workload::check_scenario } else { workload::check };
-        check(&self.input(history))
-    }
-
     /// What the checkers see of the run.
     pub(crate) fn input<'a>(&'a self, history: &'a History) -> Input<'a> {
         Input {
@@ -156,13 +147,6 @@ impl RunInfo {
             options: &self.workload_options,
         }
     }
-}
-
-/// Whether a scenario with this history gets the rules of [`workload::check_scenario`]. A larger one, such as the
-/// scenario of a whole run, keeps the verdict of its seed.
-pub(crate) fn is_too_small_for_statistics(history: &History) -> bool {
-    const ENOUGH: usize = 20;
-    history.pairs().filter(|(_, invoked, _)| !invoked.is_final).count() < ENOUGH
 }
 
 impl From<Verdict> for RunOutcome {

@@ -1,6 +1,6 @@
-//! Converts files of the first version to the current JSON, so that other code reads only one format.
+//! Converts files of earlier versions to the current JSON, so that other code reads only one format.
 //!
-//! Its runs had no `summary.json`, its sweeps had no `sweep.json`, and some fields had other names.
+//! The first version wrote no `summary.json` or `sweep.json`, and used other names for some fields.
 //! Fields that are missing from its `run.json` are taken from `results.json`.
 
 use std::collections::BTreeMap;
@@ -118,6 +118,12 @@ pub fn run(text: &str, store: &Store) -> Result<Option<Json>, Error> {
         "invalid-output": lines_by_node(&results.faults, &nodes),
         "unexpected-replies": lines_by_node(&results.unasked, &nodes),
     })))
+}
+
+/// Whether a `run.json` without the key `plan-source` describes a scenario. Earlier versions recorded this only in
+/// the introduction, as in `echo on 1 node: a scenario of 2 steps`.
+pub fn is_scenario(introduction: &str) -> bool {
+    introduction.contains(": a scenario of ")
 }
 
 /// The required availability, parsed from the command. If it came from a challenge's flags, it is

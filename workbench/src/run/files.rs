@@ -10,13 +10,18 @@ use world::workload::Explanation;
 
 use super::FinishedRun;
 use super::states_file::write_states;
+use crate::output::plan_source::{PlanSource, RunFile};
 use crate::output::run_numbers::{RunNumbers, SUMMARY};
 use crate::output::whole_run::CONFLICT;
 use crate::store::Store;
 
 impl FinishedRun<'_> {
     /// Writes the history, the nodes' states, any conflict between claims, and `run.json`.
-    pub fn write_record(&self, store: &Store) -> Result<(), Error> {
+    pub(crate) fn write_record_with(
+        &self,
+        plan_source: PlanSource,
+        store: &Store,
+    ) -> Result<(), Error> {
         let FinishedRun { info, history, .. } = self;
         store.write("history.txt", |file| write_text(history, info.workload, file))?;
         store.write("history.json", |file| write_json(history, &info.nodes, file))?;
@@ -24,7 +29,7 @@ impl FinishedRun<'_> {
         if let Some(conflict) = history.conflict() {
             store.write_pretty(CONFLICT, conflict)?;
         }
-        store.write_pretty("run.json", info)
+        store.write_pretty("run.json", &RunFile { info, plan_source })
     }
 
     /// Writes what the checks found, and why, if the run has a verdict.

@@ -1,13 +1,14 @@
 //! Stores as released versions left them: what people have must open, whatever changes.
 //!
-//! `1` was written by commit b6e8ecf, `2` by 21b685c, `3` by d4d4841. Pages and pictures are left out. The broadcasts of
-//! the first two have lost most of their messages, and the first one some operations: their counts are those of the rest.
+//! `1` was written by commit b6e8ecf, `2` by 21b685c, `3` by d4d4841 and `6` by 665dc77c. Pages and pictures are omitted.
+//! Most messages were removed from the broadcasts in `1` and `2`, and some operations from `1`. Their counts were adjusted.
 
 mod auto_traits;
 mod damaged;
 mod earlier_stages;
 mod names;
 mod other_forms;
+mod plan_source;
 mod seeds;
 
 use std::collections::BTreeMap;

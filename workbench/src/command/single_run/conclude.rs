@@ -10,7 +10,9 @@ use world::checker::Verdict;
 use world::error::Error;
 use world::workload::Results;
 
+pub use crate::compat::conclude_run as conclude;
 use crate::options::Options;
+use crate::output::plan_source::PlanSource;
 use crate::output::print::{render_places, render_summary_with};
 use crate::output::run_info::{RunInfo, RunOutcome};
 use crate::report::REPORT;
@@ -24,8 +26,13 @@ use crate::store::lock::Lock;
 
 /// Writes a run's files, except its journal, and renders its report. Returns the summary to print.
 /// Without a verdict, there is no report and the summary is empty.
-pub fn conclude(run: &FinishedRun, store: &Store, console: &Console) -> Result<String, Error> {
-    run.write_record(store)?;
+pub(crate) fn conclude_with(
+    run: &FinishedRun,
+    source: PlanSource,
+    store: &Store,
+    console: &Console,
+) -> Result<String, Error> {
+    run.write_record_with(source, store)?;
     // Without a verdict, the report is rendered later from stored files, which omit node activity.
     let Some(results) = &run.results else { return store_story(run, store).map(|_| String::new()) };
     let explanation = console.patiently("explaining the results", || run.explain())?;
@@ -54,9 +61,11 @@ pub fn judge_again(path: &Path, console: &Console) -> Result<(Results, String), 
     // Two checks of one run at a time would write the same files.
     let _lock = Lock::wait(&store.path().join("journal.jsonl"));
     let mut run = FinishedRun::read(&store)?;
-    let results = run.results.clone().unwrap_or_else(|| run.info.check(&run.history));
+    let source = PlanSource::read(&store, &run.info)?;
+    let results =
+        run.results.clone().unwrap_or_else(|| source.check(&run.info.input(&run.history)));
     run.info.outcome = results.verdict.into();
-    let text = store.replace(|| conclude(&run, &store, console))?;
+    let text = store.replace(|| conclude_with(&run, source, &store, console))?;
     update_index_around(&store);
     Ok((results, text))
 }

@@ -22,11 +22,12 @@ use world::record::journal::Journal;
 use world::record::recording::Recording;
 use world::workload::check_scenario;
 
-use self::conclude::{conclude, print_what_is_left};
+use self::conclude::{conclude_with, print_what_is_left};
 use self::delay::account_for;
 use self::scenario_file::write_scenario;
 use crate::options::Options;
 use crate::output::panics::panics;
+use crate::output::plan_source::PlanSource;
 use crate::output::print::render_no_verdict;
 use crate::report::index::update_index;
 use crate::report::story::store_story;
@@ -208,7 +209,7 @@ fn write_and_judge(
     run.info.panics = panics(store, &options.nodes);
     // The record is kept in any case; a verdict needs a complete run.
     if let Err(error) = outcome {
-        run.write_record(store)?;
+        run.write_record_with(PlanSource::of(options), store)?;
         // The report is rendered from stored files, which omit node activity.
         store_story(&run, store)?;
         print_what_is_left(store, &error, options, console);
@@ -223,6 +224,6 @@ fn write_and_judge(
     run.info
         .caveats
         .extend(remark_on_service_call(options).filter(|_| watchdog.has_called_service()));
-    print(&conclude(&run, store, console)?)?;
+    print(&conclude_with(&run, PlanSource::of(options), store, console)?)?;
     Ok(RunExit::of(&run))
 }

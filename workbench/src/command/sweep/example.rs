@@ -13,10 +13,11 @@ use world::record::journal::Journal;
 
 use crate::command::background::Interrupt;
 use crate::command::shrinking::{Shrinking, SmallestSimulation, store_scenario};
-use crate::command::single_run::conclude::conclude;
+use crate::command::single_run::conclude::conclude_with;
 use crate::command::single_run::scenario_file::write_scenario;
 use crate::command::status_line::StatusLine;
 use crate::options::Options;
+use crate::output::plan_source::PlanSource;
 use crate::output::rows::Rows;
 use crate::output::seed_outcome::SeedOutcome;
 use crate::output::tally::SmallestRun;
@@ -253,8 +254,9 @@ impl<'a> SweepExample<'a> {
     fn store_processes(&self, run: ProcessRun) -> Result<FinishedRun<'static>, Error> {
         let store = self.sweep.create_inside(EXAMPLE)?;
         write_scenario(&run.options, run.seed, &store)?;
+        let source = PlanSource::of(&run.options);
         let run = run.store(&store)?;
-        conclude(&run, &store, &Console::quiet())?;
+        conclude_with(&run, source, &store, &Console::quiet())?;
         Ok(run)
     }
 
@@ -298,6 +300,6 @@ fn store_simulation<'a>(
     let journal = KeptJournal::Stored(store);
     write_scenario(options, seed, store)?;
     let run = FinishedRun::new(options, seed, recording, error.as_ref(), journal);
-    conclude(&run, store, &Console::quiet())?;
+    conclude_with(&run, PlanSource::of(options), store, &Console::quiet())?;
     Ok(run)
 }

@@ -1,0 +1,62 @@
+//! Whether a run was planned from a seed or by a scenario. The answer selects the rules for checking the run.
+
+use serde::{Deserialize, Serialize};
+use world::error::Error;
+use world::json::file::read_value;
+use world::workload::{Input, Results, check, check_scenario};
+
+use super::run_info::RunInfo;
+use super::upgrade;
+use crate::options::Options;
+use crate::store::Store;
+
+/// A scenario with fewer operations, not counting final reads, is too small for checks that rely on statistics.
+const MIN_OPERATIONS: usize = 20;
+
+/// Where a run's operations and faults came from. [`RunInfo`] can't gain a field, so `run.json` has this as an extra key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum PlanSource {
+    Seed,
+    Scenario,
+}
+
+/// The contents of `run.json`.
+#[derive(Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) struct RunFile<'a> {
+    #[serde(flatten)]
+    pub info: &'a RunInfo,
+    pub plan_source: PlanSource,
+}
+
+impl PlanSource {
+    pub fn of(options: &Options) -> PlanSource {
+        if options.scenario.is_some() { PlanSource::Scenario } else { PlanSource::Seed }
+    }
+
+    /// The fallback for stored runs and released functions that don't provide the source.
+    pub fn inferred(info: &RunInfo) -> PlanSource {
+        let is_scenario = upgrade::is_scenario(&info.introduction);
+        if is_scenario { PlanSource::Scenario } else { PlanSource::Seed }
+    }
+
+    /// Reads the source from a stored run's `run.json`. `info` is the rest of that file.
+    pub fn read(store: &Store, info: &RunInfo) -> Result<PlanSource, Error> {
+        #[derive(Deserialize)]
+        #[serde(rename_all = "kebab-case")]
+        struct Stored {
+            plan_source: Option<PlanSource>,
+        }
+        let Stored { plan_source } = store.read("run.json", read_value)?;
+        Ok(plan_source.unwrap_or_else(|| PlanSource::inferred(info)))
+    }
+
+    /// Checks a run. Only a small scenario gets the lenient rules of [`check_scenario`], so the scenario of a whole
+    /// run has the same verdict as the run's seed.
+    pub fn check(self, input: &Input) -> Results {
+        let operations = input.history.pairs().filter(|(_, invoked, _)| !invoked.is_final);
+        let is_small = self == PlanSource::Scenario && operations.count() < MIN_OPERATIONS;
+        if is_small { check_scenario(input) } else { check(input) }
+    }
+}
