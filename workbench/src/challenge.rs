@@ -1,5 +1,5 @@
-//! Looks up challenges: by name, for a stage, or the next in the tutorial. [`Workspace`] reads them
-//! from a clone, or from the copy that is built into this program.
+//! Looks up challenges by name or by stage, and finds the next challenge of the tutorial. [`Workspace`] reads the
+//! challenges from a clone of the repository, or from the copy that is built into this program.
 
 use std::path::Path;
 
@@ -11,12 +11,12 @@ use world::text::{escape_control, joined, wrap};
 
 const BUILT_IN: &str = include_str!("../challenges.mk");
 
-/// The challenges that test a replicated key-value store as the consensus stages are tested, a line each.
+/// Lines of help that name the challenges for a replicated key-value store.
 pub(crate) const CONSENSUS_CHALLENGES: &str = "  --challenge raft-kv           partitions
   --challenge raft-kv-restart   also kills, for a server with a disk";
 
-/// The challenges that `--challenge` can name. In the top folder of a clone, they are the clone's, which include the
-/// reader's own. Elsewhere, they are the built-in challenges.
+/// The challenges that `--challenge` accepts. At the root of a clone, they are read from the clone, and include the
+/// reader's own challenges. Anywhere else, the built-in challenges are used.
 pub(crate) struct Catalogue(Workspace);
 
 impl Catalogue {
@@ -30,12 +30,11 @@ impl Catalogue {
         workspace.map(Catalogue).map_err(from_make)
     }
 
-    /// All names, in the order of the tutorial.
     pub(crate) fn names(&self) -> Vec<&str> {
         self.0.challenge_names()
     }
 
-    /// All challenges, in the same order: see [`Workspace::challenges`].
+    /// All challenges, in the order of the tutorial: see [`Workspace::challenges`].
     pub(crate) fn challenges(&self) -> Result<Vec<Challenge>, Error> {
         self.0.challenges().map_err(from_make)
     }
@@ -58,7 +57,7 @@ impl Catalogue {
         self.0.notes_on_unused_lines()
     }
 
-    /// The challenges that someone may mean by `typed`, such as `Broadcast_3c`, `3c`, `kafka` or `g-counter`.
+    /// The challenges that the user may have meant by a name such as `Broadcast_3c`, `3c`, `kafka` or `g-counter`.
     pub(crate) fn similar(&self, typed: &str) -> Vec<&str> {
         let typed = typed.to_lowercase();
         let parts: Vec<&str> =
@@ -74,8 +73,8 @@ impl Catalogue {
     }
 }
 
-/// More lines for an error about the name `typed`, if it names a consensus algorithm. Existing implementations
-/// usually serve `lin-kv`, and the challenges with similar names may not.
+/// Advice to append to an error if the unknown name `typed` mentions a consensus algorithm. An existing implementation
+/// usually serves `lin-kv`, but the challenges with similar names may use another workload.
 pub(crate) fn consensus_advice(typed: &str) -> String {
     let typed = typed.to_lowercase();
     match ["raft", "paxos", "consensus"].iter().any(|word| typed.contains(word)) {
@@ -91,17 +90,17 @@ pub(crate) fn flags(name: &str, draws: bool) -> Result<Vec<String>, Error> {
     Catalogue::open()?.flags(name, FlagsFor::Workbench { draws })
 }
 
-/// The tutorial's challenge that these flags equal or extend.
+/// The tutorial's challenge whose flags are the longest prefix of `flags`.
 pub fn challenge_of<'a>(challenges: &'a [Challenge], flags: &str) -> Option<&'a Challenge> {
     let is_met = |challenge: &&Challenge| {
         let more = flags.strip_prefix(&challenge.flags);
         challenge.is_listed() && more.is_some_and(|more| more.is_empty() || more.starts_with(' '))
     };
-    // The flags of 3c start with those of 3b, so the longest match wins.
+    // The longest match wins, because one challenge may extend another, as 3c extends 3b.
     challenges.iter().filter(is_met).max_by_key(|challenge| challenge.flags.len())
 }
 
-/// The tutorial's challenge after the one of that name.
+/// The challenge that follows the challenge `name` in the tutorial.
 pub fn next_challenge<'a>(challenges: &'a [Challenge], name: &str) -> Option<&'a Challenge> {
     let mut listed = challenges.iter().filter(|challenge| challenge.is_listed());
     listed.find(|challenge| challenge.name == name)?;
@@ -117,7 +116,7 @@ pub fn stages_for<'a>(
     own.filter(|stage| stage.workload() == challenge.workload())
 }
 
-/// The make command that starts on a challenge, with an existing stage or a new one.
+/// The make command to start working on `challenge`: `make watch` for an existing `stage`, otherwise `make new`.
 pub fn watch_command(challenge: &Challenge, stage: Option<&Challenge>) -> String {
     let command = match stage {
         Some(stage) => Invocation::of(Goal::Watch).with(Variable::Stage, &stage.name),
@@ -126,10 +125,9 @@ pub fn watch_command(challenge: &Challenge, stage: Option<&Challenge>) -> String
     command.facing(&challenge.name).to_string()
 }
 
-/// Sets the challenge of a reader's stage, for all commands. Returns false if its `Cargo.toml`
-/// refers to no challenge.
+/// Sets the challenge in the `Cargo.toml` of a reader's stage. Returns false if the file refers to no challenge.
 ///
-/// Fails if that file cannot be read or written.
+/// Fails if the file cannot be read or written.
 pub fn set_challenge(root: &Path, stage: &str, challenge: &str) -> Result<bool, Error> {
     workspace::set_challenge(root, stage, challenge).map_err(from_make)
 }
@@ -139,12 +137,12 @@ pub fn read_challenges(root: &Path) -> Result<Vec<Challenge>, Error> {
     with_workspace(root, Workspace::challenges)
 }
 
-/// The flags of the challenge of that name, a word each: see [`Workspace::flags`].
+/// The flags of the challenge `name`, split into words: see [`Workspace::flags`].
 pub fn read_flags(root: &Path, name: &str, draws: bool) -> Result<Vec<String>, Error> {
     with_workspace(root, |workspace| workspace.flags(name, FlagsFor::Workbench { draws }))
 }
 
-/// The flags of the challenge of that name with `--draw`, separated by spaces.
+/// The flags of the challenge `name`, including `--draw`, separated by spaces.
 pub fn flags_with_draw(root: &Path, name: &str) -> Result<String, Error> {
     Ok(read_flags(root, name, true)?.join(" "))
 }

@@ -21,7 +21,7 @@ use workbench::command::test::TestArguments;
 use workbench::command::trace::TraceArguments;
 use workbench::command::watch::WatchArguments;
 
-/// `make dist` adds the release to the crate's version.
+/// `make dist` sets `WORKBENCH_VERSION` to the crate's version plus the name of the release.
 const VERSION: &str = match option_env!("WORKBENCH_VERSION") {
     Some(version) => version,
     None => env!("CARGO_PKG_VERSION"),

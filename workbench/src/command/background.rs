@@ -1,4 +1,4 @@
-//! Work on another thread, so that a command can react to Ctrl-C meanwhile.
+//! Runs work on another thread, so that the command can still react to Ctrl-C.
 //!
 //! A simulated run can't be interrupted, and may take minutes. After Ctrl-C, its thread is abandoned, and ends with the
 //! process.
@@ -15,7 +15,7 @@ use world::error::Error;
 pub(super) const POLL: Duration = Duration::from_millis(50);
 
 pub(super) struct Background<T> {
-    /// Is disconnected when the work ends. Unlike the thread, it can be waited for with a timeout.
+    /// Disconnects when the work ends. A channel can be waited on with a timeout, but a thread can't.
     running: Receiver<()>,
     thread: Option<JoinHandle<Result<T, Error>>>,
 }
@@ -32,7 +32,7 @@ impl<T: Send + 'static> Background<T> {
         Ok(Background { running, thread: Some(thread) })
     }
 
-    /// Waits for the result for at most `timeout`. Panics if the work did, or if the result has been taken.
+    /// Waits up to `timeout` for the result. Panics if the work panicked, or if the result was already returned.
     pub fn poll(&mut self, timeout: Duration) -> Option<Result<T, Error>> {
         if self.running.recv_timeout(timeout) == Err(RecvTimeoutError::Timeout) {
             return None;
@@ -71,7 +71,8 @@ impl Interrupt {
         self.wrap_up(false, work)
     }
 
-    /// Like [`run`](Interrupt::run), for work that presents a result. If it `is_quick`, only a second Ctrl-C ends it.
+    /// Like [`run`](Interrupt::run), for the work that presents a command's result. If `is_quick` is set, the work
+    /// survives the first Ctrl-C, and only a second one cancels it.
     pub fn wrap_up<T: Send + 'static>(
         &mut self,
         is_quick: bool,

@@ -51,7 +51,7 @@ fn list(catalogue: &Catalogue) -> String {
     )
 }
 
-/// A reader's challenge with invalid flags doesn't hide the others.
+/// A challenge's row in the list. Invalid flags are shown in the row, so that the other challenges are still listed.
 fn row(catalogue: &Catalogue, name: &str) -> [String; HEADINGS.len()] {
     let flags = catalogue.flags(name, FlagsFor::Workbench { draws: false }).ok();
     let options = flags.and_then(|flags| Options::parse(flags.iter().map(String::as_str)).ok());
@@ -73,7 +73,7 @@ fn row(catalogue: &Catalogue, name: &str) -> [String; HEADINGS.len()] {
 fn details(catalogue: &Catalogue, name: &str) -> Result<String, Error> {
     let flags = catalogue.flags(name, FlagsFor::Maelstrom)?;
     let mut targets = catalogue.flags(name, FlagsFor::Workbench { draws: true })?;
-    // The targets are what remains without Maelstrom's flags, which appear in the same order.
+    // Remove Maelstrom's flags, which are in the same order in both lists. The remaining flags are the targets.
     let mut shared = flags.iter().peekable();
     targets.retain(|word| shared.next_if_eq(&word).is_none() && word != "--draw");
     Ok(format!(
@@ -85,7 +85,7 @@ fn details(catalogue: &Catalogue, name: &str) -> Result<String, Error> {
     ))
 }
 
-/// A label and its flags. A line never breaks between a flag and its value.
+/// Formats a label and its flags. A line never breaks between a flag and its value.
 fn wrap_flags(label: &str, words: &[String]) -> String {
     const INDENT: usize = 9;
     let mut lines = vec![format!("{label:INDENT$}")];

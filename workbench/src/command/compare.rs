@@ -1,4 +1,4 @@
-//! `workbench compare`: what one stage does better or worse than another, with the same flags and seeds.
+//! `workbench compare`: runs two stages with the same flags and seeds, and compares their results.
 
 use std::cell::RefCell;
 use std::ops::ControlFlow;
@@ -104,14 +104,12 @@ impl CompareArguments {
         ended.map(drop)
     }
 
-    /// The name of the first or second stage.
     fn name(&self, index: usize, program: &Path) -> String {
         let command = self.reproduce_with.get(index).and_then(|text| Invocation::read(text));
         let named = command.as_ref().and_then(|command| command.get(Variable::Stage));
         named.map_or_else(|| stage_name(program), str::to_owned)
     }
 
-    /// Passes the outcome of each of a stage's runs to `each`.
     async fn sweep(
         &self,
         index: usize,
@@ -144,7 +142,6 @@ impl CompareArguments {
         }
     }
 
-    /// The command that reproduces the run of a stage with that seed.
     fn reproduce(&self, index: usize, program: &Path, seed: u64) -> String {
         match self.reproduce_with.get(index) {
             Some(command) => with_seed_variable(command, seed),
@@ -156,7 +153,7 @@ impl CompareArguments {
     }
 }
 
-/// The stage that a program simulates: `echo`, if it is called `simulate-echo`.
+/// The stage's name in a program's file name, such as `echo` in `simulate-echo`.
 fn stage_name(program: &Path) -> String {
     let name = program.file_name().unwrap_or(program.as_os_str()).to_string_lossy();
     name.strip_prefix(SIMULATION_PREFIX).unwrap_or(&name).to_owned()

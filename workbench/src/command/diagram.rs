@@ -37,7 +37,7 @@ pub struct DiagramArguments {
 }
 
 impl DiagramArguments {
-    /// Draws that part of the run. Returns the SVG.
+    /// Draws the chosen part of the run. Returns the SVG.
     ///
     /// Fails if there is no such run, no such node, or no message in flight.
     pub fn run(&self) -> Result<String, Error> {
@@ -54,8 +54,8 @@ impl DiagramArguments {
         Ok(diagram(&shown, &nodes))
     }
 
-    /// The time window to draw. With only one of `--from` and `--to`, it lasts a second. With
-    /// neither, it is chosen automatically, together with a subject.
+    /// The time window to draw. If only one of `--from` and `--to` is given, the window is one second long. If neither
+    /// is given, both the window and its subject are chosen automatically.
     fn window(&self, store: &Store) -> Result<(Window, Option<Subject>), Error> {
         let second = Duration::from_secs(1);
         let window = match (self.from, self.to) {

@@ -1,4 +1,4 @@
-//! When `--draw` is implied, for every way to start a run.
+//! Tests when `--draw` is implied, for every way to start a run.
 
 use clap::Parser;
 use workbench_make::Invocation;
@@ -24,7 +24,7 @@ enum Command {
     Watch(Box<WatchArguments>),
 }
 
-/// What seeds do with `--rate`: `off` without `--draw`, otherwise `varied` or `fixed`.
+/// How a command line treats `--rate`: `off` if there is no `--draw`, otherwise `varied` or `fixed`.
 fn rate(words: Vec<String>) -> &'static str {
     let words = ["workbench".into()].into_iter().chain(words.into_iter().map(Into::into));
     let options = match parse_from(words.collect()).expect("a valid command line") {
@@ -35,7 +35,7 @@ fn rate(words: Vec<String>) -> &'static str {
             let (subject, curriculum) = watch.subject().unwrap();
             let flags = curriculum.setup().unwrap().flags;
             let options = Options::parse(flags.iter().map(String::as_str)).unwrap();
-            // The round's sweep must agree with its commands for one seed, which get only `flags`.
+            // The round's sweep must use the same options as its single runs, which get only `flags`.
             let sweep = subject.command("outcomes", &flags);
             let sweep: Vec<_> =
                 sweep.as_std().get_args().map(|a| a.display().to_string()).collect();

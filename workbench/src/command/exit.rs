@@ -27,7 +27,7 @@ pub fn usage_status(error: &clap::Error) -> u8 {
     if error.use_stderr() { WRONG_ARGUMENTS } else { 0 }
 }
 
-/// Converts a result to an exit code, and prints it if it is an error.
+/// Returns the exit code for a command's result. Prints the error, if there is one.
 pub fn exit(status: Result<u8, Error>) -> ExitCode {
     ExitCode::from(status.unwrap_or_else(|error| {
         print_stderr(&error.to_string());

@@ -49,10 +49,10 @@ pub(super) struct DrawByDefault {
 }
 
 impl DrawByDefault {
-    /// The options as if `--draw` were the last flag, if `goal` implies it.
+    /// If `goal` implies `--draw`, returns the options as if `--draw` had been the last flag.
     pub fn apply(&self, goal: Goal, mut options: Options) -> Options {
         let is_implied = goal.implies_draw(options.seed.is_some(), options.scenario.is_some());
-        // Make has `DRAW=`, and passes `--draw` itself.
+        // Under make, the variable `DRAW` decides, and make passes `--draw` explicitly.
         if is_implied && options.drawing == Drawing::Off && !self.no_draw && !options.is_of_make() {
             options.drawing = Drawing::Except(vec![]);
         }

@@ -25,16 +25,16 @@ pub(super) struct OutcomesArguments {
 }
 
 impl OutcomesArguments {
-    /// Judges every seed. Prints each outcome, a line of JSON each, in the order of the seeds.
+    /// Judges every seed, and prints each outcome as a line of JSON, in seed order.
     pub fn run(&self, program: &Program) -> Result<u8, Error> {
         print_outcomes(&Nodes::Simulated(program.clone()), &self.options, self.seeds)
     }
 }
 
-/// Judges `count` seeds, and prints each outcome as a line of JSON. Simulated runs are in the order of their seeds. A run
-/// of real processes is printed when it ends, so that an early failure doesn't wait for a long run.
+/// Judges `count` seeds, and prints each outcome as a line of JSON. Simulated runs are printed in seed order. A real
+/// run is printed as soon as it ends, so that a long run doesn't delay the report of a failure.
 ///
-/// A signal ends this program at once. The reapers of real processes then clean up.
+/// A signal ends this program at once. The reaper processes then kill any real nodes.
 pub(super) fn print_outcomes(nodes: &Nodes, options: &Options, count: u64) -> Result<u8, Error> {
     let stdout = OwnStdout::take()?;
     if let Some(pool) = nodes.pool() {

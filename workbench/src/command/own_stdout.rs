@@ -10,7 +10,7 @@ use runner::system::mute_stderr;
 use rustix::stdio::dup2_stdout;
 use world::error::Error;
 
-/// While this exists, what simulated servers print is dropped, on stdout and on stderr.
+/// While this value exists, anything that simulated servers print to stdout or stderr is discarded.
 #[derive(Debug)]
 pub struct OwnStdout(File);
 

@@ -53,8 +53,7 @@ impl ProcessSweepArguments {
     }
 }
 
-/// How many seeds of real processes to run. A latency target applies only to the whole run, so with one, no seed is
-/// short, and few runs fit on a machine.
+/// The default number of seeds for real processes. It is lower with a latency target, which rules out short runs.
 pub(super) fn default_seeds(options: &Options) -> u64 {
     let limits_latency =
         options.targets.max_latency.or(options.targets.max_median_latency).is_some();

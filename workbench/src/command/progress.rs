@@ -1,4 +1,4 @@
-//! `workbench progress`: which challenges the stages of your own meet.
+//! `workbench progress`: lists the challenges that the reader's own stages meet.
 //!
 //! Nothing is cached, so nothing can be stale: each stage is built, and swept with every challenge
 //! of its workload.
@@ -46,21 +46,19 @@ pub struct ProgressArguments {
     programs: PathBuf,
 }
 
-/// One stage's result in one challenge.
 struct StageAttempt<'a> {
     challenge: &'a str,
     stage: &'a str,
     result: Result<(), Failure>,
 }
 
-/// Why a stage does not meet a challenge.
 enum Failure {
     DoesNotCompile,
     CannotRun(String),
     Fails { seed: u64, reason: String },
 }
 
-/// `my-echo meets it`
+/// Formats a result such as `my-echo meets it`.
 impl fmt::Display for StageAttempt<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let short =
@@ -169,7 +167,6 @@ impl ProgressArguments {
     }
 }
 
-/// How many seeds a stage must pass under these flags.
 pub(super) fn default_seeds(flags: &[String]) -> u64 {
     if has(flags, "--churn") && !has(flags, "--faults") { CHURN_SEEDS } else { SEEDS }
 }
@@ -178,7 +175,7 @@ fn is_met(challenge: &str, attempts: &[StageAttempt]) -> bool {
     attempts.iter().any(|attempt| attempt.challenge == challenge && attempt.result.is_ok())
 }
 
-/// For each stage, the command that reproduces its first failure in a challenge that no stage meets.
+/// For each stage, a command that reproduces its first failure. Ignores challenges that another stage meets.
 fn failures(attempts: &[StageAttempt], draw: bool) -> String {
     let simulate = Invocation::of(Goal::Simulate);
     let simulate = if draw { simulate.with(Variable::Draw, "yes") } else { simulate };

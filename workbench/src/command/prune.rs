@@ -24,7 +24,7 @@ pub struct PruneArguments {
 }
 
 impl PruneArguments {
-    /// Prunes the store. Returns a report of what was removed and which old runs were kept.
+    /// Prunes the store. Returns a report of the removed runs, and of the old runs that were kept.
     pub fn run(&self) -> Result<String, Error> {
         let PruneArguments { keep, store } = self;
         if !store.is_dir() {
@@ -53,8 +53,8 @@ struct Pruned {
     spared: Vec<(PathBuf, String)>,
 }
 
-/// Removes the runs and sweeps in the store `root`. Keeps the newest `keep`, and any that are
-/// linked to, are still running, or contain the user's own files.
+/// Removes old runs and sweeps from the store `root`. Keeps the newest `keep` folders, and every folder that is the
+/// target of a link, is still in use, or contains the user's own files.
 fn prune(root: &Path, keep: usize) -> Result<Pruned, Error> {
     let linked = linked(root)?;
     let is_linked =
@@ -74,7 +74,6 @@ fn prune(root: &Path, keep: usize) -> Result<Pruned, Error> {
     Ok(pruned)
 }
 
-/// The reason to keep an old run or sweep, if there is one.
 fn why_spared(folder: &Path) -> Result<Option<String>, Error> {
     let store = Store::folder(folder);
     if store.is_in_use() {

@@ -25,10 +25,10 @@ pub struct ReportArguments {
 }
 
 impl ReportArguments {
-    /// Redraws the run or sweep, or opens it. Returns what to print: where its page is.
+    /// Renders or opens the report. Returns the text to print, which gives the report's path.
     pub fn run(&self) -> Result<String, Error> {
         let newest = || newest(Path::new("store")).map(|store| store.shown().to_owned());
-        // If the store is empty, opening this link fails with advice.
+        // If the store is empty, opening `store/latest` fails with a helpful error.
         let path = self.store.clone().or_else(newest).unwrap_or_else(|| "store/latest".into());
         let folder = Store::folder(&path);
         let is_sweep = folder.is_sweep();

@@ -46,8 +46,7 @@ pub struct ProcessShrinkArguments {
 }
 
 impl ProcessShrinkArguments {
-    /// Shrinks a failing run, prints the story and the scenario of the smallest one, and stores it. Returns its exit
-    /// status.
+    /// Shrinks a failing run. Stores the smallest run, prints its story and scenario, and returns its exit status.
     ///
     /// Fails if no run fails.
     pub fn run(self) -> Result<u8, Error> {
@@ -83,7 +82,6 @@ impl ProcessShrinkArguments {
     }
 }
 
-/// Sweeps until a run fails, and returns that run.
 fn first_failing(
     pool: &ProcessPool,
     options: &Options,
@@ -115,7 +113,7 @@ fn first_failing(
     Err(Error::Interrupted)
 }
 
-/// The error if no seed fails. `undecided` counts the runs without a clear verdict.
+/// The error for a sweep in which no seed fails. `undecided` counts the runs without a clear verdict.
 fn nothing_fails(undecided: u64) -> Error {
     let advice = match undecided {
         0 => "To try more seeds, use a sweep with --seeds".to_owned(),
@@ -139,7 +137,7 @@ fn store(mut run: ProcessRun, program: &NodeProgram, typed: &Options) -> Result<
     write_scenario(&run.options, run.seed, &store)?;
     run.options.reproduced_by = store.has("scenario.toml").then_some(rerun);
     let (options, seed, console) = (run.options.clone(), run.seed, Console::stderr());
-    // The stored run needs only the error's text.
+    // Take the error out of the run, and leave a copy of its text, which is all that gets stored.
     let error = run.outcome.as_mut().err();
     let error = error.map(|error| replace(error, Error::Asked(error.to_string())));
     print(&conclude_with(&run.store(&store)?, PlanSource::of(&options), &store, &console)?)?;

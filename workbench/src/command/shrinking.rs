@@ -1,4 +1,4 @@
-//! Shrinks a simulated or real run in the background. `shrink` and `sweep` share this.
+//! Shrinks a simulated or real run on a background thread, for the `shrink` and `sweep` commands.
 
 use std::io::Write;
 use std::path::Path;
@@ -24,33 +24,32 @@ use crate::shrink::parallel::{Confirmed, Progress, shrink_processes};
 use crate::shrink::{Effort, Shrunk, shrink_with};
 use crate::store::Store;
 
-/// Introduces the last line of `workbench shrink`: the command that runs the smallest scenario.
+/// The prefix of the last line that `workbench shrink` prints, which has the command to run the smallest scenario.
 pub(super) const RUN_AGAIN: &str = "\nRun it again: ";
 
 /// A search in progress, whose result is a `T`.
 pub(super) struct Shrinking<T> {
     search: Background<T>,
     shared: Arc<Shared<T>>,
-    /// Whether the search must end before the command does, because it has processes.
+    /// Whether the search runs real processes. If so, the command must wait for the search to end.
     has_processes: bool,
 }
 
 struct Shared<T> {
     is_stopped: AtomicBool,
     progress: Mutex<String>,
-    /// The result if the search is abandoned now.
+    /// The smallest run so far, which becomes the result if the search is abandoned.
     so_far: Mutex<Option<T>>,
 }
 
-/// The smallest simulated run that a search has found.
 pub(super) struct SmallestSimulation {
     pub shrunk: Shrunk,
-    /// Whether it can be simulated again and rendered in about a second, and so even after Ctrl-C.
+    /// Whether simulating and rendering the run takes only about a second. If so, that is done even after Ctrl-C.
     pub is_quick: bool,
 }
 
 impl SmallestSimulation {
-    /// `took` is the duration of its attempt.
+    /// `took` is how long the run took to simulate during the search.
     fn new(shrunk: Shrunk, took: Duration) -> SmallestSimulation {
         const MAX_SIZE: usize = 1_000;
         const MAX_ATTEMPT: Duration = Duration::from_millis(250);
@@ -86,7 +85,7 @@ impl<T: Send + 'static> Shrinking<T> {
         })
     }
 
-    /// Starts to shrink a run of real processes. `failing` is a run in which the seed failed, if there has been one.
+    /// Starts to shrink a run of real processes. `failing` is an earlier failing run of this seed, if there is one.
     pub fn of_processes(
         pool: &ProcessPool,
         options: &Options,
@@ -122,12 +121,12 @@ impl<T: Send + 'static> Shrinking<T> {
         Ok(Shrinking { search: Background::start(move || search(&own))?, shared, has_processes })
     }
 
-    /// `shrinking seed 3: 2 operations and 1 node after 80 runs`
+    /// A status message, such as `shrinking seed 3: 2 operations and 1 node after 80 runs`.
     pub fn progress(&self) -> String {
         self.shared.progress.lock().clone()
     }
 
-    /// The result, if the search has ended. Call no other method after that.
+    /// Returns the result if the search has ended. Once it has returned a result, no other method may be called.
     pub fn try_result(&mut self) -> Option<Result<T, Error>> {
         self.search.poll(Duration::ZERO)
     }
@@ -163,7 +162,7 @@ impl<T> Shared<T> {
     }
 }
 
-/// Writes the scenario of the smallest run, unless it is too large to be read again. Returns the command that runs it.
+/// Writes the smallest run's scenario, unless it is too large to load. Returns the command that runs it.
 pub(super) fn store_scenario(
     shrunk: &Shrunk,
     store: &Store,
@@ -178,8 +177,8 @@ pub(super) fn store_scenario(
     Ok(Some(scenario_command(&store.path().join("scenario.toml"), options, node)))
 }
 
-/// The command that runs a scenario with this simulation, or with `node` as real processes. The scenario has all the
-/// other flags.
+/// The command that runs the scenario at `path`: as real processes if `node` is given, otherwise in this simulation.
+/// The command needs no other flags, because the scenario contains them.
 pub(super) fn scenario_command(
     path: &Path,
     options: &Options,
@@ -192,7 +191,7 @@ pub(super) fn scenario_command(
     })
 }
 
-/// Like [`scenario_command`], as a make command, if make can express it.
+/// Like [`scenario_command`], but returns a make command, or `None` if make can't express it.
 pub(super) fn make_scenario_command(
     path: &str,
     options: &Options,
@@ -208,7 +207,7 @@ pub(super) fn make_scenario_command(
     Some(make.with(Variable::Scenario, path).to_string())
 }
 
-/// `PROGRAM test FLAGS`, with `node` if it is for real processes.
+/// The command line `PROGRAM test FLAGS`. If `node` is given, adds `--bin` and the node's arguments.
 pub(super) fn test_command(program: &str, flags: &[&str], node: Option<&NodeCommand>) -> String {
     let mut words = vec![quoted(program), "test".into()];
     words.extend(node.map(|node| format!("--bin {}", quoted(node.file.display()))));

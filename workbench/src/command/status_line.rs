@@ -7,11 +7,11 @@ use std::time::Duration;
 use indicatif::ProgressBar;
 use runner::console::{Console, print_stderr, progress_bar};
 
-/// The time between two plain lines. It grows to a tenth of the elapsed time, up to [`MAX_INTERVAL`].
+/// The time between two plain lines is a tenth of the elapsed time, but between this and [`MAX_INTERVAL`].
 const MIN_INTERVAL: Duration = Duration::from_secs(5);
 const MAX_INTERVAL: Duration = Duration::from_secs(60);
 
-/// Shows the latest message until it is dropped. A separate thread does that, so slow work can't silence it.
+/// Shows the latest message until this value is dropped. A separate thread prints it, so it updates during slow work.
 pub(super) struct StatusLine {
     bar: ProgressBar,
     /// The thread ends when the sender is dropped.
@@ -24,12 +24,13 @@ impl StatusLine {
         StatusLine::start(progress_bar(None, "{elapsed:>3}  {wide_msg}"))
     }
 
-    /// Only the plain lines, even on a terminal, for work that prints other lines meanwhile.
+    /// Prints plain lines even on a terminal. Use this if the work prints too, which would garble a live line.
     pub fn plain(message: &str) -> StatusLine {
         StatusLine::start(ProgressBar::hidden().with_message(message.to_owned()))
     }
 
-    /// A line that also has a bar for `total` steps. If the steps are `regular`, it estimates the remaining time.
+    /// A line with a progress bar for `total` steps. If `is_regular`, the steps take equally long, and the line shows
+    /// an estimate of the remaining time.
     pub fn counting(total: u64, is_regular: bool) -> StatusLine {
         let time = if is_regular { "{eta} left" } else { "{elapsed}" };
         StatusLine::start(progress_bar(Some(total), &format!("{{bar:10}} {time}  {{wide_msg}}")))
@@ -59,7 +60,6 @@ impl StatusLine {
         self.bar.set_message(message.into());
     }
 
-    /// Sets the number of completed steps.
     pub fn set_position(&self, position: u64) {
         self.bar.set_position(position);
     }
@@ -84,7 +84,7 @@ fn plain_line(elapsed: Duration, message: &str) -> String {
     format!("{:5} s  {message}", elapsed.as_secs())
 }
 
-/// The message in a line of another command's stderr, if that line is a plain status line.
+/// Extracts the message from a plain status line in another command's stderr. Returns `None` for any other line.
 pub(super) fn status_message(line: &str) -> Option<&str> {
     let (seconds, message) = line.split_once(" s  ")?;
     seconds.trim_start().parse::<u64>().ok().map(|_| message)

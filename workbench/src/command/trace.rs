@@ -1,4 +1,4 @@
-//! `workbench trace`: the data of the replay player.
+//! `workbench trace`: prints a stored run as JSON for the replay player.
 
 use std::path::PathBuf;
 
@@ -39,7 +39,7 @@ impl TraceArguments {
         let store = Store::open(&self.store)?;
         read_with_whole_journal(&store)?;
         let mut messages = MessageWindow::open(&store, Some(window), usize::MAX)?;
-        // A trace needs no history, but without one it can't mark the violation.
+        // The history is optional. It is only needed to mark the violation.
         if let Ok(run) = FinishedRun::read(&store) {
             messages = messages.with_violation(&run, &run.explain()?);
         }

@@ -1,4 +1,4 @@
-//! Functions with their earlier signatures, from when nodes were always numbered and there were three workloads.
+//! Adapters that keep the function signatures of earlier releases.
 
 use std::io::{self, BufRead, Write};
 use std::path::Path;
@@ -66,7 +66,7 @@ pub fn node_name(index: usize) -> String {
     format!("n{index}")
 }
 
-/// Numbered nodes, up to the highest that received a client request.
+/// Numbered nodes, up to the last node that received a client request.
 fn nodes_of(history: &History) -> NodeNames {
     NodeNames::numbered(
         history.operations().iter().map(|operation| operation.node + 1).max().unwrap_or(1),
@@ -92,7 +92,7 @@ pub fn write_json(history: &History, out: &mut impl Write) -> io::Result<()> {
     history_files::write_json(history, &nodes_of(history), out)
 }
 
-/// [`read_history`] and [`operations`].
+/// Calls [`read_history`], and then [`operations`].
 pub fn read_operations(mut file: impl BufRead) -> io::Result<Vec<ShownOperation>> {
     let (nodes, mut text) = (NodeNames::numbered(1000), vec![]);
     file.read_to_end(&mut text)?;
@@ -122,12 +122,12 @@ pub fn printed(
     render_summary(info, results, explanation, store, report.as_deref(), Style::new())
 }
 
-/// The [`busiest_window`] of a run in which nothing is explained.
+/// Calls [`busiest_window`] with an empty explanation.
 pub fn telling(run: &MessageWindow) -> Window {
     busiest_window(run, &Explanation::default()).0
 }
 
-/// The outcome of an operation `f` without a value, given its reply. See [`after_reply`].
+/// The outcome of the operation `f`, which takes no argument, given its reply. See [`after_reply`].
 pub fn outcome(
     session: &dyn Session,
     f: &str,

@@ -1,5 +1,5 @@
-//! Paths and names from earlier releases. They keep old programs compiling. Only `tests/released`
-//! imports them: new code names `world`, `runner` or the current module.
+//! Paths and names from earlier releases, which keep old programs compiling. Only `tests/released` imports them. New
+//! code should import from `world`, `runner` or the item's current module.
 
 #![allow(missing_docs, reason = "each item is documented under its current name")]
 
@@ -29,7 +29,7 @@ use crate::simulation::stage::Stage;
 pub use crate::sweep::comparison;
 pub use crate::{shrink, sweep};
 
-/// The checks that workloads share, and how verdicts merge into one.
+/// The checks that workloads share, and the merging of their verdicts.
 pub mod checker {
     pub use world::checker::*;
     pub use world::workload::set::{
@@ -41,7 +41,7 @@ pub mod checker {
     };
 }
 
-/// What a run leaves behind: operations, messages, partitions and outages.
+/// The record of a run: its operations, messages, partitions and outages.
 pub mod record {
     pub use world::edn;
     pub use world::record::*;
@@ -99,7 +99,7 @@ pub mod cluster {
         pub use runner::cluster::program::NodeCommand as Program;
     }
 
-    /// What a process writes to stdout.
+    /// Reads a process's stdout.
     pub mod stdout {
         pub use runner::cluster::stdout::{read_stdout as hear, *};
     }
@@ -115,7 +115,7 @@ pub mod console {
     pub use runner::console::{print_stderr as tell, *};
 }
 
-/// What will happen in a run.
+/// The plan of a run: its operations and faults.
 pub mod plan {
     pub use world::plan::*;
 
@@ -169,7 +169,7 @@ pub mod interrupt {
     pub use runner::run::ctrl_c::CtrlC as Interrupt;
 }
 
-/// The modules that [`report`](crate::report) once had.
+/// Former submodules of [`report`](crate::report).
 pub mod report {
     pub mod command {
         pub use crate::command::diagram::DiagramArguments as Diagram;
@@ -226,7 +226,7 @@ pub mod history {
     };
 }
 
-/// What reads returned, as a set.
+/// The set of values that a read returned.
 pub mod elements {
     pub use crate::record::value_set::ValueSet as Elements;
 }
@@ -288,7 +288,7 @@ pub mod spread {
     pub use crate::record::propagation::Propagation as Spread;
 }
 
-/// What a run is called.
+/// The title of a run.
 pub mod title {
     use workbench_make::Invocation;
 
@@ -311,10 +311,10 @@ impl JudgedRun {
 }
 
 impl Stage {
-    /// The stage in `folder`, which is its `env!("CARGO_MANIFEST_DIR")`, with the flags that its `Cargo.toml`
-    /// has under `[package.metadata.stage]`.
+    /// Reads the stage in `folder`, which is usually `env!("CARGO_MANIFEST_DIR")`. The flags come from
+    /// `[package.metadata.stage]` in its `Cargo.toml`.
     ///
-    /// Panics if there are none: this is for tests.
+    /// Panics if the stage has no flags, since this function is meant for tests.
     pub fn read(folder: &str) -> Stage {
         let path = Path::new(folder).join("Cargo.toml");
         let text = fs::read_to_string(&path);

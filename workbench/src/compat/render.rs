@@ -23,7 +23,7 @@ pub struct StoredRun {
 }
 
 impl StoredRun {
-    /// [`FinishedRun::read`] and [`FinishedRun::explain`].
+    /// Calls [`FinishedRun::read`] and [`FinishedRun::explain`].
     pub fn read(store: &Store) -> Result<StoredRun, Error> {
         let run = FinishedRun::read(store)?;
         let explanation = run.explain()?;

@@ -1,4 +1,4 @@
-//! Flags that were added after `Options` was released, and so cannot be its fields.
+//! Flags that were added after `Options` was released. Adding fields to `Options` would break existing programs.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ pub(super) const LIVENESS_WORKLOADS: &str = "lin-kv, txn-list-append and unique-
 /// The range of `--liveness`, in seconds. A shorter check could not try every kind of operation.
 const LIVENESS_SECONDS: std::ops::RangeInclusive<f64> = 1.0..=600.0;
 
-/// The smallest `--max-downtime`. A leader that alone accepts requests is probed only this often.
+/// The smallest `--max-downtime`. If only the leader accepts requests, probes can't succeed more often than this.
 const MIN_DOWNTIME_MILLIS: u64 = PROBE_INTERVAL.as_millis() as u64;
 
 // A scenario may set any flag that serde doesn't skip. (A doc comment would become the commands' description.)
@@ -104,12 +104,12 @@ pub(crate) struct AddedFlags {
     #[serde(skip)]
     pub(super) has_clock_faults: bool,
 
-    /// Whether the seed has chosen a churn run.
+    /// Whether `--draw` has made this seed a churn run.
     #[arg(skip)]
     #[serde(skip)]
     pub(super) is_churn_run: bool,
 
-    /// The race that the seed has chosen instead of churn.
+    /// The race that `--draw` has chosen for this seed instead of churn, if any.
     #[arg(skip)]
     #[serde(skip)]
     pub(super) race: Option<Race>,
@@ -137,7 +137,7 @@ impl Options {
         &mut self.maelstrom.added
     }
 
-    /// The liveness check of the run with that seed, if there is one.
+    /// The liveness check for the run with `seed`, if there is one.
     pub(crate) fn liveness_check(&self, seed: u64) -> Option<LivenessCheck> {
         let check = if self.added().probe_one_node {
             LivenessCheck::of_one_node
@@ -147,7 +147,6 @@ impl Options {
         self.added().liveness.map(|limit| check(self.nodes.count(), limit, seed))
     }
 
-    /// Removes the limits on messages, bytes and latency.
     pub(crate) fn remove_cost_limits(&mut self) {
         (self.targets.max_msgs_per_op, self.added_mut().max_bytes_per_op) = (None, None);
         (self.targets.max_median_latency, self.targets.max_latency) = (None, None);
@@ -173,7 +172,7 @@ impl Options {
         plan
     }
 
-    /// Whether `--consensus` makes reads find the keys that were written. `--no-cas` does that by itself.
+    /// Whether `--consensus` makes reads fail if they miss a written key. `--no-cas` already includes this rule.
     pub(super) fn requires_keys(&self) -> bool {
         self.added().consensus && self.workload == WorkloadKind::LinKv && !self.added().no_cas
     }
@@ -182,7 +181,7 @@ impl Options {
         self.added().no_cas && self.workload == WorkloadKind::LinKv
     }
 
-    /// Fails if one of these flags has no effect, or contradicts the `scenario`.
+    /// Fails if one of the [`AddedFlags`] has no effect, or contradicts the `scenario`.
     pub(super) fn check_added_flags(&self, scenario: Option<&Scenario>) -> Result<(), Error> {
         let workload = self.workload.name();
         let mut steps = scenario.iter().flat_map(|scenario| &scenario.steps);
@@ -209,7 +208,6 @@ impl Options {
         Err(Error::Asked(why))
     }
 
-    /// Whether the workload is one of [`LIVENESS_WORKLOADS`].
     pub(super) fn supports_liveness(&self) -> bool {
         self.session().probe(&History::new(), 0, 0).is_some()
     }

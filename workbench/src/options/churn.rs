@@ -1,4 +1,4 @@
-//! `--churn`: what each seed chooses for a short run with frequent faults. `world::plan::churn` plans such a run.
+//! `--churn`: chooses each seed's settings for a short run with frequent faults. `world::plan::churn` plans the run.
 //!
 //! No single setting finds every bug. At a high rate, new entries overwrite the evidence of an old mistake; without
 //! latency, no message overtakes another; a server with long timeouts never elects a leader between quick faults. So
@@ -18,14 +18,14 @@ use super::Options;
 use super::added_flags::LIVENESS_WORKLOADS;
 use super::sample::pick;
 
-/// The maximum number of operations and faults in a run. All are planned before it starts.
+/// The maximum number of operations and faults in a run. There is a limit because they are all planned in advance.
 pub(super) const MAX_STEPS: f64 = 1e6;
 
-/// A limit on costs applies only to the challenge's own run, so one seed in this many is that run.
+/// Cost limits apply only to the unchanged challenge, so one seed in this many runs the challenge without churn.
 const SEEDS_PER_WHOLE_RUN: u64 = 200;
 
 impl Options {
-    /// Whether `--draw` chooses churn. `--faults` replaces it, as it replaces `--nemesis`.
+    /// Whether `--draw` produces churn runs. `--faults` overrides `--churn`, just as it overrides `--nemesis`.
     pub(super) fn draws_churn(&self) -> bool {
         self.added().churn && !self.has_fault_flag()
     }
@@ -47,7 +47,7 @@ impl Options {
     fn draw_churn_run(&mut self, seed: u64) {
         self.added_mut().is_churn_run = true;
         let rng = &mut random::generator(seed, "churn");
-        // One seed in three is slow, for servers with long timeouts.
+        // One seed in three stretches all times, so that servers with long timeouts make progress too.
         let scale = pick(&[1, 1, 3], rng);
         let millis = |millis: u64| Duration::from_millis(millis * scale);
         let (length, gap) = (pick(&[4_000, 10_000], rng), pick(&[200, 700], rng));
@@ -72,19 +72,19 @@ impl Options {
             if self.may_draw("latency_dist") {
                 self.latency_dist = Some(distribution).filter(|chosen| *chosen != Constant);
             }
-            // A server may make no progress while messages take as long as its timeouts.
+            // End the latency with the main phase, because messages as slow as a server's timeouts can stall it.
             if scale > 1 || distribution == Spiky {
                 self.latency_until.get_or_insert(self.time_limit);
             }
         }
     }
 
-    /// Two seeds in three have only three nodes, where a bug needs fewer coincidences.
+    /// Gives most seeds only three nodes, because a small cluster needs fewer coincidences to trigger a bug.
     fn draw_nodes(&mut self, rng: &mut StdRng) {
         self.limit_nodes(pick(&[3, 3, self.nodes.count()], rng));
     }
 
-    /// Keeps only the first `count` nodes, unless the nodes are fixed.
+    /// Keeps only the first `count` nodes, unless a flag after `--draw` has fixed the nodes.
     pub(super) fn limit_nodes(&mut self, count: usize) {
         if self.may_draw("node_count") && self.may_draw("nodes") {
             let names: Vec<String> = self.nodes.iter().take(count).map(str::to_owned).collect();

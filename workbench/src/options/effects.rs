@@ -10,7 +10,7 @@ use crate::options::settings::given;
 use crate::options::{Drawing, MAX_WORKERS, Options};
 
 impl Options {
-    /// Fails if one of the workbench's own flags has no effect, or if the scenario is invalid.
+    /// Fails if the scenario is invalid, or if a flag that Maelstrom doesn't have would have no effect.
     pub fn check(&self) -> Result<(), Error> {
         self.check_added_flags(self.scenario()?.as_ref())?;
         self.check_churn()?;
@@ -85,8 +85,8 @@ impl Options {
         Ok(())
     }
 
-    /// A note for each flag that has no effect, or differs from Maelstrom's. Maelstrom accepts
-    /// these flags, so they aren't errors.
+    /// A note for each flag that has no effect, or behaves differently than in Maelstrom. These are not errors, because
+    /// Maelstrom accepts the same flags.
     pub fn without_effect(&self) -> Vec<String> {
         let workload = self.workload.name();
         let mut notes = vec![];

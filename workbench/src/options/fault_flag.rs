@@ -1,4 +1,4 @@
-//! Declares and parses `--faults`, whose values are those of the released `FaultChoice`, and `clock`.
+//! Declares and parses `--faults`, which also accepts `clock`. The released enum `FaultChoice` can't gain that variant.
 
 use std::sync::LazyLock;
 

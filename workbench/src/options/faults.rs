@@ -25,7 +25,7 @@ pub enum Fault {
     Pause,
 }
 
-/// What `--faults` takes.
+/// A value of `--faults`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum FaultChoice {
     /// A random mix of the others except `clock`, different for each seed.
@@ -43,7 +43,7 @@ pub enum FaultChoice {
 }
 
 impl FaultChoice {
-    /// All but `Any`. The first two need no network.
+    /// Every choice except `Any`. The first two also work on a single node, which has no network.
     const EACH: [FaultChoice; 5] =
         [Self::Kill, Self::Pause, Self::Partition, Self::Loss, Self::Duplicate];
 
@@ -72,7 +72,7 @@ impl Options {
         if self.faults.contains(&FaultChoice::Any) {
             let rng = &mut random::generator(seed, "faults");
             let possible = &FaultChoice::EACH[..if self.nodes.count() == 1 { 2 } else { 5 }];
-            // One fault can hide what another would show, so every mix is as likely as any other.
+            // One fault can hide a bug that another would reveal, so give every combination the same probability.
             let mix: u32 = rng.random_range(1..1 << possible.len());
             let drawn = possible.iter().enumerate().filter(|(bit, _)| mix >> bit & 1 == 1);
             self.faults.retain(|fault| *fault != FaultChoice::Any);
@@ -92,14 +92,14 @@ impl Options {
         // A server can't answer while it is down, or meet limits that assume a healthy cluster.
         self.targets.excuse_outages |= !self.outage_kinds().is_empty();
         self.remove_cost_limits();
-        // Messages are lost until the run ends, and that alone causes downtime.
+        // Message loss lasts until the run ends, and would cause downtime even with a correct server.
         if self.faults.contains(&FaultChoice::Loss) {
             self.remove_downtime_check();
         }
         self
     }
 
-    /// The nemesis that kills and pauses nodes. With `--faults`, it waits until they have state to lose.
+    /// The nemesis that kills and pauses nodes. With `--faults`, it starts late, so that the nodes have state to lose.
     pub(super) fn node_nemesis(&self, seed: u64) -> NodeNemesis {
         let calm = if self.faults.is_empty() { 0 } else { self.time_limit.as_millis() as i64 / 5 };
         let nemesis = NodeNemesis::new(
@@ -111,7 +111,6 @@ impl Options {
         nemesis.beginning_at(Time::from_millis(calm))
     }
 
-    /// The nemesis that changes wall clocks, if there are clock faults.
     pub(super) fn clock_nemesis(&self, seed: u64) -> Option<ClockNemesis> {
         let nemesis = || ClockNemesis::new(self.nodes.count(), self.nemesis_interval(), seed);
         self.added().has_clock_faults.then(nemesis)
@@ -150,7 +149,7 @@ impl Options {
         requested.map(|(_, kind)| kind).collect()
     }
 
-    /// `, partitions, kills, 5% loss`
+    /// Describes the faults for the run's introduction, as in `, partitions, kills, 5% loss`.
     pub(super) fn describe_faults(&self) -> String {
         let clocks = if self.added().has_clock_faults { ", clock faults" } else { "" };
         if self.faults.contains(&FaultChoice::Any) {

@@ -1,4 +1,4 @@
-//! Flags that take a list. A second one adds to the first, unless `--reset-FLAG` comes between them.
+//! Flags that take a list. Repeating such a flag extends the list, unless `--reset-FLAG` comes in between.
 
 use clap::{Arg, ArgAction};
 use world::text::{escape_control, quoted};
@@ -42,7 +42,7 @@ pub(super) fn reset_flags() -> [Arg; LISTS.len()] {
         let name = reset.trim_start_matches('-');
         let arg = Arg::new(name).long(name).action(ArgAction::SetTrue).help(help);
         let arg = arg.overrides_with_all(discarded).help_heading(heading);
-        // A scenario's steps say which faults there are.
+        // A scenario's steps define its faults, so there is no list of faults to reset.
         if heading == FAULTS { arg.conflicts_with("scenario") } else { arg }
     })
 }

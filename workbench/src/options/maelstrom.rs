@@ -15,14 +15,14 @@ const WITH_VALUE: [&str; 3] = ["username", "password", "ssh-private-key"];
 const SWITCHES: [&str; 4] =
     ["no-ssh", "strict-host-key-checking", "leave-db-running", "logging-json"];
 
-/// The ignored flags that were given. `Options` can't gain a field, so this also holds [`AddedFlags`].
+/// The ignored flags that the user passed. This struct also holds [`AddedFlags`], because `Options` can't gain a field.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct MaelstromFlags {
     given: Vec<&'static str>,
     pub(super) added: AddedFlags,
 }
 
-/// Serializes the flags that a scenario may have.
+/// Serializes the added flags that a scenario may set.
 impl Serialize for MaelstromFlags {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         self.added.serialize(serializer)
@@ -30,7 +30,7 @@ impl Serialize for MaelstromFlags {
 }
 
 impl MaelstromFlags {
-    /// Their names, without dashes.
+    /// The names of the ignored flags that were passed, without dashes.
     pub fn given(&self) -> impl Iterator<Item = &'static str> {
         self.given.iter().copied()
     }

@@ -1,4 +1,4 @@
-//! Parses a flag's named values, with advice on wrong case and wrong separators.
+//! Parses a flag whose values are names, and gives advice if the case or the separator is wrong.
 
 use std::ffi::OsStr;
 use std::marker::PhantomData;
@@ -42,7 +42,7 @@ impl<T: ValueEnum + Clone + Send + Sync + 'static> TypedValueParser for Name<T> 
     }
 }
 
-/// Why a name is not a `T`, if there is better advice than the list of valid names.
+/// Advice on an invalid name, if there is anything more helpful to say than the list of valid names.
 fn reason<T: ValueEnum>(name: &str, is_list: bool) -> Option<String> {
     let lower = name.to_lowercase();
     let items: Vec<&str> = lower.split([' ', ';', '+']).filter(|item| !item.is_empty()).collect();

@@ -1,4 +1,4 @@
-//! `--consensus`: which seeds are races instead of churn, and their settings. `world::plan::races` plans such a run.
+//! `--consensus`: chooses the seeds that run a race instead of churn, and their settings. See `world::plan::races`.
 
 use std::time::Duration;
 
@@ -17,11 +17,12 @@ use super::sample::pick;
 /// One seed in this many is a race from [`TURNS`].
 const SEEDS_PER_RACE: u64 = 4;
 
-/// One more seed in this many is a race against fast reads or snapshots, if a flag requires the server to have them.
+/// For each of `--write-free-reads` and `--max-disk-overhead`, one more seed in this many runs a race that targets fast
+/// reads or snapshots.
 const SEEDS_PER_FEATURE_RACE: u64 = 8;
 
-/// Races take turns, so that even a short sweep has each of them. A race that must guess the leader and its timeouts
-/// succeeds less often, so it gets more turns.
+/// Seeds cycle through this list, so that even a short sweep includes every race. A race that has to guess the leader
+/// and its timeouts finds a bug less often, so it is listed more than once.
 const TURNS: [Race; 14] = [
     Blackout,
     Duel,
@@ -43,7 +44,7 @@ const TURNS: [Race; 14] = [
 const TIMEOUTS: [u64; 6] = [200, 300, 400, 600, 1_000, 2_000];
 
 impl Options {
-    /// Whether some seeds are races. A race needs partitions and three nodes, and has no rate.
+    /// Whether some seeds run races. A race needs partitions and three nodes, and can't keep to a fixed `--rate`.
     pub(super) fn draws_races(&self) -> bool {
         self.added().consensus
             && self.draws_churn()
@@ -83,7 +84,7 @@ impl Options {
             SlowLink => (2, guess, (60 * guess).clamp(30_000, 60_000)),
             _ => (2, guess, (16 * guess).max(8_000)),
         };
-        // Among five nodes, a stale leader can keep a follower.
+        // With five nodes, a stale leader can keep one follower while the other three form a majority.
         self.limit_nodes(if race == StaleLeader { 5 } else { MIN_NODES });
         if self.may_draw("time_limit") {
             self.time_limit = Duration::from_millis(length);
@@ -102,9 +103,8 @@ impl Options {
         }
     }
 
-    /// The plan of a race. Fails if it could be too long.
     pub(super) fn race_plan(&self, race: Race, draw: &Draw, seed: u64) -> Result<Plan, Error> {
-        // No round has more than two steps per millisecond.
+        // A race has at most two steps per millisecond.
         let max_seconds = MAX_STEPS / 2_000.0;
         if self.time_limit.as_secs_f64() > max_seconds {
             return Err(Error::Asked(format!(

@@ -9,15 +9,15 @@ use world::text::quoted;
 use super::words::{add_flags, has, without_flags};
 use super::{Drawing, Options};
 
-/// The flags with a value that choose the seeds, or belong to `watch`. A command for one run omits them.
+/// Flags that take a value, and either select seeds or belong to `watch`. The command for a single run omits them.
 const SEARCH_FLAGS: [&str; 6] =
     ["--seed", "--seeds", "--test-count", "--watch", "--port", "--allowed-host"];
 
-/// The switches that only a single run accepts, and `shrink` rejects.
+/// Switches that a single run accepts, but `shrink` rejects.
 const LOG_SWITCHES: [&str; 3] = ["--log-stderr", "--log-net-send", "--log-net-recv"];
 
 impl Options {
-    /// The command that shrinks the run with that seed.
+    /// The command that shrinks the run with `seed`.
     pub fn shrink_command(&self, seed: u64) -> String {
         let command = self.reproduce(seed);
         match Invocation::read(&command) {
@@ -29,8 +29,8 @@ impl Options {
         }
     }
 
-    /// The command that opens the stored smallest run in the lab. None unless the run is from `make
-    /// shrink`, and the lab can show it.
+    /// The command that opens the stored smallest run in the lab. Returns `None` if the run didn't come from
+    /// `make shrink`, or if the lab can't show it.
     pub(crate) fn lab_command(&self) -> Option<Invocation> {
         if self.has_clock_faults() {
             return None;
@@ -41,7 +41,7 @@ impl Options {
         Some(lab.with(Variable::Scenario, self.store.join("latest/scenario.toml").to_str()?))
     }
 
-    /// The command that reproduces the run with that seed.
+    /// The command that reproduces the run with `seed`.
     pub fn reproduce(&self, seed: impl fmt::Display) -> String {
         let command = match (&self.reproduced_by, &self.reproduce_with) {
             (Some(command), _) => return command.clone(),
@@ -54,7 +54,7 @@ impl Options {
         }
     }
 
-    /// This program's command line with that subcommand and seed, and without these `switches`.
+    /// This process's command line, changed to use `subcommand` and `seed`, and without the `switches`.
     fn own_command(&self, subcommand: &str, switches: &[&str], seed: impl fmt::Display) -> String {
         let typed: Vec<String> = env::args_os().map(|word| word.display().to_string()).collect();
         let mut words = without_flags(typed.iter().map(String::as_str), &[], switches);
@@ -62,7 +62,7 @@ impl Options {
             words = without_flags(words, &["--scenario", "--resolved-scenario"], &[]);
             add_flags(&mut words, &["--scenario", path]);
         }
-        // A sweep implies `--draw`, and a command for one seed doesn't.
+        // A sweep implies `--draw`, but a single run needs the flag explicitly.
         if self.drawing != Drawing::Off && !has(&words, "--draw") {
             add_flags(&mut words, &["--draw"]);
         }
@@ -82,7 +82,7 @@ impl Options {
         format!("{} prune --store {}", self.workbench(), quoted(self.store.display()))
     }
 
-    /// How to run the workbench itself, which need not be on the PATH.
+    /// The command that starts the workbench, which may not be on the PATH.
     fn workbench(&self) -> String {
         if self.is_of_make() {
             return "cargo run --package workbench --".to_owned();
@@ -91,7 +91,7 @@ impl Options {
         typed.map_or("workbench".to_owned(), |path| quoted(path.display()))
     }
 
-    /// Whether this run was started with the tutorial's Makefile. Elsewhere, there may be none.
+    /// Whether the tutorial's Makefile started the run. Only then is it safe to suggest make commands.
     pub(crate) fn is_of_make(&self) -> bool {
         let mut commands = self.reproduce_with.iter().chain(&self.reproduced_by);
         commands.any(|command| Invocation::read(command).is_some())
@@ -114,7 +114,7 @@ pub(crate) fn with_seed(
     words.into_iter().map(quoted).collect::<Vec<_>>().join(" ")
 }
 
-/// The command of `--reproduce-with` for that one seed.
+/// Rewrites the command given to `--reproduce-with` so that it runs only `seed`.
 pub(crate) fn with_seed_variable(command: &str, seed: impl fmt::Display) -> String {
     let Some(mut make) = Invocation::read(command) else { return format!("{command} SEED={seed}") };
     let flags = shell_words(make.get_or(Variable::Flags, "")).collect::<Vec<_>>();
@@ -125,7 +125,7 @@ pub(crate) fn with_seed_variable(command: &str, seed: impl fmt::Display) -> Stri
     make.with(Variable::Seed, &seed.to_string()).to_string()
 }
 
-/// [`without_flags`] for `FLAGS=`. The shell has yet to read that text, so its quotes and variables stay as they are.
+/// Applies [`without_flags`] to the make variable `FLAGS`, and preserves its quotes and shell variables.
 fn without_make_flags(make: Invocation, flags: &[&str], switches: &[&str]) -> Invocation {
     let Some(text) = make.get(Variable::Flags) else { return make };
     let text = without_flags(shell_words(text), flags, switches).join(" ");

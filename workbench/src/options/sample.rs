@@ -1,8 +1,8 @@
 //! `--draw`: each seed randomises a challenge's latency, rate, length and clients.
 //!
-//! Sampling must expose bugs without failing correct nodes. So a run is never longer than its challenge, and has no
-//! more operations if they cause messages between nodes. Latency ends before the recovery phase, so that a slow node
-//! can catch up. Cost limits apply only to the unchanged challenge.
+//! Sampling must expose bugs without failing correct nodes. A run is therefore never longer than its challenge. It has
+//! more operations than the challenge only if they cause no messages between nodes. Latency ends before the recovery
+//! phase, so that a slow node can catch up. Cost limits apply only to the unchanged challenge.
 
 use std::time::Duration;
 
@@ -24,24 +24,24 @@ pub enum Drawing {
     /// All seeds use the same options.
     #[default]
     Off,
-    /// Options are randomised, except for these fields, whose flags follow `--draw`.
+    /// Options are randomised, except for the listed fields, whose flags came after `--draw`.
     Except(Vec<String>),
-    /// A seed has already chosen these options.
+    /// The random choices for one seed have already been applied.
     Done,
 }
 
-/// The kinds of run. Seeds cycle through them, so ten consecutive seeds cover nearly all.
+/// The kinds of run. Seeds cycle through the kinds, so any ten consecutive seeds cover nearly all of them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum RunKind {
     /// The challenge's length and partitions, with fewer operations if it has many.
     Light,
     /// A short run in which messages take time, and overtake each other.
     Delayed,
-    /// A short run without latency, which hides some bugs.
+    /// A short run without latency, because latency hides some bugs.
     Instant,
-    /// The challenge as it is.
+    /// The unchanged challenge.
     Whole,
-    /// Many times the challenge's operations, if they are cheap. Otherwise like `Light`.
+    /// Many times more operations than the challenge, if operations are cheap. Otherwise the same as `Light`.
     Heavy,
 }
 
@@ -60,20 +60,22 @@ impl RunKind {
 /// The maximum number of operations, except in a `Whole` or `Heavy` run.
 const FEW_OPERATIONS: f64 = 600.0;
 
-/// How many times the challenge's operations a heavy run has.
+/// The factor by which a `Heavy` run multiplies the number of operations.
 const HEAVY: f64 = 12.0;
 
-/// A short run's length in seconds, and its mean latency in milliseconds if it is delayed.
+/// A short run's length in seconds and, for a `Delayed` run, its mean latency in milliseconds and latency distribution.
 type ShortRun = (f64, u64, Distribution);
 
-/// For requests that may take many round trips. No client times out within 2 s, and no write gets too stale.
+/// Short runs for workloads whose requests may need many round trips. They last at most 2 s, so that no client times
+/// out and no read returns a value that is too stale.
 const FOR_REQUESTS: [ShortRun; 5] =
     [(0.5, 5, Uniform), (1.0, 2, Exponential), (0.5, 2, Spiky), (1.0, 2, Spiky), (2.0, 2, Spiky)];
 
-/// For nodes that forward values. Without faults, a node may wait for each peer's acknowledgement in turn.
+/// Short runs for nodes that forward values. Latency is low, because without faults a correct node may wait for each
+/// peer's acknowledgement in turn.
 const FOR_VALUES: [ShortRun; 3] = [(1.0, 20, Uniform), (2.0, 10, Exponential), (4.0, 20, Uniform)];
 
-/// For nodes that forward values under faults, and so must expect timeouts anyway.
+/// Short runs for nodes that forward values under faults. Latency can be high, because such nodes must handle timeouts.
 const FOR_VALUES_WITH_FAULTS: [ShortRun; 4] =
     [(2.0, 20, Uniform), (2.0, 100, Exponential), (5.0, 100, Uniform), (10.0, 100, Exponential)];
 
@@ -94,7 +96,7 @@ impl Options {
         drawn
     }
 
-    /// The end of a run's introduction: what seeds vary, or what one seed has chosen.
+    /// The end of a run's introduction. It says that seeds vary the options, or lists the choices for one seed.
     pub(super) fn describe_draw(&self) -> String {
         if self.is_drawing() {
             let churn = match (self.draws_churn(), self.draws_races()) {
@@ -128,8 +130,8 @@ impl Options {
         format!(", {}, as drawn", joined(parts, "and"))
     }
 
-    /// Whether anything may be randomised. Nothing may if there is a latency limit, which depends on all options, or if
-    /// a message or byte limit follows `--draw`, and so must hold in every run.
+    /// Whether `--draw` takes effect. It doesn't if there is a latency limit, because latency depends on every option.
+    /// Nor does it if a message or byte limit comes after `--draw`, because that limit must hold in every run.
     pub(super) fn is_drawing(&self) -> bool {
         let limits_latency = self.targets.max_latency.or(self.targets.max_median_latency).is_some();
         self.may_draw("max_msgs_per_op")
@@ -169,7 +171,7 @@ impl Options {
         if !self.must_answer_all() {
             return;
         }
-        // At a low rate that is fixed, a short run would be nearly empty.
+        // If the rate is fixed and low, don't shorten the run, which would leave it nearly empty.
         let has_enough = self.may_draw("rate") || self.rate * seconds >= operations / 4.0;
         if self.may_draw("time_limit") && has_enough && self.may_draw("nemesis_interval") {
             self.time_limit = Duration::from_secs_f64(seconds);
@@ -195,7 +197,7 @@ impl Options {
         }
     }
 
-    /// Final reads see only the last write to each key, so fewer writes per key expose more of them.
+    /// Sometimes allows only two writes per key. Final reads see only a key's last write, so they then check more.
     fn draw_writes_per_key(&mut self, rng: &mut StdRng) {
         if self.workload_options.final_reads && self.may_draw("max_writes_per_key") && rng.random()
         {
@@ -203,7 +205,7 @@ impl Options {
         }
     }
 
-    /// Adds latency for the first `seconds`, unless the challenge sets its own.
+    /// Adds latency for the first `seconds`, unless the challenge already has latency.
     fn delay(&mut self, seconds: f64, mean: u64, distribution: Distribution) {
         if self.may_draw("latency") && self.latency.is_zero() && self.nodes.count() > 1 {
             self.latency = Duration::from_millis(mean);
@@ -220,8 +222,8 @@ impl Options {
         }
     }
 
-    /// Whether a correct node answers every request. A node that may reject some, as during an
-    /// election, could reject all requests of a short run and be blamed for it.
+    /// Whether a correct node must answer every request. If it may reject some, for example during an election, it
+    /// could reject all requests of a short run, and wrongly fail.
     fn must_answer_all(&self) -> bool {
         let is_required =
             self.availability == Some(Availability::Total) || self.targets.max_failures == Some(0);

@@ -11,13 +11,13 @@ use world::plan::scenario::{DEFAULT_SEED, Scenario, ScenarioFile, render};
 
 use crate::options::{Drawing, Options};
 
-/// The workload is the only required flag, so this completes any command line.
+/// The only required flag. Adding it lets any other flags be parsed on their own.
 const ANY_WORKLOAD: [&str; 2] = ["--workload", "echo"];
 
 impl Options {
-    /// The flags of a scenario, as on a command line.
+    /// Converts a scenario's keys to command-line flags.
     ///
-    /// Fails if it is wrong, or if a flag cannot have such a value. The error names the line.
+    /// Fails with the line number if the scenario is invalid, or has an invalid value for a flag.
     pub fn flags_of_scenario(file: &ScenarioFile) -> Result<Vec<String>, Error> {
         file.flags(&keys(), |words| {
             let whole = ANY_WORKLOAD.into_iter().chain(words.iter().map(String::as_str));
@@ -29,12 +29,12 @@ impl Options {
 
     /// The options for running a scenario.
     ///
-    /// Fails if the scenario is wrong. The error names the line.
+    /// Fails with the line number if the scenario is invalid.
     pub fn of_scenario(file: ScenarioFile) -> Result<Options, Error> {
         let parse = |flags: Vec<String>| Options::parse(flags.iter().map(String::as_str));
         let options = match file.flags(&keys(), |_| Ok(())).map(parse) {
             Ok(Ok(options)) => Ok(options),
-            // Checking the flags one by one is slower, and finds the line.
+            // After an error, check the flags one by one. That is slower, but finds the line with the error.
             _ => parse(Options::flags_of_scenario(&file)?),
         };
         let options = options.map_err(|error| Error::Asked(error.to_string()))?;
@@ -45,7 +45,7 @@ impl Options {
 
     /// The seed's whole plan, as a scenario.
     ///
-    /// Fails if the scenario is wrong. The error names the line.
+    /// Fails with the line number if the scenario is invalid.
     pub fn whole_plan(&self, seed: u64) -> Result<Scenario, Error> {
         Ok(self.plan(seed)?.to_scenario(self.session().as_mut()))
     }
@@ -75,7 +75,7 @@ impl Options {
     }
 }
 
-/// The flags that may be keys of a scenario: those that serde names, whether or not they were given.
+/// The flags that a scenario may use as keys. These are all the flags that `Options` serializes.
 fn keys() -> Vec<Arg> {
     let mut command = Options::augment_args(Command::new("scenario"));
     command.build();
@@ -93,7 +93,7 @@ pub(super) fn given(flags: &impl Serialize) -> BTreeMap<String, String> {
     given.collect()
 }
 
-/// A value as a word of a command line.
+/// Formats a value for a command line. Returns `None` for a flag that is not set.
 fn word(value: &Json) -> Option<String> {
     match value {
         Json::Null | Json::Bool(false) => None,
@@ -114,7 +114,6 @@ pub(super) fn in_millis<S: Serializer>(time: &Duration, serializer: S) -> Result
     time.as_millis().serialize(serializer)
 }
 
-/// Serializes an optional duration in seconds.
 pub(super) fn in_seconds<S: Serializer>(
     time: &Option<Duration>,
     serializer: S,

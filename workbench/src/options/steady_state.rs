@@ -1,4 +1,4 @@
-//! The flags whose checks follow `--liveness`: `--max-disk-overhead`, `--write-free-reads` and `--max-downtime`.
+//! The steady-state checks, which follow `--liveness`: `--max-disk-overhead`, `--write-free-reads`, `--max-downtime`.
 
 use world::checker::Finding;
 use world::error::Error;
@@ -15,13 +15,13 @@ const MIN_NODES: usize = 3;
 const SEEDS_PER_DOWNTIME_CHECK: u64 = 3;
 
 impl Options {
-    /// The downtime check of the run with that seed, if there is one.
+    /// The downtime check for the run with `seed`, if there is one.
     pub(crate) fn downtime_check(&self, seed: u64) -> Option<DowntimeCheck> {
         let AddedFlags { liveness, max_downtime, minority_links, .. } = *self.added();
         Some(DowntimeCheck::new(self.nodes.count(), minority_links, liveness?, max_downtime?, seed))
     }
 
-    /// Removes these checks, except the one that reports `finding`.
+    /// Removes all steady-state checks, except for the check that reports `finding`.
     pub(crate) fn keep_steady_state_check(&mut self, finding: Option<Finding>) {
         let added = self.added_mut();
         added.max_disk_overhead.take_if(|_| finding != Some(Finding::DISK_OVERHEAD));
@@ -35,8 +35,8 @@ impl Options {
         (self.added_mut().max_downtime, self.added_mut().minority_links) = (None, None);
     }
 
-    /// Decides whether a run with churn or a race keeps the downtime check. If so, random latencies end with the faults,
-    /// because a few slow messages in a row are a gap too.
+    /// Decides whether a churn run or a race keeps the downtime check. If it does, random latency ends with the main
+    /// phase, because a few slow messages in a row would count as downtime.
     pub(super) fn draw_downtime_check(&mut self, seed: u64) {
         let is_chosen = seed % SEEDS_PER_DOWNTIME_CHECK == 1 && self.added().race.is_none();
         if !is_chosen && self.may_draw("max_downtime") {
@@ -50,7 +50,7 @@ impl Options {
         }
     }
 
-    /// Fails if one of these flags has no effect.
+    /// Fails if a steady-state flag has no effect.
     pub(super) fn check_steady_state_flags(&self) -> Result<(), Error> {
         let AddedFlags {
             liveness,

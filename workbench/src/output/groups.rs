@@ -11,7 +11,7 @@ use world::workload::WorkloadKind;
 
 use super::seed_outcome::{OVERLOAD, PANICS, SeedOutcome, UNTRIED_RESTARTS};
 
-/// The findings that never decide a verdict, and so are warnings in a failing run too.
+/// Findings that never affect a verdict. They count as warnings even in a failing run.
 const WARNINGS: [Finding; 4] = [
     Finding::MALFORMED_REPLIES,
     Finding::INVALID_OUTPUT,
@@ -24,11 +24,11 @@ const WARNINGS: [Finding; 4] = [
 pub struct RunGroups {
     failed: BTreeMap<String, FailedRuns>,
     passed: BTreeMap<String, PassedRuns>,
-    /// The runs with each warning, by the finding's name.
+    /// The runs with each warning, keyed by the finding's name.
     warned: BTreeMap<String, FailedRuns>,
     /// Whether a valid run has shown that a node survives a restart.
     has_tried_restarts: bool,
-    /// Whether partitions can explain every failed run with missing values. `None` until there is such a run.
+    /// Whether partitions can explain every failed run that has missing values. `None` until the first such run.
     blames_partitions: Option<bool>,
 }
 
@@ -37,30 +37,30 @@ pub struct RunGroups {
 pub struct FailedRuns {
     /// A description of the failure, as in `runs with lost values`.
     pub with: String,
-    /// How many there are.
+    /// The number of runs in the group.
     pub runs: u64,
-    /// The seed of the first.
+    /// The seed of the group's first run.
     pub first: u64,
-    /// Details of that run: how many values it lost, or the error that ended it.
+    /// Details of the first run, such as how many values it lost, or the error that ended it.
     pub details: Option<String>,
 }
 
 const NO_PARTITION: &str = "no partition";
 
-/// Valid runs with partitions of the same shapes or, if they had outages, with the same faults.
+/// Valid runs that had the same partition shapes. Runs with kills or pauses are grouped by kind of fault instead.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PassedRuns {
-    /// The shapes: `majority and one`, or `no partition`. Or the faults: `partitions and kills`.
+    /// What the runs have in common, such as `majority and one`, `no partition` or `partitions and kills`.
     pub with: String,
     /// Whether nodes were killed or paused.
     pub has_outages: bool,
-    /// How many there are.
+    /// The number of runs in the group.
     pub runs: u64,
-    /// The seed of the first.
+    /// The seed of the group's first run.
     pub first: u64,
-    /// How many values a partition dropped a copy of.
+    /// The number of values for which a partition dropped at least one message.
     pub dropped: u64,
-    /// How many of these reached every node before the heal.
+    /// How many of the `dropped` values still reached every node before the partition healed.
     pub delivered_before_heal: u64,
     /// The number of runs in which a node's final read was missing a value.
     pub incomplete: u64,
@@ -77,7 +77,7 @@ impl RunGroups {
         self.warn(outcome);
     }
 
-    /// Counts what a run reports besides its verdict. Failed operations are normal under faults.
+    /// Counts a run's warnings. Failed operations are not a warning, because they are normal under faults.
     fn warn(&mut self, outcome: &SeedOutcome) {
         let is_warning = |name: &&String| match outcome.is_valid() {
             true => *name != Finding::FAILURES.name(),
@@ -97,8 +97,7 @@ impl RunGroups {
             && !outcome.findings.iter().any(|name| name == UNTRIED_RESTARTS);
     }
 
-    /// The runs with each warning, valid or not, the largest group first. Untried restarts matter only if no run has
-    /// tried any.
+    /// The runs with each warning, largest group first. Omits untried restarts if any run has tested a restart.
     pub(crate) fn warned(&self) -> Vec<&FailedRuns> {
         let warned = self.warned.iter();
         let warned =
@@ -154,8 +153,9 @@ impl RunGroups {
         }
     }
 
-    /// A sentence on why a `group` may have passed. Empty unless that is relevant to why the other runs failed: a route
-    /// around a partition explains nothing if they missed a target, or lost values in a kill.
+    /// A sentence on why a `group` may have passed, or an empty string if that doesn't help to explain the failures.
+    /// For example, a route around a partition is irrelevant if the other runs missed a target or lost values in a
+    /// kill.
     pub(crate) fn why_passed(&self, group: &PassedRuns) -> String {
         let is_relevant = group.incomplete > 0 || self.blames_partitions == Some(true);
         if is_relevant { group.luck() } else { String::new() }
@@ -177,7 +177,7 @@ impl RunGroups {
 }
 
 impl PassedRuns {
-    /// Describes their faults, as in `runs with the partition shape one`.
+    /// Describes the group's faults, to complete the phrase "runs with …": `the partition shape one`.
     pub fn partitions(&self) -> String {
         let shapes = if self.with.contains(" and ") { "shapes" } else { "shape" };
         match self.with.as_str() {

@@ -1,4 +1,4 @@
-//! Panics and exceptions in the logs of a run's nodes. When a background task or a thread dies, no message shows it.
+//! Finds panics and exceptions in the nodes' logs. Only the log shows that a background task or a thread has died.
 
 use std::io::BufRead;
 
@@ -40,7 +40,6 @@ pub(crate) fn log_lines(log: impl BufRead) -> impl Iterator<Item = String> {
     lines.take_while(|line| line != END_OF_RUN)
 }
 
-/// The entry of [`panics`] for one node.
 pub(crate) fn first_panic(node: &str, lines: impl IntoIterator<Item = String>) -> Option<String> {
     let mut search = PanicSearch::default();
     let mut found = lines.into_iter().filter_map(|line| search.read(&line));
@@ -56,7 +55,7 @@ pub(crate) fn first_panic(node: &str, lines: impl IntoIterator<Item = String>) -
 /// Finds panics and exceptions in one node's log, by the stack traces that runtimes print.
 #[derive(Default)]
 pub(crate) struct PanicSearch {
-    /// The last line that is not empty, unless it belongs to something already found.
+    /// The last unindented line outside a report. If a stack frame follows, this line is the error's message.
     previous: Option<String>,
     awaited: Option<Awaited>,
     /// Whether Python's next traceback continues the previous one.
@@ -65,9 +64,9 @@ pub(crate) struct PanicSearch {
 
 /// The kind of line that completes a multi-line report.
 enum Awaited {
-    /// Rust's message, after this line.
+    /// The message of a Rust panic. Holds the preceding line, which has the panic's location.
     Message(String),
-    /// Python's exception: the first line that is indented no further than this.
+    /// A Python exception, which is the first line that has at most this indentation.
     Exception(usize),
     /// Ruby's exception, on the next line.
     NextLine,
@@ -117,7 +116,7 @@ impl PanicSearch {
     }
 }
 
-/// Whether a line starts as Python prints an exception: `KeyError: 'a'`, `queue.Empty`.
+/// Whether a line looks like a Python exception, such as `KeyError: 'a'` or `queue.Empty`.
 fn is_exception(line: &str) -> bool {
     let name = line.split(':').next().unwrap_or(line);
     name.contains(char::is_lowercase)
@@ -131,7 +130,7 @@ fn is_whole_report(line: &str) -> bool {
         .any(|start| line.starts_with(start))
 }
 
-/// Whether an indented line is a frame of a stack trace: of JavaScript, the JVM, .NET or Ruby.
+/// Whether an indented line is a stack frame from JavaScript, the JVM, .NET or Ruby.
 fn is_frame(text: &str) -> bool {
     (text.starts_with("at ") && text.contains(['(', '/']))
         || (text.starts_with("from ") && text.contains(":in "))

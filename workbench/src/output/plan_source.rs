@@ -1,4 +1,4 @@
-//! Whether a run was planned from a seed or by a scenario. The answer selects the rules for checking the run.
+//! Whether a seed or a scenario planned a run. This decides which rules the run is checked with.
 
 use serde::{Deserialize, Serialize};
 use world::error::Error;
@@ -13,7 +13,7 @@ use crate::store::Store;
 /// A scenario with fewer operations, not counting final reads, is too small for checks that rely on statistics.
 const MIN_OPERATIONS: usize = 20;
 
-/// Where a run's operations and faults came from. [`RunInfo`] can't gain a field, so `run.json` has this as an extra key.
+/// Where a run's operations and faults came from. [`RunInfo`] can't gain a field, so `run.json` has an extra key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum PlanSource {

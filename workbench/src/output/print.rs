@@ -50,13 +50,13 @@ pub(crate) fn render_summary_with(
     )
 }
 
-/// The paths of the record and, if there is one, the report of a run without a verdict.
+/// For a run without a verdict, a sentence that says where its record and its report, if any, are stored.
 pub fn render_places(store: &Path, report: Option<&str>) -> String {
     let report = report.map_or_else(String::new, |report| format!("; its report is {report}"));
     format!("The record is in {}{report}", store.display())
 }
 
-/// Why a run has no verdict.
+/// Renders the error that prevented a verdict.
 pub fn render_no_verdict(error: &Error, seed: u64) -> String {
     format!("{error}\n\nNo verdict. The seed was {seed}.")
 }

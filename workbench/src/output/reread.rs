@@ -44,7 +44,6 @@ const NEMESIS: [&str; 14] = [
     SERVER_BYTES,
 ];
 
-/// One line of `history.json`.
 #[derive(Deserialize)]
 #[serde(rename_all = "kebab-case")]
 struct StoredEvent<'a> {
@@ -63,7 +62,7 @@ struct StoredEvent<'a> {
     is_final: bool,
 }
 
-/// Reads the history of the run in `store`, of those `nodes` and that workload.
+/// Reads the history of the run in `store`, upgrading it if necessary.
 ///
 /// Fails if the file is unreadable or malformed.
 pub fn read_stored_history(
@@ -78,7 +77,7 @@ pub fn read_stored_history(
     })
 }
 
-/// Reads the history of a run of those `nodes` and that workload.
+/// Parses the contents of a `history.json`.
 ///
 /// Fails if the file is unreadable or malformed.
 pub fn read_history(
@@ -98,8 +97,8 @@ pub fn read_history(
 }
 
 impl StoredEvent<'_> {
-    /// Adds the event to `history`. `open` holds each process's unfinished operation. Returns
-    /// `None` if the event is inconsistent with them.
+    /// Adds the event to `history`. `open` holds each process's unfinished operation. Returns `None` if the event is
+    /// invalid, for example if it completes an operation that was never invoked.
     fn add_to(
         self,
         history: &mut History,
@@ -147,7 +146,6 @@ fn some<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<&'de RawVal
     Deserialize::deserialize(deserializer).map(Some)
 }
 
-/// Parses the `error` field of an event.
 fn failure(error: Json) -> Option<Failure> {
     let text = |json: &Json| json.as_str().map(str::to_owned);
     match error.as_array().map(Vec::as_slice) {

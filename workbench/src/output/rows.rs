@@ -4,10 +4,9 @@ use std::fmt::{self, Display, Write};
 
 use world::text::wrap;
 
-/// The width of the column of labels.
 const LABELS: usize = 16;
 
-/// The rows so far, as text.
+/// The text of the rows that have been added.
 #[derive(Debug, Default)]
 pub struct Rows(String);
 
@@ -23,7 +22,7 @@ impl Rows {
         self.0 += &wrap(&indent, &indent, words);
     }
 
-    /// Adds a row that is not wrapped, so that it can be copied or clicked: a path or, under the row above, a command.
+    /// Adds a row without wrapping it, so that a path or a command can be copied or clicked.
     pub fn add_whole(&mut self, label: &str, words: impl Display) {
         // Writing to a String cannot fail.
         let _ = writeln!(self.0, "{label:<LABELS$}{words}");

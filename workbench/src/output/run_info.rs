@@ -1,5 +1,4 @@
-//! `run.json`: a run's settings and outcome. Every report starts from this file, and together with
-//! `history.json` it is all that the checks need.
+//! `run.json`: a run's settings and outcome. The checks need only this file and `history.json`.
 
 use std::io;
 
@@ -31,7 +30,7 @@ pub struct RunInfo {
     pub workload: WorkloadKind,
     /// A one-line description of the run.
     pub introduction: String,
-    /// The command that reproduces it.
+    /// The command that reproduces the run.
     pub reproduce: String,
     /// The seed.
     pub seed: u64,
@@ -39,7 +38,7 @@ pub struct RunInfo {
     pub nodes: NodeNames,
     /// The share of operations that had to succeed, if any was required.
     pub availability: Option<Availability>,
-    /// Whether every node had to have every acknowledged value in its final read, and no others (`--strict`).
+    /// Whether every final read had to contain all acknowledged values, and only values that were sent (`--strict`).
     pub strict: bool,
     /// The run's cost limits.
     #[serde(default)]
@@ -47,15 +46,15 @@ pub struct RunInfo {
     /// The flags that only some workloads take.
     #[serde(default)]
     pub workload_options: WorkloadOptions,
-    /// How it ended.
+    /// How the run ended.
     pub outcome: RunOutcome,
-    /// Why a simulated run may say little about its nodes, a sentence or two each.
+    /// Warnings that the verdict may be misleading. Each is a sentence or two.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub caveats: Vec<String>,
     /// The first panic or exception of each node whose log has one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub panics: Vec<String>,
-    /// The partitions, by number.
+    /// The partitions, indexed by their number.
     pub partitions: Vec<PartitionRecord>,
     /// When nodes were down or paused.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -66,7 +65,7 @@ pub struct RunInfo {
     pub traffic: TrafficByKind,
     /// Lines of the nodes' stdout that are not valid messages.
     pub invalid_output: InvalidOutput,
-    /// Replies to clients that no request was waiting for, except late ones.
+    /// Replies that matched no client's request. Replies that arrived after a timeout don't count.
     pub unexpected_replies: InvalidOutput,
 }
 
@@ -132,7 +131,7 @@ impl RunInfo {
         Invocation::read(&self.reproduce)?.title()
     }
 
-    /// What the checkers see of the run.
+    /// The input for the checkers.
     pub(crate) fn input<'a>(&'a self, history: &'a History) -> Input<'a> {
         Input {
             workload: self.workload,

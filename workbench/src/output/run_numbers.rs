@@ -16,11 +16,11 @@ pub const SUMMARY: &str = "summary.json";
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct RunNumbers {
-    /// The names of its findings.
+    /// The names of the run's findings.
     pub findings: Vec<String>,
-    /// How many operations ended.
+    /// The number of completed operations.
     pub operations: usize,
-    /// How many of them were ok.
+    /// The number of successful operations.
     pub ok: usize,
     /// Messages per operation, including client messages. `None` if there were no operations.
     pub msgs_per_op: Option<f64>,
@@ -32,9 +32,9 @@ pub struct RunNumbers {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct ValueNumbers {
-    /// How many there were.
+    /// The number of values.
     pub values: usize,
-    /// How many of them were lost.
+    /// The number of lost values.
     pub lost: usize,
     /// The median stable latency, in milliseconds; none if no value was stable.
     pub median_latency: Option<u64>,

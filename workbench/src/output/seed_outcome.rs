@@ -20,24 +20,24 @@ pub struct SeedOutcome {
     /// Why the run did not finish.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
-    /// Whether the run was stopped because it would never have finished: a message storm, or a blocked thread.
+    /// Whether the run was stopped because it would never have finished, due to a message storm or a blocked thread.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_endless: bool,
-    /// How it failed, in a few words, such as the name of a finding; none if it did not.
+    /// The kind of failure, such as the name of a finding. `None` if the run did not fail.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,
-    /// The targets that it missed, and what was measured.
+    /// Each target that the run missed, with the measured value.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missed: Vec<String>,
-    /// The names of its findings.
+    /// The names of the run's findings.
     pub findings: Vec<String>,
     /// How many operations were invoked.
     pub operations: usize,
-    /// How many of them succeeded.
+    /// How many operations succeeded.
     pub ok: usize,
     /// How many values were broadcast.
     pub values: usize,
-    /// How many of them were lost.
+    /// How many values were lost.
     pub lost: usize,
     /// How many acknowledged values were missing from some node's final read.
     pub incomplete: usize,
@@ -65,18 +65,18 @@ pub struct SeedOutcome {
     /// How often a node was paused.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub pauses: usize,
-    /// How long nodes blocked the simulation in real time. Zero unless it was almost always blocked.
+    /// How long the nodes blocked the simulation, in real time. Zero unless they blocked it for almost the whole run.
     #[serde(skip)]
     pub slept: Duration,
 }
 
-/// The [`SeedOutcome::failure`] of a run of real processes that load has spoiled. Its verdict is unknown.
+/// The [`SeedOutcome::failure`] of a real run on a machine that was too busy. Such a run's verdict is unknown.
 pub(crate) const OVERLOAD: &str = "overload";
 
-/// Among a run's findings: it is valid, but none of its kills could have shown that a node loses its state.
+/// The finding for a valid run in which no kill could have revealed that a node loses its state.
 pub(crate) const UNTRIED_RESTARTS: &str = "untried-restarts";
 
-/// Among a run's findings: a node's log has a panic or an uncaught exception.
+/// The finding for a run with a panic or an uncaught exception in a node's log.
 pub(crate) const PANICS: &str = "panics";
 
 fn is_zero(count: &usize) -> bool {
@@ -86,17 +86,17 @@ fn is_zero(count: &usize) -> bool {
 /// A partition, and how many values it affected.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct PartitionOutcome {
-    /// Its shape.
+    /// The partition's shape.
     pub shape: PartitionShape,
-    /// Who could not reach whom.
+    /// Which nodes could not reach each other.
     pub sides: String,
     /// When it started, in nanoseconds since the start of the main phase.
     pub from: Time,
     /// When it was healed.
     pub until: Option<Time>,
-    /// How many values it dropped a copy of.
+    /// The number of values for which the partition dropped at least one message.
     pub dropped: usize,
-    /// How many of these reached every node before the heal.
+    /// How many of the `dropped` values still reached every node before the partition healed.
     pub delivered_before_heal: usize,
 }
 
@@ -115,7 +115,7 @@ impl SeedOutcome {
         self.verdict == Some(Verdict::Valid)
     }
 
-    /// Whether the run was checked. If not, its numbers mean nothing.
+    /// Whether the run was checked. The statistics of an unchecked run are meaningless.
     pub(crate) fn is_measured(&self) -> bool {
         self.verdict.is_some() && self.error.is_none()
     }
@@ -125,17 +125,16 @@ impl SeedOutcome {
         self.verdict.is_some() && self.values > 0
     }
 
-    /// Whether the run is not valid, for a reason other than load.
+    /// Whether the run is not valid, for a reason other than an overloaded machine.
     pub(crate) fn has_failed(&self) -> bool {
         !self.is_valid() && self.failure.as_deref() != Some(OVERLOAD)
     }
 
-    /// Whether a sweep looks for a smaller run that fails like this one.
     pub(crate) fn is_shrinkable(&self) -> bool {
         self.has_failed() && self.why_not_shrinkable().is_none()
     }
 
-    /// Whether a sweep should explain this run instead of an `earlier` failure, if there was one.
+    /// Whether a sweep should explain this run: it has failed, and more severely than the `earlier` failure, if any.
     pub(crate) fn is_better_example_than(&self, earlier: Option<&SeedOutcome>) -> bool {
         self.has_failed() && earlier.is_none_or(|earlier| self.severity() > earlier.severity())
     }
@@ -146,7 +145,7 @@ impl SeedOutcome {
         if self.is_shrinkable() { 1 + u8::from(self.has_violation()) } else { 0 }
     }
 
-    /// Why a sweep doesn't shrink this failing run, if it doesn't.
+    /// The reason why this failing run can't be shrunk, or `None` if it can.
     pub(crate) fn why_not_shrinkable(&self) -> Option<&'static str> {
         match (self.verdict, self.failure.as_deref()) {
             (_, None) if self.is_endless => {
@@ -161,7 +160,7 @@ impl SeedOutcome {
         }
     }
 
-    /// `Seed 1 is invalid: 16 of 110 values lost.`
+    /// A one-line summary, such as `Seed 1 is invalid: 16 of 110 values lost.`
     pub(crate) fn headline(&self) -> String {
         let ended = match self.verdict {
             Some(Verdict::Valid) => "is valid".to_owned(),
@@ -171,16 +170,16 @@ impl SeedOutcome {
         format!("Seed {} {}.", self.seed, ended.trim_end_matches('.'))
     }
 
-    /// Why the run is not valid, in a few words; empty if it is.
+    /// Why the run is not valid, in a few words. Empty for a valid run.
     pub fn reason(&self) -> String {
-        // Under faults, some operations fail in every run. That is a reason only if there is no other.
+        // Under faults, some operations fail in every run, so omit failed operations if there is a violation.
         let is_reason = |name: &&str| *name != Finding::FAILURES.name() || !self.has_violation();
         let findings = self.findings.iter().map(String::as_str).filter(is_reason);
         self.details().unwrap_or_else(|| findings.collect::<Vec<_>>().join(", "))
     }
 
-    /// Details beyond the names of the findings, if any. A consequence, such as a missed target,
-    /// never replaces the violation that the run failed with.
+    /// Details that the findings' names don't give: the error, the number of lost values, or the missed targets.
+    /// Returns `None` for any other violation, which must not be hidden by consequences such as a missed target.
     pub fn details(&self) -> Option<String> {
         if let Some(error) = &self.error {
             return error.lines().next().map(str::to_owned);
@@ -194,7 +193,7 @@ impl SeedOutcome {
         }
     }
 
-    /// Whether it failed for a reason other than cost or availability.
+    /// Whether the run failed for a reason other than cost or availability.
     fn has_violation(&self) -> bool {
         let others = [Finding::MISSED_TARGETS, Finding::NEVER_OK, Finding::FAILURES];
         self.failure

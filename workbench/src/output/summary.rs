@@ -14,16 +14,13 @@ use world::workload::Results;
 
 use super::rows::Rows;
 
-/// How many kinds of bad replies are shown in full.
 const MAX_BAD_REPLIES: usize = 3;
 
-/// How many nodes' panics are shown.
 const MAX_PANICS: usize = 3;
 
-/// How much of an error's text is shown.
 const MAX_ERROR_CHARS: usize = 50;
 
-/// How much of an entry is shown, without its label: about two lines.
+/// The maximum length of a row without its label, which is about two lines.
 const MAX_ENTRY_CHARS: usize = 132;
 
 /// The summary of a run, without the store's path or the verdict.
@@ -42,7 +39,7 @@ pub fn summary(results: &Results, partitions: &[PartitionRecord]) -> String {
     summary.0.to_string()
 }
 
-/// The entry about the nodes that were down or paused, if there were any.
+/// The summary's rows about nodes that were down or paused. Empty if there were none.
 pub fn outage_entry(outages: &[Outage]) -> String {
     let mut summary = Summary::default();
     let mut label = "Outages";
@@ -57,7 +54,7 @@ pub fn outage_entry(outages: &[Outage]) -> String {
     summary.0.to_string()
 }
 
-/// The entry about the panics in the nodes' logs, if there are any.
+/// The summary's rows about panics in the nodes' logs. Empty if there were none.
 pub fn panic_entry(panics: &[String]) -> String {
     let mut summary = Summary::default();
     let label =
@@ -76,7 +73,7 @@ pub fn panic_entry(panics: &[String]) -> String {
 struct Summary(Rows);
 
 impl Summary {
-    /// Adds a row, truncated. An empty label continues the row above.
+    /// Adds a row, and truncates it if it is too long.
     fn line(&mut self, label: &str, words: impl Display) {
         self.0.add(label, cut(words, MAX_ENTRY_CHARS));
     }
@@ -107,7 +104,7 @@ impl Summary {
             );
         }
         let unanswered = results.stats.failures.get(&Failure::Timeout.name());
-        // If any other message has arrived, the nodes do flush their output.
+        // Ask about flushing only if no message at all has arrived from a node.
         if total.count() > unreachable.count()
             && results.verdict != Verdict::Valid
             && results.net.traffic.servers.messages == 0
@@ -204,7 +201,6 @@ impl Summary {
         self.violations("Unexpected", "sent clients", lines, &results.unexpected_replies);
     }
 
-    /// Describes invalid output: how much each node wrote, and its first example.
     fn violations(
         &mut self,
         mut label: &str,

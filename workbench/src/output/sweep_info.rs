@@ -27,7 +27,7 @@ pub struct SweepInfo {
     pub workload: WorkloadKind,
     /// A one-line description of each run.
     pub introduction: String,
-    /// The command that simulates one of its seeds, which is `@seed@` here.
+    /// The command that reproduces one of the sweep's runs, with [`ANY_SEED`] in place of the seed.
     reproduce: String,
     /// The first seed.
     pub first_seed: u64,
@@ -35,10 +35,9 @@ pub struct SweepInfo {
     pub seeds: u64,
     /// The sweep's statistics.
     pub numbers: SweepNumbers,
-    /// `4 runs with invalid output`, for each warning.
+    /// A phrase for each warning, such as `4 runs with invalid output`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<String>,
-    /// The failing seed that its example came from.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     example_seed: Option<u64>,
 }
@@ -66,12 +65,12 @@ impl SweepInfo {
         SweepInfo { example_seed, ..self }
     }
 
-    /// What its runs reported besides their verdicts, as in `4 runs with invalid output`.
+    /// A phrase for each warning that the runs reported, such as `4 runs with invalid output`.
     pub fn warnings(&self) -> &[String] {
         &self.warnings
     }
 
-    /// The failing seed that its example came from. Older sweeps don't say.
+    /// The failing seed from which the sweep's example was made. Older sweeps did not record it.
     pub fn example_seed(&self) -> Option<u64> {
         self.example_seed
     }
@@ -87,17 +86,17 @@ impl SweepInfo {
         store.read(SWEEP, read_value)
     }
 
-    /// The title of its runs: their stage and challenge, if make started them.
+    /// The sweep's title: its stage and challenge, if make started it.
     pub fn title(&self) -> Option<String> {
         Invocation::read(&self.reproduce)?.title()
     }
 
-    /// The command that simulates that seed.
+    /// The command that reproduces the run with `seed`.
     pub fn command(&self, seed: u64) -> String {
         self.reproduce.replace(ANY_SEED, &seed.to_string())
     }
 
-    /// `seeds 1 to 100`
+    /// Describes the range of seeds, as in `seeds 1 to 100`.
     pub fn seeds_in_words(&self) -> String {
         match self.seeds {
             1 => format!("seed {}", self.first_seed),

@@ -7,7 +7,7 @@ use world::checker::at_points;
 use world::compact::SortCompact;
 use world::text::counted;
 
-/// The runs of a sweep, counted and measured.
+/// The counts and statistics over all runs of a sweep.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct SweepNumbers {
@@ -23,7 +23,7 @@ pub struct SweepNumbers {
     pub no_verdict: u64,
     /// How many values were lost, over all runs.
     pub lost: u64,
-    /// How many runs had each finding, by its name.
+    /// How many runs had each finding, keyed by the finding's name.
     pub findings: BTreeMap<String, u64>,
     /// Messages per operation.
     pub msgs_per_op: Option<Spread>,
@@ -57,7 +57,7 @@ impl SweepNumbers {
         self.runs.saturating_sub(self.valid)
     }
 
-    /// `86 of 100 runs failed`
+    /// Summarises the verdicts, as in `86 of 100 runs failed`.
     pub fn in_words(&self) -> String {
         match (self.failed(), self.runs) {
             (0, 1) => "The only run is valid".to_owned(),

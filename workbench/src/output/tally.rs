@@ -14,10 +14,9 @@ use super::rows::Rows;
 use super::seed_outcome::SeedOutcome;
 use super::sweep_numbers::{Spread, SweepNumbers};
 
-/// How many kinds of failure are listed.
 const MAX_LISTED: usize = 3;
 
-/// The sums over a sweep's outcomes.
+/// Running totals and statistics over a sweep's outcomes.
 #[derive(Debug, Default)]
 pub struct Tally {
     runs: u64,
@@ -41,14 +40,14 @@ pub struct Tally {
 /// The smallest run that shrinking found for one of the sweep's failures.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SmallestRun {
-    /// Its size: `1 operation, 2 nodes and 1 partition`.
+    /// The run's size, such as `1 operation, 2 nodes and 1 partition`.
     pub size: String,
     /// Why it fails, if known.
     pub why: Option<Paragraph>,
 }
 
 impl SmallestRun {
-    /// Adds its entry to a summary.
+    /// Adds the rows about this run to a summary.
     pub(crate) fn add_to(&self, rows: &mut Rows) {
         rows.add("Smallest", format!("{} are enough to reproduce it", self.size));
         if let Some(Paragraph { heading, lines, .. }) = &self.why {
@@ -95,13 +94,13 @@ impl Tally {
         &self.slept
     }
 
-    /// Adds the smallest run that fails as the [first failing](Tally::first_failing) one does.
+    /// Sets the smallest failing run, which was found by shrinking the [first failing](Tally::first_failing) seed.
     pub fn add_smallest(&mut self, smallest: SmallestRun) {
         self.smallest = Some(smallest);
     }
 
-    /// Whether the sweep should stop early, because several runs were endless. Each takes seconds,
-    /// and more of them would show nothing new.
+    /// Whether the sweep should stop early, because several runs had a message storm or a stall. Each such run takes
+    /// seconds, and more of them would show nothing new.
     pub fn says_enough(&self) -> bool {
         const ENOUGH: u64 = 3;
         self.endless >= ENOUGH
@@ -123,7 +122,7 @@ impl Tally {
         self.first_invalid
     }
 
-    /// The exit status of the worst run. No verdict is worse than any verdict.
+    /// The exit status of the worst run. A run without a verdict counts as the worst.
     pub fn exit_status(&self) -> u8 {
         if self.verdicts.contains_key(&None) {
             return NO_VERDICT;
@@ -198,7 +197,7 @@ impl Tally {
         format!("{costs}{rows}{}", self.warning_rows(reproduce))
     }
 
-    /// A row for each warning that runs reported, with a command that shows it.
+    /// A row for each warning that runs reported, with a command that reproduces one such run.
     pub(crate) fn warning_rows(&self, reproduce: impl Fn(u64) -> String) -> Rows {
         let (mut rows, mut label) = (Rows::default(), "Warnings");
         for (words, group) in self.warnings().iter().zip(self.groups.warned()) {
@@ -209,13 +208,13 @@ impl Tally {
         rows
     }
 
-    /// `4 runs with invalid output`, for each warning.
+    /// A phrase for each warning, such as `4 runs with invalid output`.
     pub(crate) fn warnings(&self) -> Vec<String> {
         let groups = self.groups.warned().into_iter();
         groups.map(|group| format!("{} with {}", counted(group.runs, "run"), group.with)).collect()
     }
 
-    /// Adds why runs may have passed, if all of them had the same kind of partitions.
+    /// Adds a row on why the valid runs may have passed, if they all had the same kind of faults.
     fn passed(&self, rows: &mut Rows) {
         let (runs, _) = self.counts();
         if let [group] = self.groups.passed()[..] {

@@ -16,10 +16,10 @@ use world::json::file::{read_list, read_value};
 
 use crate::store::Store;
 
-/// More nodes than any run could have. Parsing the node names rejects this count.
+/// An upper bound on the node count of a damaged file. It exceeds the largest cluster, so parsing rejects it.
 const TOO_MANY_NODES: u64 = 1001;
 
-/// The needed fields of a `results.json`. The rest, which may be long, is skipped.
+/// The fields of `results.json` that the upgrade needs. The other fields, which may be long, are skipped.
 #[derive(Default, Deserialize)]
 #[serde(rename_all = "kebab-case", default)]
 struct FirstResults {
@@ -93,7 +93,7 @@ fn is_first(run: &Json) -> bool {
 /// Upgrades the text of a `run.json`. Returns `None` if it isn't from the first version.
 pub fn run(text: &str, store: &Store) -> Result<Option<Json>, Error> {
     let Some(run) = serde_json::from_str(text).ok().filter(is_first) else { return Ok(None) };
-    // A run that did not finish has none.
+    // A run that did not finish has no `results.json`.
     let is_judged = run["outcome"].is_string();
     let results = if is_judged { FirstResults::read(store)? } else { FirstResults::default() };
     let count = run["node-count"].as_u64().unwrap_or_default().min(TOO_MANY_NODES);
@@ -126,8 +126,8 @@ pub fn is_scenario(introduction: &str) -> bool {
     introduction.contains(": a scenario of ")
 }
 
-/// The required availability, parsed from the command. If it came from a challenge's flags, it is
-/// unknown, so this returns a value that gives the same verdict.
+/// The required availability, parsed from the command. The command doesn't show a value that came from a challenge. In
+/// that case, this returns a value that leads to the same verdict.
 fn demanded(command: &str, results: &FirstResults) -> Option<String> {
     let value = command
         .rsplit_once("--availability")
@@ -136,7 +136,6 @@ fn demanded(command: &str, results: &FirstResults) -> Option<String> {
     value.or((results.availability.valid == false).then_some("total")).map(str::to_owned)
 }
 
-/// The invalid lines of each node, in the order of the nodes.
 fn lines_by_node(lines: &BTreeMap<String, Json>, nodes: &[String]) -> Vec<Json> {
     let position =
         |name: &String| nodes.iter().position(|node| node == name).unwrap_or(nodes.len());
@@ -146,7 +145,7 @@ fn lines_by_node(lines: &BTreeMap<String, Json>, nodes: &[String]) -> Vec<Json> 
     lines.into_iter().map(of_node).collect()
 }
 
-/// A `summary.json` for the run in `store`, from its results.
+/// Builds a `summary.json` from the `results.json` of the run in `store`.
 pub fn summary(store: &Store) -> Result<Json, Error> {
     let results = FirstResults::read(store)?;
     let workload = &results.workload;
@@ -215,7 +214,6 @@ pub fn seed_outcome(mut line: Json) -> Option<Json> {
     Some(line)
 }
 
-/// The current name of a finding.
 fn finding(name: &str) -> &str {
     match name {
         "not-messages" => "invalid-output",
@@ -245,7 +243,7 @@ mod tests {
     use crate::output::reread::read_stored_history;
     use crate::output::run_info::RunInfo;
 
-    /// A run of the first version with that command, those results and that history.
+    /// Stores a run in the format of the first version.
     fn store(command: &str, results: &Json, history: &str) -> (tempfile::TempDir, Store) {
         let folder = tempfile::tempdir().unwrap();
         let run = json!({

@@ -1,4 +1,4 @@
-//! Builds `sweep.json` from the runs of a sweep stored by the first version, which didn't write it.
+//! Builds the `sweep.json` that the first version didn't write, from a sweep's `runs.jsonl`.
 
 use std::io::{self, BufRead};
 

@@ -11,7 +11,7 @@ use super::run_info::RunInfo;
 use super::run_numbers::RunNumbers;
 use crate::store::Store;
 
-/// The file with the first conflict between claims. Only a run with a conflict has it.
+/// The file with the first pair of conflicting claims. It exists only if the run had a conflict.
 pub(crate) const CONFLICT: &str = "conflict.json";
 
 /// Reads a stored run's settings and history, and checks that its journal is complete.

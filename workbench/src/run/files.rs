@@ -32,7 +32,7 @@ impl FinishedRun<'_> {
         store.write_pretty("run.json", &RunFile { info, plan_source })
     }
 
-    /// Writes what the checks found, and why, if the run has a verdict.
+    /// Writes the results and their explanation, if the run has a verdict.
     pub fn write_results(&self, explanation: &Explanation, store: &Store) -> Result<(), Error> {
         let FinishedRun { info, results: Some(results), .. } = self else { return Ok(()) };
         let edn = results.to_edn();

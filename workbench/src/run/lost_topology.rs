@@ -1,4 +1,4 @@
-//! Notices broadcast nodes that stop forwarding after a restart, because they get no second `topology`.
+//! Detects broadcast nodes that stop forwarding values after a restart, because `topology` is not sent again.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -15,8 +15,8 @@ const PATIENCE: Duration = Duration::from_secs(1);
 
 /// Explains missing values, if a restarted node acknowledged a broadcast but never contacted another node.
 ///
-/// Returns `None` if the record refutes that cause: a restarted node did contact another, or a node that had its
-/// topology was just as silent.
+/// Returns `None` if the record refutes this cause: either some restarted node did contact another node, or a node that
+/// had never been restarted was silent too.
 pub(super) fn lost_topology(run: &FinishedRun) -> Option<String> {
     let (info, values) = (&run.info, run.results.as_ref()?.workload.values()?);
     let kills = |node: usize| -> Vec<&Outage> {

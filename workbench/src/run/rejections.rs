@@ -1,9 +1,9 @@
 //! Messages that a node rejected or could not send.
 //!
-//! A client's failed request appears in the history. A failure between nodes does not: the sender
-//! gets an error reply that it may ignore or, after `Node::send`, nothing at all. Then `common` only
-//! logs a line. This module recognises those lines and replies, so that the summary of a failing
-//! run can show them. It reads the logs' text, which is the same for processes and simulated nodes.
+//! A client's failed request appears in the history, but a failure between nodes does not. The sender gets an error
+//! reply, which it may ignore. After `Node::send` it gets no reply, and `common` only logs a line. This module
+//! recognises those replies and log lines, so that the summary of a failing run can show them. Real and simulated nodes
+//! log the same text.
 
 use common::{ErrorCode, excerpt};
 use serde::Deserialize;
@@ -19,18 +19,17 @@ use crate::output::panics::log_lines;
 use crate::output::rows::Rows;
 use crate::output::run_info::RunOutcome;
 
-/// How many kinds of rejections, and how many nodes, a summary shows.
+/// The maximum number of kinds of rejection, and of node names, in a summary.
 const MAX_SHOWN: usize = 3;
 
 /// The errors with which `common` rejects a request before its handler runs.
 const CODES: [ErrorCode; 3] =
     [ErrorCode::NotSupported, ErrorCode::TemporarilyUnavailable, ErrorCode::MalformedRequest];
 
-/// A message that a node rejected or could not send.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Rejection {
     is_outgoing: bool,
-    /// `a message from n1`
+    /// Describes the message, as in `a message from n1`.
     message: String,
     reason: String,
 }
@@ -50,7 +49,7 @@ impl Rejection {
             let (why, _) = line.strip_prefix("this line is not a message (")?.split_once("): ")?;
             (false, "a line of its input".to_owned(), why)
         };
-        // The text says more than these codes do, and the message's body follows it.
+        // Keep only the error's text, without the code before it and the message's body after it.
         let text = CODES.iter().find_map(|code| error.strip_prefix(&format!("{code}: ")));
         let reason = text.map_or(error, |text| text.split_once(": {").map_or(text, |(why, _)| why));
         Some(Rejection { is_outgoing, message, reason: reason.to_owned() })
@@ -75,7 +74,7 @@ impl Rejection {
         (CODES.contains(&code) && !reply.duplicate).then_some((code, rejection))
     }
 
-    /// `n0 rejects a message from n1: …`
+    /// A sentence such as `n0 rejects a message from n1: …`.
     pub(crate) fn in_present_tense(&self, node: &str) -> String {
         let verb = if self.is_outgoing { "cannot send" } else { "rejects" };
         format!("{node} {verb} {}: {}", self.message, self.reason)
@@ -93,18 +92,17 @@ impl Rejection {
     }
 }
 
-/// What went wrong inside the nodes of a run, unseen by clients.
+/// Problems inside a run's nodes that the clients did not see.
 #[derive(Debug, Default)]
 pub(crate) struct Rejections {
     groups: Vec<SimilarRejections>,
-    /// Whether there are more kinds than `groups` has.
+    /// Whether some kinds of rejection did not fit into `groups`.
     has_more: bool,
     /// The nodes that loaded a torn write.
     torn: Vec<String>,
     lost_topology: Option<String>,
 }
 
-/// The rejections of one kind.
 #[derive(Debug)]
 struct SimilarRejections {
     kind: String,

@@ -1,4 +1,4 @@
-//! `states.json`: the disks and log lines of simulated nodes, and what their servers showed. A run without any has no such file.
+//! `states.json`: the disks, log lines and shown state of simulated nodes. The file is omitted if it would be empty.
 
 use std::io::Write;
 
@@ -10,7 +10,6 @@ use crate::store::Store;
 
 const STATES: &str = "states.json";
 
-/// Writes the tracks, if there are any.
 pub(super) fn write_states(store: &Store, states: &[NodeTrack]) -> Result<(), Error> {
     if states.is_empty() {
         return Ok(());
@@ -21,7 +20,7 @@ pub(super) fn write_states(store: &Store, states: &[NodeTrack]) -> Result<(), Er
     })
 }
 
-/// Reads the tracks of a stored run. Fails if the file is damaged.
+/// Reads `states.json`, if the run has one. Fails if the file is damaged.
 pub(crate) fn read_states(store: &Store) -> Result<Vec<NodeTrack>, Error> {
     if store.has(STATES) { store.read(STATES, read_value) } else { Ok(vec![]) }
 }

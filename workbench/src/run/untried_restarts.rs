@@ -6,10 +6,10 @@ use world::record::outages::{Outage, OutageKind};
 
 use super::FinishedRun;
 
-/// A caveat, if the run is valid and has kills, but none of them could have shown that a node loses its state.
+/// Returns a caveat if the run is valid and has kills, but no kill could have revealed that a node loses its state.
 ///
-/// A kill shows that only if the node answers a client after its restart, and had something to lose: it had answered
-/// a client before or, if servers exchange messages, any node had.
+/// A kill reveals this only if the node had state to lose, and answers a client after its restart. A node has state if
+/// it answered a client before the kill. If servers exchange messages, an answer by any node counts.
 pub fn untried_restarts(run: &FinishedRun) -> Option<String> {
     let is_valid = run.results.as_ref()?.verdict == Verdict::Valid;
     let answers = || {

@@ -1,4 +1,4 @@
-//! Detects unreliable simulations: a seed must reproduce its run, and no node may outlive the run or block it.
+//! Detects unreliable simulations. A seed must reproduce its run, and no node may block the run or outlive it.
 
 use std::fmt;
 use std::io::{self, BufRead, Cursor, Write};
@@ -20,12 +20,12 @@ use crate::options::Options;
 /// A reason not to trust the verdict of a simulated run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Caveat {
-    /// The same seed gives a different run. Describes the first differing message in each run, or is `None` for a run
+    /// The same seed produced two different runs. Holds the first differing message of each run, or `None` for a run
     /// that had no more messages.
     OtherRun([Option<String>; 2]),
-    /// Something outside of the simulation still has a node after its end.
+    /// Something outside the simulation, probably a thread, still holds a node after the run has ended.
     Thread,
-    /// A node has kept the whole simulation waiting, in real time.
+    /// A node blocked the simulation's thread in real time.
     Blocked,
 }
 
@@ -33,9 +33,9 @@ pub enum Caveat {
 const MIN_BLOCKED_TIME: Duration = Duration::from_millis(200);
 
 impl Caveat {
-    /// Whether nodes have blocked most of these runs. Each is given by how long it slept.
+    /// Returns [`Caveat::Blocked`] if nodes blocked most runs. `slept` says how long each run was blocked.
     ///
-    /// One blocked run among many proves little: the process may have been stopped and continued meanwhile.
+    /// One blocked run among many is not enough, because the whole process may have been suspended for a while.
     pub fn blocked(slept: &[Duration]) -> Option<Caveat> {
         let blocked = slept.iter().filter(|slept| !slept.is_zero()).count();
         let is_blocked =
@@ -83,22 +83,22 @@ impl fmt::Display for Caveat {
     }
 }
 
-/// Simulates a seed twice, and compares.
+/// Simulates a seed twice, and compares the two runs.
 ///
 /// Fails if a run cannot be started, or stalls.
 pub fn caveats(program: &Program, options: &Options, seed: u64) -> Result<Vec<Caveat>, Error> {
     let written = Arc::new(Mutex::new(vec![]));
     let journal = Journal::new(InMemory(written.clone()), &options.for_seed(seed).nodes);
     if let (_, Err(Error::Storm { .. })) = simulate_run(program.clone(), options, seed, journal)? {
-        // Another one would take seconds, too.
+        // Skip the second run, because a message storm takes seconds to simulate.
         return Ok(vec![]);
     }
     let written = std::mem::take(&mut *written.lock());
     compare(program, options, seed, Cursor::new(written))
 }
 
-/// Simulates a seed again, and compares with the journal that it left before. This time, servers do not show their
-/// state, so a `show` that changes the run is noticed too.
+/// Simulates a seed again, and compares the run with the `journal` of the first run. The second run doesn't call the
+/// servers' `show`, so this also detects a `show` that affects the run.
 ///
 /// Fails if the run cannot be started, or stalls.
 pub fn compare(
@@ -110,7 +110,7 @@ pub fn compare(
     Ok(repeat(&program.inspected(Inspection::Off), options, seed, journal)?.1)
 }
 
-/// Like [`compare`], but the program may be inspected. Also returns the record of the second run.
+/// Like [`compare`], but keeps the program's [`Inspection`] setting. Also returns the record of the second run.
 pub(crate) fn repeat(
     program: &Program,
     options: &Options,
@@ -122,7 +122,7 @@ pub(crate) fn repeat(
     let found = Arc::new(Mutex::new(None));
     let again = ComparedJournal { before: Box::new(journal), line: vec![], found: found.clone() };
     let journal = Journal::new(again, &options.for_seed(seed).nodes);
-    // A difference ends the run early, because the journal takes no more.
+    // At the first difference, writing to the journal fails, which ends the run early.
     let again = simulate(marked, options, seed, journal)?;
     let blocked = Caveat::blocked(&[again.slept]);
     let other_run = found.lock().take().map(Caveat::OtherRun);
@@ -130,16 +130,15 @@ pub(crate) fn repeat(
     Ok((again.recording, blocked.into_iter().chain(thread).chain(other_run).collect()))
 }
 
-/// Compares a journal with an earlier one while it is written, and fails at the first difference.
+/// A writer that compares each line of a journal with an earlier journal, and fails at the first difference.
 struct ComparedJournal {
     before: Box<dyn BufRead + Send>,
-    /// The line that is being written.
     line: Vec<u8>,
     found: Arc<Mutex<Option<[Option<String>; 2]>>>,
 }
 
 impl ComparedJournal {
-    /// The next line of the earlier journal; empty after its end.
+    /// The next line of the earlier journal, or an empty line after its end.
     fn next_before(&mut self) -> io::Result<Vec<u8>> {
         let mut before = vec![];
         self.before.read_until(b'\n', &mut before)?;
@@ -161,7 +160,7 @@ impl Write for ComparedJournal {
         Ok(bytes.len())
     }
 
-    /// The journal is complete.
+    /// Called when the journal is complete. Any remaining line in the earlier journal is a difference.
     fn flush(&mut self) -> io::Result<()> {
         let before = self.next_before()?;
         if !before.is_empty() {
@@ -171,7 +170,7 @@ impl Write for ComparedJournal {
     }
 }
 
-/// `n0 -> n1 {"type":"broadcast","message":0}, sent at 0.103 s`; none if there is no line.
+/// Describes a journal line, if it isn't empty: `n0 -> n1 {"type":"broadcast","message":0}, sent at 0.103 s`.
 fn describe(line: &[u8]) -> Option<String> {
     const MAX_BODY: usize = 60;
     let JournalLine { src, dest, sent, body, .. } = serde_json::from_slice(line).ok()?;

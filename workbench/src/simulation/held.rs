@@ -1,11 +1,11 @@
-//! Each node's value at each moment: what it would reply to a read at that time.
+//! Finds the value that each node holds at each moment, meaning its reply to a read at that time.
 //!
-//! The lab simulates every experiment twice, to check that the server is deterministic. In the second simulation, each
-//! node is *probed* whenever it has run: its handler gets a read that bypasses the network and the journal. If the two
-//! journals are equal, the probes had no effect, and their replies are true for the first run too.
+//! The lab simulates every experiment twice, to check that the server is deterministic. The second simulation also
+//! *probes* each node whenever the node has run, by sending its handler a read that bypasses the network and the
+//! journal. If both journals are equal, the probes had no effect, so their replies also describe the first run.
 //!
-//! A read that contacts a service or a leader does have an effect. The second simulation then ends
-//! at the first message that differs, and a third one, without probes, does the check.
+//! A probe does have an effect if the read contacts a service or a leader. The second simulation then stops at the
+//! first differing message, and a third simulation, without probes, checks determinism.
 
 use std::io::{self, Cursor};
 use std::sync::Arc;
@@ -22,16 +22,14 @@ use super::caveat::{Caveat, compare, repeat};
 use crate::options::Options;
 use crate::run::FinishedRun;
 
-/// The probe budget of every run, in bytes. Half the journal's size is added, so probing takes a
+/// The minimum budget for probes, in bytes. The budget grows by half the journal's size, so that probing takes a
 /// bounded share of an experiment's time.
 const BASE_BUDGET: usize = 32 * 1024;
 
-/// The findings of a run's second simulation.
 #[derive(Default)]
 pub(crate) struct SecondRun {
-    /// What a read would have returned, by node.
+    /// For each node, what a read would have returned over time.
     pub held: Vec<(usize, Track)>,
-    /// Why the run may say little about its nodes.
     pub caveats: Vec<Caveat>,
 }
 
@@ -82,7 +80,7 @@ fn reads_wait(history: &History) -> bool {
     waits.next() == Some(true) && waits.all(|has_waited| has_waited)
 }
 
-/// A node's contents over time, from its replies. They are unknown while any probe fails.
+/// Derives a node's contents over time from its replies to probes. The contents are unknown while any probe fails.
 fn held(workload: WorkloadKind, requests: &[Box<RawValue>], replies: &Track) -> Track {
     let (mut held, mut contents) = (Track::default(), Contents::default());
     for (time, replies) in replies.changes() {

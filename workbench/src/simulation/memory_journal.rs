@@ -10,7 +10,7 @@ use common::Mutex;
 pub struct InMemory(pub Arc<Mutex<Vec<u8>>>);
 
 impl InMemory {
-    /// Takes what has been written.
+    /// Returns the text that has been written, and empties the buffer.
     pub fn take(&self) -> String {
         String::from_utf8(std::mem::take(&mut *self.0.lock())).expect("a journal is JSON")
     }

@@ -26,14 +26,14 @@ impl Stage {
     /// Looks up a stage and its challenge by name, such as `env!("CARGO_PKG_NAME")`. This works
     /// only in the tutorial's workspace. In a separate project, use [`Stage::with_flags`].
     ///
-    /// Panics if it has none: this is for tests.
+    /// Panics if the stage has no challenge, since this function is meant for tests.
     pub fn named(name: &str) -> Stage {
         Stage::find(&workspace_root(), name).unwrap_or_else(|why| {
             panic!("{why}. In a project of its own: Stage::with_flags(\"{name}\", \"-w …\")")
         })
     }
 
-    /// A stage whose challenge is these flags of `workbench test`, separated by spaces, without `--bin`.
+    /// A stage with its own challenge. `flags` are flags of `workbench test` without `--bin`, separated by spaces.
     pub fn with_flags(name: &str, flags: &str) -> Stage {
         Stage { name: name.to_owned(), flags: flags.to_owned() }
     }
@@ -52,7 +52,7 @@ impl Stage {
         Ok(Stage { name: name.to_owned(), flags })
     }
 
-    /// Simulates a cluster of servers of type `H` with these flags, which need not be the stage's.
+    /// Simulates a cluster of servers of type `H`. The `flags` may differ from the stage's own flags.
     ///
     /// Panics if the flags are invalid or the run has no verdict. The message says how to reproduce
     /// the run.
@@ -63,7 +63,7 @@ impl Stage {
         simulated::<H>(&options, seed, command)
     }
 
-    /// Simulates a cluster of servers of type `H` in a scenario: the text of its file, such as
+    /// Simulates a cluster of servers of type `H` in a scenario. `text` is the contents of the scenario's file, such as
     /// `include_str!("cut.toml")`.
     ///
     /// Panics if the scenario is invalid or the run has no verdict.
@@ -76,8 +76,8 @@ impl Stage {
     }
 }
 
-/// The clone in which the tests run. It is found at run time, because cargo does not rebuild a clone
-/// that was copied or renamed. Outside any clone, it is the one that this crate was built from.
+/// The root of the clone in which the tests run. It is looked up at run time, because cargo doesn't rebuild a clone
+/// that was copied or renamed. Outside a clone, falls back to the folder from which this crate was built.
 fn workspace_root() -> PathBuf {
     let package = env::var_os("CARGO_MANIFEST_DIR").map(PathBuf::from);
     let start = package.or_else(|| env::current_dir().ok()).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! The warning that is printed with a simulation's verdict if the server makes it unreliable.
+//! The warnings that are printed with a verdict if the server makes the simulation unreliable.
 
 use runner::cluster::tasks::Program;
 use runner::system::{Use, is_intercepted};
@@ -23,8 +23,8 @@ const STRAY_TASK: &str = "A task from tokio::spawn read the wall clock. The simu
 const SERVICE: &str = "A node called a service, such as lin-kv. Services never crash and are never partitioned, so \
                        relying on one avoids the problem of consensus.";
 
-/// One paragraph for each unsimulated facility that the nodes have used, and one for each caveat
-/// that those facilities don't explain.
+/// One paragraph for each feature that the nodes used but the simulation doesn't model, such as threads or files. Adds
+/// a paragraph for each caveat that these features don't explain.
 pub fn warnings(program: &Program, caveats: &[Caveat]) -> Vec<String> {
     let uses = |used| program.has_used(used);
     let differs = caveats.iter().any(|caveat| matches!(caveat, Caveat::OtherRun(_)));
@@ -52,17 +52,17 @@ pub fn warnings(program: &Program, caveats: &[Caveat]) -> Vec<String> {
     named.map(|(_, text)| text.to_owned()).chain(unexplained).collect()
 }
 
-/// The remark for a run in which a node has called a service, if the run is known to test consensus.
+/// The remark to print if a node has called a service. Returns `None` unless the run is known to test consensus.
 ///
-/// Such a run checks liveness. So does a challenge in atomic commit, which is meant to use services, but it excuses
-/// outages and has no churn. A scenario may have been shrunk from either.
+/// Consensus challenges check liveness. So do atomic commit challenges, which are meant to use services, but they
+/// differ in that they excuse outages and have no churn. A scenario could be from either kind, so it gets no remark.
 pub fn remark_on_service_call(options: &Options) -> Option<String> {
     let may_be_atomic_commit = options.targets.excuse_outages || options.scenario.is_some();
     let is_about_consensus = options.added().churn || !may_be_atomic_commit;
     options.added().liveness.filter(|_| is_about_consensus).map(|_| SERVICE.to_owned())
 }
 
-/// The hint for an invalid run on a platform without interception, where a correct timeout may never expire.
+/// A hint for a failing run if this platform can't simulate `std`'s clocks, so that timeouts may never expire.
 pub(crate) fn real_clock_hint() -> Option<String> {
     const HINT: &str = "On this system, std::time::Instant and SystemTime show the real clock, which hardly advances \
                         during a simulation. If your server measures time with them, use tokio::time::Instant.";

@@ -35,7 +35,7 @@ const FILES: [&str; 24] = [
     "trace.json",
 ];
 
-/// Their subfolders. A sweep's `example` has the same layout as a run.
+/// The subfolders of a run or a sweep. A sweep's `example` has the same layout as a run.
 const FOLDERS: [&str; 2] = ["example", "node-logs"];
 
 impl Store {
@@ -46,7 +46,7 @@ impl Store {
         Ok(found.map(|path| path.strip_prefix(&self.path).unwrap_or(&path).to_owned()))
     }
 
-    /// Removes the folder. The files that identify it go last, so an interrupted removal can be repeated.
+    /// Removes the folder. Its identifying files are removed last, so that an interrupted removal can be repeated.
     pub fn remove(&self) -> Result<(), Error> {
         for name in FILES.iter().filter(|name| **name != "runs.jsonl") {
             let _ = fs::remove_file(self.path.join(name));

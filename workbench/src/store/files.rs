@@ -11,12 +11,11 @@ use world::error::Error;
 
 use super::Store;
 
-/// The state of a store's writes.
 #[derive(Debug, Default)]
 pub(super) struct Writing {
     /// Whether further writes are rejected.
     is_closed: AtomicBool,
-    /// Files that will replace older ones all at once. `None` if files are replaced one by one.
+    /// The files that are waiting to replace older ones, during [`Store::replace`].
     replacement: Mutex<Option<Replacement>>,
 }
 
@@ -29,7 +28,7 @@ struct Replacement {
 }
 
 impl Store {
-    /// Whether there is a file, a folder or a link of that name.
+    /// Whether the folder contains a file, a folder or a link called `name`.
     pub fn has(&self, name: &str) -> bool {
         self.path.join(name).symlink_metadata().is_ok()
     }
@@ -83,7 +82,7 @@ impl Store {
         }
     }
 
-    /// Writes an indented JSON file.
+    /// Writes `content` as pretty-printed JSON.
     pub fn write_pretty(&self, name: &str, content: &impl Serialize) -> Result<(), Error> {
         self.write(name, |file| {
             serde_json::to_writer_pretty(&mut *file, content)?;
@@ -132,7 +131,7 @@ impl Store {
         read.map_err(Error::path("read", &path))
     }
 
-    /// An error about the content of a file.
+    /// Makes an error that says why the contents of the file `name` are invalid.
     pub fn unreadable(&self, name: &str, error: impl Into<io::Error>) -> Error {
         Error::path("read", self.path.join(name))(error.into())
     }

@@ -5,11 +5,10 @@ use chrono::{DateTime, FixedOffset, Local, NaiveDateTime, TimeDelta, Utc};
 /// The time format, without the UTC offset.
 const LOCAL_TIME: &str = "%Y%m%dT%H%M%S%.3f";
 
-/// The length of a time in that format.
 const LOCAL_BYTES: usize = "20261122T183509.123".len();
 
-/// The folder name for a start at `time`: `20261122T183509.123-0500`, or with a `Z` in UTC. This is
-/// Jepsen's format, which Maelstrom's start page expects of every folder.
+/// The folder name for a run that starts at `time`, such as `20261122T183509.123-0500`. In UTC, the offset is `Z`. This
+/// is Jepsen's format, which Maelstrom's start page expects for every folder.
 pub fn folder_name(time: DateTime<Local>) -> String {
     let offset = time.format("%z").to_string().replace("+0000", "Z");
     format!("{}{offset}", time.format(LOCAL_TIME))

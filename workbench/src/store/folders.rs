@@ -1,4 +1,4 @@
-//! The folders in a store: which of them are runs and sweeps, and which is the newest.
+//! Finds the runs and sweeps in a store.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -45,14 +45,14 @@ pub fn newest(root: &Path) -> Option<Store> {
     folders(root).ok()?.into_iter().find(Store::is_finished)
 }
 
-/// The newest finished run of the workbench in a store, or in the folder of one of its workloads.
+/// The newest finished run in `folder`, which is either a store or one workload's folder in a store.
 pub(super) fn newest_run(folder: &Path) -> Option<Store> {
     let of_workload = folders_of_group(folder).ok().filter(|runs| !runs.is_empty());
     let runs = of_workload.map_or_else(|| folders(folder).ok(), |runs| Some(newest_first(runs)));
     runs?.into_iter().find(|store| store.has(RUN))
 }
 
-/// The folders in a folder, without links to folders.
+/// The subfolders of `folder`, excluding symbolic links.
 pub fn sub_folders(folder: &Path) -> Result<Vec<PathBuf>, Error> {
     let read = || -> io::Result<Vec<PathBuf>> {
         let mut found = vec![];

@@ -6,17 +6,15 @@ use std::path::Path;
 
 use rustix::fs::{FlockOperation, flock};
 
-/// A lock that is held until it is dropped.
 #[derive(Debug)]
 pub struct Lock(File);
 
 impl Lock {
-    /// Waits until no one else has a lock on `path`. Fails where a file system has no locks.
+    /// Waits for an exclusive lock on `path`. Fails if the file system doesn't support locks.
     pub fn wait(path: &Path) -> io::Result<Lock> {
         Lock::take(path, FlockOperation::LockExclusive)
     }
 
-    /// Takes a shared lock on `path`, without waiting.
     pub(super) fn share(path: &Path) -> io::Result<Lock> {
         Lock::take(path, FlockOperation::NonBlockingLockShared)
     }
@@ -34,8 +32,8 @@ impl Lock {
 }
 
 impl Drop for Lock {
-    /// Closing the file is not enough. If another thread is starting a process, the child holds a copy of the
-    /// descriptor from `fork` until `exec`, and the lock would last that long.
+    /// Unlocks explicitly, because closing the file is not enough. If another thread is starting a process, the child
+    /// has a copy of the file descriptor between `fork` and `exec`, which would keep the lock held.
     fn drop(&mut self) {
         let _ = flock(&self.0, FlockOperation::Unlock);
     }

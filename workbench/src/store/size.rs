@@ -11,22 +11,20 @@ use world::workload::WorkloadKind;
 
 use super::Store;
 
-/// A store of more than a gigabyte gets a hint to prune it.
+/// A store larger than this gets a hint to prune it.
 const LARGE_BYTES: u64 = 1_000_000_000;
 
-/// How many runs and sweeps are kept without `--keep`.
+/// The default of `--keep`.
 pub(crate) const DEFAULT_KEPT_RUNS: usize = 20;
 
-/// The folder of a run or a sweep.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Folder {
-    /// Where it is: `<store>/<workload>/<timestamp>`, or `<store>/sweep/<timestamp>`.
+    /// Either `<store>/<workload>/<timestamp>` or `<store>/sweep/<timestamp>`.
     pub path: PathBuf,
-    /// How much disk space it takes.
     pub bytes: u64,
 }
 
-/// The runs and sweeps in the store `root`, newest first. Any that the user has moved are omitted.
+/// The runs and sweeps in the store `root`, newest first. Omits folders that the user has moved.
 pub(crate) fn folders(root: &Path) -> Result<Vec<Folder>, Error> {
     let names = WorkloadKind::value_variants().iter().map(|workload| workload.name());
     let groups: Vec<PathBuf> = names.chain(["sweep"]).map(|name| root.join(name)).collect();
@@ -40,7 +38,7 @@ pub(crate) fn folders(root: &Path) -> Result<Vec<Folder>, Error> {
     folders.collect()
 }
 
-/// The disk space that a file takes, or a folder with everything in it.
+/// The disk space that a file or a whole folder uses.
 fn size(path: &Path) -> io::Result<u64> {
     const BLOCK: u64 = 512;
     let metadata = fs::symlink_metadata(path)?;
@@ -53,13 +51,11 @@ fn size(path: &Path) -> io::Result<u64> {
     Ok(bytes)
 }
 
-/// Prints the [`hint`], if there is one.
 pub(crate) fn print_hint(root: &Path, command: &str) {
     hint(root, command).iter().for_each(|hint| print_stderr(hint));
 }
 
-/// A line that says how large the store is and how to prune it, if it is large. A store that cannot be
-/// read gets no hint.
+/// A line that gives the store's size and the `command` that prunes it. `None` if the store is small or unreadable.
 pub fn hint(root: &Path, command: &str) -> Option<String> {
     hint_beyond(LARGE_BYTES, root, command)
 }
@@ -77,7 +73,7 @@ pub(crate) fn total_bytes(folders: &[Folder]) -> u64 {
     folders.iter().map(|folder| folder.bytes).sum()
 }
 
-/// `1.4 GB`, `27 MB`, `0 MB`
+/// Formats a size, as in `1.4 GB` or `27 MB`.
 pub(crate) fn megabytes(bytes: u64) -> String {
     match bytes {
         LARGE_BYTES.. => format!("{:.1} GB", bytes as f64 / 1e9),
@@ -85,7 +81,7 @@ pub(crate) fn megabytes(bytes: u64) -> String {
     }
 }
 
-/// `1 run or sweep`, `6 runs and sweeps`
+/// Counts the folders, as in `1 run or sweep` or `6 runs and sweeps`.
 pub(crate) fn counted(folders: &[Folder]) -> String {
     match folders.len() {
         1 => "1 run or sweep".to_owned(),

@@ -11,26 +11,22 @@ use world::text::{counted, truncate, wrap};
 
 use crate::output::seed_outcome::SeedOutcome;
 
-/// How many of the seeds with different verdicts are listed.
 const MAX_LISTED_SEEDS: usize = 3;
 
-/// How much of a stage's name is shown.
 const MAX_NAME_CHARS: usize = 26;
 
-/// How much of the reason for a verdict is shown.
 const MAX_REASON_CHARS: usize = 60;
 
 /// A stage, and how its runs ended.
 #[derive(Debug, Clone)]
 pub struct ComparedStage {
-    /// Its name.
+    /// The stage's name.
     pub name: String,
     /// An outcome for each seed, in any order.
     pub outcomes: Vec<SeedOutcome>,
 }
 
-/// The outcomes of two stages, paired by seed: a seed gives both of them the same operations at the
-/// same times, and the same partitions.
+/// The outcomes of two stages, paired by seed. A seed gives both stages the same operations and partitions.
 #[derive(Debug, Clone)]
 pub struct Comparison {
     names: [String; 2],
@@ -38,7 +34,7 @@ pub struct Comparison {
 }
 
 impl Comparison {
-    /// Compares two stages. The flags of their runs have to be the same.
+    /// Compares two stages, which must have been run with the same flags.
     ///
     /// Fails unless both stages ran the same seeds.
     pub fn new(stages: [ComparedStage; 2]) -> Result<Comparison, Error> {
@@ -63,7 +59,7 @@ impl Comparison {
         format!("{}\n{}\n{}", self.table(), self.notes(), self.differences(reproduce))
     }
 
-    /// A row for each thing to compare, and a column for each stage.
+    /// A table with a row for each statistic, and a column for each stage.
     fn table(&self) -> String {
         let names = self.names.each_ref().map(|name| truncate(name, MAX_NAME_CHARS));
         let rows = [("", names)].into_iter().chain(self.rows());
@@ -117,7 +113,6 @@ impl Comparison {
         rows
     }
 
-    /// A cell for each of the two stages.
     fn each(&self, cell: impl Fn(&Runs) -> String) -> [String; 2] {
         [0, 1].map(|index| cell(&Runs(self.pairs.iter().map(|pair| &pair[index]).collect())))
     }
@@ -134,7 +129,7 @@ impl Comparison {
         self.pairs.iter().flatten().any(|run| run.failed_comparisons > 0)
     }
 
-    /// How to read the numbers.
+    /// The notes below the table, which explain its numbers.
     fn notes(&self) -> String {
         let mut notes = "Numbers are medians over the runs, with the range in brackets. \
                          Each seed gives both stages the same operations and partitions."
@@ -152,7 +147,7 @@ impl Comparison {
         wrap("", "", &notes)
     }
 
-    /// The first seeds with which the verdicts differ, and how to reproduce their runs.
+    /// Lists the first few seeds whose verdicts differ, with the commands that reproduce their runs.
     fn differences(&self, reproduce: [&dyn Fn(u64) -> String; 2]) -> String {
         let different: Vec<&[SeedOutcome; 2]> =
             self.pairs.iter().filter(|[from, to]| from.verdict != to.verdict).collect();
@@ -180,7 +175,6 @@ impl Comparison {
     }
 }
 
-/// The runs of one stage.
 struct Runs<'a>(Vec<&'a SeedOutcome>);
 
 impl Runs<'_> {
@@ -190,7 +184,7 @@ impl Runs<'_> {
         format!("{matching} of {}", counted(self.0.len() as u64, "run"))
     }
 
-    /// `3279 values, in 167 runs`
+    /// Counts the lost values, as in `3279 values, in 167 runs`.
     fn lost(&self) -> String {
         let lost = self.0.iter().map(|run| run.lost as u64).filter(|&lost| lost > 0);
         let (values, runs) = (lost.clone().sum::<u64>(), lost.count() as u64);
@@ -229,12 +223,12 @@ fn whole(number: f64) -> String {
     format!("{number:.0}")
 }
 
-/// A percentage with up to two decimals. It is rounded down, so 100 always means all.
+/// A percentage with up to two decimals. It is rounded down, so that 99.999 is not shown as 100.
 fn percent(fraction: f64) -> String {
     ((fraction * 1e4).floor() / 1e2).to_string()
 }
 
-/// `valid`, `invalid (16 of 110 values lost)`, `without verdict (a storm of messages)`
+/// A run's verdict and its reason, such as `valid` or `invalid (16 of 110 values lost)`.
 fn ending(run: &SeedOutcome) -> String {
     let name = run.verdict.map_or("without verdict", Verdict::name);
     let reason = if run.is_valid() { String::new() } else { run.reason() };

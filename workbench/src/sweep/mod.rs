@@ -39,7 +39,7 @@ use crate::run::{FinishedRun, KeptJournal, check, untried_restarts};
 use crate::shrink::FailureKind;
 
 impl SeedOutcome {
-    /// Adds the finding if a node's log has a panic or an uncaught exception.
+    /// Adds the finding [`PANICS`] if `has_panics` is set.
     fn with_panics(mut self, has_panics: bool) -> SeedOutcome {
         self.findings.extend(has_panics.then(|| PANICS.to_owned()));
         self
@@ -144,7 +144,7 @@ impl PartitionOutcome {
     }
 }
 
-/// How long values took to reach every node after the last partition or outage; none if some never did.
+/// How long values took to reach every node after the last partition or outage. `None` if some value never did.
 fn converged(
     recording: &Recording,
     outages: &[Outage],
@@ -154,14 +154,14 @@ fn converged(
     let heal = recording.partitions.last().map_or(Some(Time::ZERO), |cut| cut.until)?;
     match outages.iter().filter_map(|outage| outage.until).max() {
         None => propagation.converged_after(heal),
-        // An unacknowledged value may die with its node, and a delivered one may be lost in a later kill.
+        // With outages, judge by the final reads. A kill may lose an unacknowledged value, which is allowed, or a value
+        // that had already been delivered.
         Some(back) => {
             values.incomplete.is_empty().then(|| propagation.slowest_after(heal.max(back)))
         }
     }
 }
 
-/// How many acknowledged values were missing from some node's final read.
 fn incomplete(values: &ValuesResults) -> usize {
     let missing = values.incomplete.iter().flat_map(|(_, missing)| missing);
     missing.collect_compact::<BTreeSet<usize>>().len()
@@ -185,7 +185,7 @@ pub fn judge_seed(program: &Program, options: &Options, seed: u64) -> SeedOutcom
 pub(crate) struct FirstFailure(Arc<Mutex<Option<(SeedOutcome, ProcessRun)>>>);
 
 impl FirstFailure {
-    /// Keeps the run if it failed, and is a better example: a more severe one, or else one with a lower seed.
+    /// Keeps a failing run if it is more severe than the current one, or equally severe with a lower seed.
     fn offer(&self, outcome: &SeedOutcome, run: ProcessRun) {
         let rank = |outcome: &SeedOutcome| (Reverse(outcome.severity()), outcome.seed);
         let mut kept = self.0.lock();
@@ -194,13 +194,13 @@ impl FirstFailure {
         }
     }
 
-    /// Takes the run and its outcome, if any has failed.
+    /// Removes and returns the kept run and its outcome, if there is one.
     pub fn take(&self) -> Option<(SeedOutcome, ProcessRun)> {
         self.0.lock().take()
     }
 }
 
-/// Slows a sweep down, to leave the machine to more urgent work.
+/// Pauses some of a sweep's threads, to free the machine for shrinking.
 #[derive(Clone, Default)]
 pub(crate) struct Throttle(Arc<AtomicBool>);
 
@@ -209,7 +209,6 @@ impl Throttle {
         self.0.store(is_on, Ordering::SeqCst);
     }
 
-    /// Waits while the throttle is on and `has_work` returns true.
     fn wait(&self, has_work: impl Fn() -> bool) {
         while self.0.load(Ordering::SeqCst) && has_work() {
             thread::sleep(Duration::from_millis(50));
@@ -217,7 +216,7 @@ impl Throttle {
     }
 }
 
-/// Runs one seed as real processes, and keeps the run if it is the first failure. Returns `None` if it was cancelled.
+/// Runs one seed as real processes, and offers the run to `first_failure`. Returns `None` if the run was cancelled.
 fn judge_processes(
     pool: &ProcessPool,
     options: &Options,
@@ -236,10 +235,10 @@ fn judge_processes(
     }
 }
 
-/// A sweep that runs in the background. Dropping it starts no more runs, and waits for its real processes to exit.
+/// A sweep that runs in the background. Dropping it stops new runs from starting, and waits for real processes to exit.
 pub struct Sweep {
     outcomes: Receiver<SeedOutcome>,
-    /// The runs of this sweep, if its nodes are real processes.
+    /// The pool for this sweep's runs, if the nodes are real processes.
     pool: Option<ProcessPool>,
     first_failure: FirstFailure,
     throttle: Throttle,
@@ -304,12 +303,11 @@ impl Sweep {
         Ok(sweep)
     }
 
-    /// Where the sweep keeps a failing run of real processes. It outlives the sweep.
+    /// A handle to the sweep's failing run of real processes. The handle stays valid after the sweep is dropped.
     pub(crate) fn first_failure(&self) -> FirstFailure {
         self.first_failure.clone()
     }
 
-    /// The sweep's throttle, which is off at first.
     pub(crate) fn throttle(&self) -> Throttle {
         self.throttle.clone()
     }
@@ -334,7 +332,7 @@ impl Sweep {
 pub struct OrderedSweep {
     sweep: Sweep,
     next_seed: u64,
-    /// The outcomes of later seeds.
+    /// Outcomes that are buffered until all lower seeds have finished.
     waiting: BTreeMap<u64, SeedOutcome>,
 }
 
@@ -354,7 +352,6 @@ impl OrderedSweep {
         }
     }
 
-    /// The outcomes that are buffered until lower seeds finish.
     pub(crate) fn waiting(&self) -> impl Iterator<Item = &SeedOutcome> {
         self.waiting.values()
     }

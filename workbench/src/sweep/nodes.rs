@@ -7,7 +7,6 @@ use runner::system::Use;
 
 use crate::process_pool::ProcessPool;
 
-/// What runs as the nodes of a cluster.
 #[derive(Clone)]
 pub(crate) enum Nodes {
     /// A stage's server, in virtual time. A seed determines the run.
@@ -25,7 +24,7 @@ impl Nodes {
         }
     }
 
-    /// How many threads it takes to keep the machine busy with runs.
+    /// The number of threads that keeps the machine busy with runs.
     pub fn parallelism(&self) -> usize {
         match self {
             Nodes::Simulated(_) => thread::available_parallelism().map_or(1, usize::from),
@@ -33,8 +32,8 @@ impl Nodes {
         }
     }
 
-    /// How many of these threads a sweep keeps while its first failure is shrunk. A simulated search needs one core, and
-    /// a search with real processes most of the pool.
+    /// The number of threads that a sweep keeps using while a failure is being shrunk. Shrinking a simulation needs one
+    /// core, and shrinking real processes needs most of the pool.
     pub fn parallelism_while_shrinking(&self) -> usize {
         match self {
             Nodes::Simulated(_) => self.parallelism() - 1,
@@ -43,7 +42,7 @@ impl Nodes {
         .max(1)
     }
 
-    /// The pool of real processes.
+    /// The pool, if the nodes are real processes.
     pub fn pool(&self) -> Option<&ProcessPool> {
         match self {
             Nodes::Simulated(_) => None,
@@ -51,7 +50,7 @@ impl Nodes {
         }
     }
 
-    /// A copy for runs that can be cancelled separately: see [`ProcessPool::scope`].
+    /// A copy whose runs can be cancelled without affecting other runs: see [`ProcessPool::scope`].
     pub fn scope(&self) -> Nodes {
         self.pool().map_or_else(|| self.clone(), |pool| Nodes::Processes(pool.scope()))
     }

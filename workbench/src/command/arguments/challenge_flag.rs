@@ -1,13 +1,13 @@
 //! `--challenge NAME`, which stands for the flags and targets of a challenge.
 //!
-//! They are inserted before all flags that were typed, so those override or extend them, and stay fixed under `--draw`:
+//! The challenge's flags come first, so the user's flags override them and are not randomised by `--draw`:
 //!
 //! ```text
 //! sweep --rate 20 --challenge broadcast-3b
 //! sweep -w broadcast --node-count 5 --time-limit 20 --rate 10 --strict --draw --rate 20 --challenge broadcast-3b
 //! ```
 //!
-//! The commands' own parsers therefore never read the flag.
+//! After this expansion, the commands can ignore `--challenge`.
 
 use std::ffi::OsString;
 
@@ -25,7 +25,6 @@ const HELP: &str = "Use the flags and targets of a challenge; `workbench challen
                     them, and stay fixed under --draw. A list such as --nemesis is extended instead, unless you reset it \
                     first, as in `--reset-nemesis --nemesis pause` (not in Maelstrom)";
 
-/// Adds the flag to the commands of `program`.
 pub(super) fn declare(program: Command) -> Command {
     let flag = Arg::new("challenge").long("challenge").value_name("NAME").help(HELP);
     let flag = flag.help_heading(None).display_order(0);
@@ -43,12 +42,12 @@ fn optional_workload(flag: Arg) -> Arg {
     }
 }
 
-/// Whether the flag is expanded for `command`. `watch` reads it itself, because it moves on to the next challenge.
+/// Whether `--challenge` is expanded for `command`. `watch` reads the flag itself, because its challenge changes.
 pub(super) fn expands(command: &Command) -> bool {
     matches!(command.get_name(), "test" | "sweep" | "shrink" | "outcomes")
 }
 
-/// Inserts the flags of the challenge that was typed, if any, into `words`.
+/// If `--challenge` was typed, inserts the challenge's flags into `words`.
 ///
 /// Fails if there is no such challenge, or if another flag contradicts it.
 pub(super) fn expand(typed: &Typed, mut words: Vec<OsString>) -> Result<Vec<OsString>, Error> {

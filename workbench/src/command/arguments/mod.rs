@@ -21,12 +21,12 @@ use crate::options::words::values;
 use crate::options::{Options, check_words, note_on_node_arguments, notes_on_lists};
 use crate::store::LINKS;
 
-/// The index of the first word after the names of the program and its command.
+/// The index of the first argument after the program's name and the command's name.
 const AFTER_COMMAND: usize = 2;
 
 /// Parses the command line of this process, whose first argument is the name of a command.
 ///
-/// Fails if it is wrong, or asks for help: prints that, and returns how to exit.
+/// For invalid arguments or `--help`, prints the message and returns the exit code as the error.
 pub fn parse<C: Parser>() -> Result<C, ExitCode> {
     parse_from(std::env::args_os().collect())
 }
@@ -53,7 +53,7 @@ pub(super) fn parse_from<C: Parser>(words: Vec<OsString>) -> Result<C, ExitCode>
     Ok(parsed)
 }
 
-/// Notes on the lists that the `expanded` command line extends.
+/// A note for each list flag, such as `--nemesis`, that adds to an earlier value in the `expanded` command line.
 fn list_notes(typed: &Typed, expanded: &[OsString]) -> Vec<String> {
     let name = typed.command.map_or("", clap::Command::get_name);
     let mut words = match (name, typed.value(&["--challenge"])) {
@@ -71,7 +71,7 @@ fn list_notes(typed: &Typed, expanded: &[OsString]) -> Vec<String> {
 /// Inserts the flags of the `--scenario` file, if any, directly after the command's name, so that
 /// typed flags override them.
 ///
-/// Fails if the scenario cannot be read or is a folder, such as that of a run.
+/// Fails if the scenario cannot be read, or if its path is a folder.
 pub fn arguments(words: impl Iterator<Item = OsString>) -> Result<Vec<OsString>, Error> {
     let mut words: Vec<OsString> = words.collect();
     let text: Vec<_> = words.iter().map(|word| word.display().to_string()).collect();

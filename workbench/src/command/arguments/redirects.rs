@@ -17,7 +17,7 @@ use crate::options::flags_for_node;
 /// The commands that delete files or kill processes.
 const DESTRUCTIVE: [&str; 3] = ["prune", "remove", reaper::ARGUMENT];
 
-/// Fails, and says what to type instead, if the command line has such a word.
+/// Fails with advice on what to type instead, if the command line has a misplaced word.
 pub(super) fn redirect(program: &Command, typed: &Typed) -> Result<(), Error> {
     let advice = match typed.command {
         Some(_) if typed.has("-h") || typed.has("--help") => None,
@@ -37,7 +37,7 @@ pub(super) fn redirect(program: &Command, typed: &Typed) -> Result<(), Error> {
     })
 }
 
-/// Removes clap's tips for a misspelled command that would lead to a destructive one.
+/// Removes destructive commands from clap's suggestions for a misspelled command.
 pub(super) fn without_unsafe_tips(mut error: Error) -> Error {
     if let Some(ContextValue::Strings(mut tips)) = error.remove(ContextKind::SuggestedSubcommand) {
         tips.retain(|command| !DESTRUCTIVE.contains(&command.as_str()));
@@ -50,7 +50,7 @@ pub(super) fn without_unsafe_tips(mut error: Error) -> Error {
     error
 }
 
-/// Says where a node's own flags go, if clap has rejected a flag that may be one.
+/// If clap has rejected a flag that may be meant for the node, adds a tip to put that flag after `--`.
 pub(super) fn with_tip_for_node(mut error: Error, typed: &Typed) -> Error {
     let command = typed.command.filter(|_| typed.has("--bin"));
     let Some(words) = command.and_then(|command| flags_for_node(command, typed.own_arguments()))
@@ -79,7 +79,7 @@ pub(super) fn with_tip_for_node(mut error: Error, typed: &Typed) -> Error {
     error
 }
 
-/// `run`, `list`, `broadcast-3c`, or flags without a command.
+/// Advice if the first argument is not a command, but a word such as `run`, `list` or `broadcast-3c`, or a flag.
 fn unknown_command(program: &Command, typed: &Typed) -> Option<String> {
     let (&word, rest) = typed.arguments.split_first()?;
     let is_workbench = program.find_subcommand("challenges").is_some();
@@ -108,7 +108,7 @@ fn unknown_command(program: &Command, typed: &Typed) -> Option<String> {
     Some(format!("there is no command `{word}`. You may want:\n  {instead}"))
 }
 
-/// `simulate` and `lab`, which are make goals.
+/// Advice for `simulate` and `lab`, which are make goals and not commands.
 fn needs_rust(goal: &str, typed: &Typed) -> String {
     let command = if goal == "lab" { "watch" } else { "test" };
     let processes = typed.command_line(&[command, "--challenge", "NAME", "--bin", "PROGRAM"], &[]);
@@ -119,7 +119,7 @@ fn needs_rust(goal: &str, typed: &Typed) -> String {
     )
 }
 
-/// `test --seeds` and `sweep --test-count`.
+/// Advice for `test --seeds` and `sweep --test-count`, which each use the other command's flag.
 fn number_of_runs(command: &Command, typed: &Typed) -> Option<String> {
     let name = command.get_name();
     if typed.has("--seeds") && !typed.accepts("seeds") {
@@ -135,7 +135,7 @@ fn number_of_runs(command: &Command, typed: &Typed) -> Option<String> {
     Some(format!("`{name}` has no --test-count: write `--seeds {count}`"))
 }
 
-/// `-w broadcast-3c`
+/// Advice for a challenge that is passed as a workload, as in `-w broadcast-3c`.
 fn challenge_as_workload(typed: &Typed) -> Option<String> {
     let value = typed.value(WORKLOAD).filter(|value| !is_workload(value))?;
     let flags = challenge_flags(&Catalogue::open().ok()?.similar(value))?;
@@ -147,7 +147,7 @@ fn challenge_as_workload(typed: &Typed) -> Option<String> {
     ))
 }
 
-/// `--challenge broadcast`
+/// Advice for a workload that is passed as a challenge, as in `--challenge broadcast`.
 fn workload_as_challenge(typed: &Typed) -> Option<String> {
     let value = typed.value(&["--challenge"]).filter(|value| is_workload(value))?;
     let challenges = Catalogue::open().ok()?.challenges().ok()?;
@@ -163,7 +163,7 @@ fn workload_as_challenge(typed: &Typed) -> Option<String> {
     })
 }
 
-/// No flag says what to run, as in `test broadcast-3c --bin ./node`.
+/// Advice if no flag says what to run, as in `test broadcast-3c --bin ./node`.
 fn missing_challenge(typed: &Typed) -> Option<String> {
     let flags = ["--challenge", "--workload", "--scenario"];
     let words = typed.own_arguments();
@@ -185,7 +185,7 @@ fn is_workload(name: &str) -> bool {
     WorkloadKind::from_str(name.trim(), true).is_ok()
 }
 
-/// The flag for each of these challenges, each on a new line. None if there are no challenges.
+/// A line `--challenge NAME` for each name. Returns `None` if there are no names.
 fn challenge_flags(names: &[&str]) -> Option<String> {
     names.iter().map(|name| format!("\n  --challenge {name}")).reduce(|all, one| all + &one)
 }

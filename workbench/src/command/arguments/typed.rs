@@ -5,7 +5,6 @@ use world::text::quoted;
 
 use crate::options::words::{has, own, values};
 
-/// The spellings of the flag that names a workload.
 pub(super) const WORKLOAD: &[&str] = &["-w", "--workload"];
 
 /// The words of a command line, split at the name of its command.
@@ -18,14 +17,14 @@ pub(super) struct Typed<'a> {
 }
 
 impl<'a> Typed<'a> {
-    /// `words` start with the path of the program.
+    /// The first of the `words` must be the path of the program.
     pub fn new(program: &'a Command, words: &'a [&'a str]) -> Typed<'a> {
         let command = words.get(1).and_then(|name| program.find_subcommand(name));
         let arguments = words.get(1 + usize::from(command.is_some())..).unwrap_or_default();
         Typed { program: words.first().unwrap_or(&"workbench"), command, arguments }
     }
 
-    /// The arguments before `--`. The others belong to the node.
+    /// The arguments before `--`. Arguments after `--` belong to the node.
     pub fn own_arguments(&self) -> &'a [&'a str] {
         own(self.arguments)
     }
@@ -35,12 +34,12 @@ impl<'a> Typed<'a> {
         has(self.arguments, flag)
     }
 
-    /// The last value of a flag with these spellings.
+    /// The last value of a flag, under any of its `spellings`.
     pub fn value(&self, spellings: &[&str]) -> Option<&'a str> {
         values(self.arguments, spellings).pop()
     }
 
-    /// Whether the command has a flag with that long name.
+    /// Whether the command has a visible flag with the long name `name`.
     pub fn accepts(&self, name: &str) -> bool {
         let mut flags = self.command.into_iter().flat_map(Command::get_arguments);
         flags.any(|flag| flag.get_long() == Some(name) && !flag.is_hide_set())

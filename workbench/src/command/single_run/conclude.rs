@@ -33,7 +33,7 @@ pub(crate) fn conclude_with(
     console: &Console,
 ) -> Result<String, Error> {
     run.write_record_with(source, store)?;
-    // Without a verdict, the report is rendered later from stored files, which omit node activity.
+    // Write the story now: without a verdict, the report is rendered later from files that omit node activity.
     let Some(results) = &run.results else { return store_story(run, store).map(|_| String::new()) };
     let explanation = console.patiently("explaining the results", || run.explain())?;
     run.write_results(&explanation, store)?;
@@ -44,11 +44,9 @@ pub(crate) fn conclude_with(
     Ok(render_summary_with(&run.info, results, &rows, &explanation, store, report, style))
 }
 
-/// Judges a stored run again, from its files. Returns the results and the summary that the run printed,
-/// with `path` as the path of its store.
+/// Judges the stored run at `path` again, and rewrites its files. Returns the results and the summary to print.
 ///
-/// Fails if there is no run at `path`, if it is damaged or has no verdict, or if the store cannot be written. Then all
-/// of its files stay as they are.
+/// Fails without changing any file if the run is missing, is damaged, has no verdict or cannot be written.
 pub fn judge_again(path: &Path, console: &Console) -> Result<(Results, String), Error> {
     let store = Store::open(path)?;
     if let RunOutcome::NoVerdict(why) = RunInfo::read(&store)?.outcome {
@@ -58,7 +56,7 @@ pub fn judge_again(path: &Path, console: &Console) -> Result<(Results, String), 
              It ended with:\n\n{why}"
         )));
     }
-    // Two checks of one run at a time would write the same files.
+    // Two concurrent checks of the same run would write to the same files.
     let _lock = Lock::wait(&store.path().join("journal.jsonl"));
     let mut run = FinishedRun::read(&store)?;
     let source = PlanSource::read(&store, &run.info)?;
@@ -82,7 +80,7 @@ fn style(verdict: Verdict) -> Style {
 /// A journal up to this size is rendered in about a second.
 const MAX_QUICKLY_RENDERED_BYTES: u64 = 30_000_000;
 
-/// Prints where the files of a run without a verdict are, and what to do with them.
+/// For a run without a verdict, prints where its files are, and how to render or remove them.
 pub fn print_what_is_left(store: &Store, error: &Error, options: &Options, console: &Console) {
     let bytes = store.bytes("journal.jsonl");
     let is_interrupted = matches!(error, Error::Interrupted);
@@ -105,8 +103,8 @@ pub fn print_what_is_left(store: &Store, error: &Error, options: &Options, conso
     console::print_stderr(&text);
 }
 
-/// Renders the page of a "run" or "sweep" (`what`), and returns its path. A failure is only
-/// printed, because the verdict doesn't depend on the page.
+/// Renders a report by calling `draw`, and returns its path. `what` is "run" or "sweep". An error is printed and
+/// otherwise ignored, because the verdict doesn't depend on the report.
 pub fn draw_page(
     store: &Store,
     console: &Console,

@@ -1,4 +1,4 @@
-//! How a busy machine's delays affect the verdict on real processes. `spoiled` explains the rules.
+//! Adjusts the verdict of a real run if a busy machine delayed the workbench. `process_pool::spoiled` has the rules.
 
 use runner::cluster::watchdog::Delay;
 use world::checker::Verdict;
@@ -8,9 +8,9 @@ use crate::output::run_info::RunOutcome;
 use crate::process_pool::spoiled::{describe, may_explain, withdrawn_verdict};
 use crate::run::FinishedRun;
 
-/// Adds a caveat to a run whose results the delay may have affected.
+/// Adds a caveat to the run if the delay may have affected its results.
 ///
-/// Fails, and withdraws the verdict, if the delay alone may have made the run invalid.
+/// If the delay alone may have made the run invalid, removes the verdict and returns an error instead.
 pub fn account_for(delay: Delay, run: &mut FinishedRun) -> Result<(), Error> {
     let Some(results) = &run.results else { return Ok(()) };
     if may_explain(delay, results) {

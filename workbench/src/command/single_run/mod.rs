@@ -36,13 +36,12 @@ use crate::shrink::FailureKind;
 use crate::simulation::warnings::remark_on_service_call;
 use crate::store::Store;
 
-/// Given a run's store and seed, finds reasons why its verdict may say little about the nodes.
+/// A function that takes a run's store and seed, and returns warnings that the verdict may be misleading.
 pub type FindCaveats = Box<dyn FnOnce(&Store, u64) -> Vec<String> + Send>;
 
 /// Runs a cluster and judges it. `start` starts the nodes, given the seed and the store.
 ///
-/// Shows the progress of the run on stderr, and prints its summary to stdout when it is over. Gives the
-/// exit status: that of the verdict, or of the error that prevented one.
+/// Shows the progress on stderr, and prints the summary to stdout. Returns the exit status.
 pub async fn run_and_judge(
     options: &Options,
     console: Arc<Console>,
@@ -57,7 +56,7 @@ pub async fn run_and_judge(
 
 pub(crate) struct RunExit {
     pub status: u8,
-    /// Whether it failed after its set-up, in a way that a small run can show too.
+    /// Whether the run failed after its set-up, with a failure that a smaller run could reproduce.
     is_shrinkable: bool,
 }
 
@@ -67,7 +66,7 @@ impl RunExit {
         RunExit { status: no_verdict(error, seed), is_shrinkable: false }
     }
 
-    /// Prints the command that shrinks the run, if there is one. `options` are those of the command line.
+    /// Prints the command that shrinks the run, if it can be shrunk. `options` are the flags as the user typed them.
     pub fn suggest_shrinking(&self, options: &Options, seed: u64) {
         let shrink = options.shrink_command(seed);
         let can_shrink = options.check_sweep().is_ok() && shrink != options.reproduce(seed);
@@ -98,7 +97,7 @@ pub(crate) struct PreparedRun {
 }
 
 impl PreparedRun {
-    /// Plans the run, announces it, and creates its folder with its scenario, which remains however the run ends.
+    /// Plans and announces the run, and creates its folder. Writes the scenario now, so that an aborted run has one.
     pub fn new(options: &Options, console: Arc<Console>) -> PreparedRun {
         let seed = options.seed_or_random();
         let options = options.for_seed(seed);
@@ -112,12 +111,12 @@ impl PreparedRun {
         PreparedRun { options, seed, console, prepared }
     }
 
-    /// The nodes that the seed has chosen.
+    /// The run's nodes, which may depend on the seed.
     pub fn nodes(&self) -> &NodeNames {
         &self.options.nodes
     }
 
-    /// Starts the cluster, runs it and judges it. `start` gets the options that the seed has chosen.
+    /// Starts the cluster, runs it and judges it. `start` receives the options with the seed's random choices applied.
     pub async fn run(
         self,
         ctrl_c: &mut CtrlC,
@@ -148,7 +147,7 @@ async fn execute(
 ) -> Result<RunExit, Error> {
     let (plan, store) = prepared?;
     let store = Arc::new(store);
-    // A program that cannot start must not leave a journal.
+    // Start the nodes first, so that a program that cannot start leaves no journal.
     let cluster = start(&options, seed, &store)?;
     let journal = Journal::new(store.stream("journal.jsonl")?, &options.nodes);
     let (shown, ctrl_c) = (console.clone(), &mut *ctrl_c);
@@ -165,7 +164,7 @@ async fn execute(
     let ended = EndedRun { recording, outcome, watchdog };
 
     let written = store.clone();
-    // A long history takes long to judge, so Ctrl-C must work meanwhile.
+    // Judging a long history is slow, so do it on another thread and keep listening for Ctrl-C.
     let judging =
         spawn_blocking(move || write_and_judge(&options, seed, ended, &written, &console, caveats));
     tokio::select! {
@@ -180,15 +179,13 @@ async fn execute(
     }
 }
 
-/// A run that has not been judged yet.
 struct EndedRun {
     recording: Recording,
-    /// An error here prevents a verdict.
+    /// An error means that the run gets no verdict.
     outcome: Result<(), Error>,
     watchdog: Watchdog,
 }
 
-/// Writes the record to files, and judges it.
 fn write_and_judge(
     options: &Options,
     seed: u64,
@@ -207,10 +204,10 @@ fn write_and_judge(
     let outcome = outcome
         .and_then(|()| watchdog.delay().map_or(Ok(()), |delay| account_for(delay, &mut run)));
     run.info.panics = panics(store, &options.nodes);
-    // The record is kept in any case; a verdict needs a complete run.
+    // A run that ended early gets no verdict, but its record is still stored.
     if let Err(error) = outcome {
         run.write_record_with(PlanSource::of(options), store)?;
-        // The report is rendered from stored files, which omit node activity.
+        // The report is rendered from the stored files. They omit node activity, so write the story now.
         store_story(&run, store)?;
         print_what_is_left(store, &error, options, console);
         let is_shrinkable =

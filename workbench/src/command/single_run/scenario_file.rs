@@ -1,4 +1,4 @@
-//! The `scenario.toml` that a run leaves in its folder, so that it can be edited and run again.
+//! Writes `scenario.toml` to a run's folder, so that the user can edit the run and repeat it.
 
 use std::io::Write;
 
@@ -12,7 +12,7 @@ use crate::store::Store;
 /// The maximum number of operations, or of faults, in a stored scenario. Nobody edits a longer file.
 const MAX_STEPS: f64 = 40_000.0;
 
-/// Writes the scenario of the run with that seed. If it would be too large, prints why there is none.
+/// Writes the scenario of the run with `seed`. If the file would be too large, prints a note instead.
 pub(crate) fn write_scenario(options: &Options, seed: u64, store: &Store) -> Result<(), Error> {
     let has_faults = !options.nemesis.is_empty() || options.has_clock_faults();
     let excess = if options.rate * options.time_limit.as_secs_f64() > MAX_STEPS {

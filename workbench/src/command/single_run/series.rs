@@ -6,7 +6,7 @@ use clap::Args;
 use world::checker::Verdict;
 use world::text::{counted, listed};
 
-/// How a run can end, best first.
+/// The verdicts from best to worst. `None` is a run without a verdict.
 const ENDINGS: [Option<Verdict>; 4] =
     [Some(Verdict::Valid), Some(Verdict::Unknown), Some(Verdict::Invalid), None];
 
@@ -19,7 +19,7 @@ impl RunSeries {
         self.0.push((seed, status));
     }
 
-    /// The worst exit status. No verdict is worse than invalid, which is worse than unknown.
+    /// The exit status of the worst run, in the order of [`ENDINGS`].
     pub fn worst(&self) -> u8 {
         let worst = ENDINGS.into_iter().rev().find_map(|ending| self.with_ending(ending).last());
         worst.map_or(0, |(_, status)| *status)
@@ -30,7 +30,7 @@ impl RunSeries {
     }
 }
 
-/// `3 runs: 2 valid, 1 invalid (seed 6)`
+/// Formats a summary such as `3 runs: 2 valid, 1 invalid (seed 6)`.
 impl fmt::Display for RunSeries {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let runs = self.0.len();

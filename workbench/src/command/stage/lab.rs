@@ -1,6 +1,6 @@
-//! The hidden `lab` command of a stage's `simulate` example: answers one question of the lab's page.
+//! The hidden `lab` command of a stage's `simulate` example, which answers one request from the lab's page.
 //!
-//! Each question gets a process of its own, because only the end of its process stops a node that blocks.
+//! Each request runs in a new process, because a node that blocks its thread can only be stopped by ending the process.
 
 use std::time::Duration;
 use std::{io, thread};
@@ -12,7 +12,7 @@ use world::error::{Error, NO_VERDICT};
 use crate::command::own_stdout::OwnStdout;
 use crate::lab::Question;
 
-/// How long an answer may take. A simulation notices a blocked node sooner, and names it.
+/// The time limit for an answer. The simulation detects a blocked node before this limit, and reports which node it is.
 const TIME_LIMIT: Duration = Duration::from_secs(15);
 
 /// Reads a question from stdin, and prints the answer or the error to stdout. Servers log to stderr.

@@ -46,7 +46,7 @@ enum SimulateCommand {
     Outcomes(Box<OutcomesArguments>),
     #[command(hide = true)]
     Lab,
-    // For `make prune`, which takes whichever program is built.
+    // Lets `make prune` use a simulation that is already built, instead of building the workbench.
     #[command(hide = true)]
     Prune(PruneArguments),
 }
@@ -69,7 +69,7 @@ pub fn simulate<H: Handler>() -> ExitCode {
     Program::of::<H>().main(simulate_program)
 }
 
-/// Like [`simulate`], but not generic, so that editing a stage doesn't compile it again.
+/// Like [`simulate`], but not generic, so that it is not recompiled whenever a stage changes.
 pub fn simulate_program(program: Program) -> ExitCode {
     match parse() {
         Ok(SimulateCommand::Test(arguments)) => exit(test(program, arguments.options)),
@@ -96,13 +96,13 @@ fn test(program: Program, mut options: Options) -> Result<u8, Error> {
     options.check()?;
     let seed = options.seed_or_random();
     options.seed = Some(seed);
-    // Output from checking the server isn't part of this run.
+    // Discard anything that the server prints during this check, which isn't part of the run.
     let hosting = OwnStdout::take().and_then(|_stdout| check_server(&program, &options, seed))?;
     hosting.note.iter().for_each(|note| print_stderr(note));
     let mut ctrl_c = CtrlC::of_process()?;
     let (same_program, same_options) = (program.clone(), options.clone());
     let caveats = Box::new(move |store: &Store, seed| {
-        // The second run would only repeat the first run's output.
+        // The determinism check simulates the seed again. Discard its output, which would be a duplicate.
         let _stdout = OwnStdout::take();
         let compared = store.read("journal.jsonl", |journal| {
             Ok(compare(&same_program, &same_options, seed, journal))

@@ -39,8 +39,8 @@ impl ShrinkArguments {
     /// Shrinks the run, and prints the smallest run's story and scenario. Returns that run's
     /// options.
     ///
-    /// Fails if the run does not fail or, where no seed is given, if none of 1,000 does. After Ctrl-C, it fails if the
-    /// smallest run so far is too long to simulate again, and stores only its scenario.
+    /// Fails if the run is valid or, without `--seed`, if none of the first 1,000 seeds fails. Also fails after Ctrl-C
+    /// if the smallest run so far would take too long to simulate again. Only its scenario is stored in that case.
     pub fn run(&self, program: &Program) -> Result<Options, Error> {
         let ShrinkArguments { options, .. } = self;
         options.check()?;
@@ -83,7 +83,6 @@ impl ShrinkArguments {
     }
 }
 
-/// The first seed whose run is invalid or did not finish.
 fn first_failing(
     program: &Program,
     options: &Options,

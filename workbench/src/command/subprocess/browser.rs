@@ -13,8 +13,8 @@ use super::runtime::block_on;
 /// The programs that open the default browser, on Linux and on macOS.
 const OPENERS: [&str; 2] = ["xdg-open", "open"];
 
-/// How long to wait for a failure. Without a desktop environment, xdg-open is the browser itself and runs until that
-/// is closed.
+/// How long to wait for the browser to fail. We can't wait for it to exit: without a desktop environment, xdg-open runs
+/// until the browser is closed.
 const START_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Whether there is a display. Without one, xdg-open would start a text-mode browser.
@@ -23,8 +23,7 @@ pub fn has_display() -> bool {
     cfg!(target_os = "macos") || is_set("DISPLAY") || is_set("WAYLAND_DISPLAY")
 }
 
-/// Opens a page in `BROWSER`, as `cargo doc --open` does, or in the default browser. Returns false
-/// if none starts.
+/// Opens a page in `$BROWSER`, or else in the default browser. Returns false if no browser starts.
 pub fn open(page: impl AsRef<OsStr>) -> bool {
     let chosen = env::var("BROWSER").unwrap_or_default();
     // `BROWSER` may be a list, separated by colons.
@@ -41,11 +40,11 @@ pub fn open(page: impl AsRef<OsStr>) -> bool {
     .unwrap_or(false)
 }
 
-/// Starts a browser, and lets it run. False if it cannot be started or fails at once.
+/// Starts a browser, and leaves it running. Returns false if it cannot be started or fails at once.
 async fn opens(browser: &str, page: &OsStr) -> bool {
     let mut words = browser.split_whitespace();
     let mut command = Command::new(words.next().unwrap_or_default());
-    // As in `firefox --new-window %s`.
+    // The variable may have a placeholder for the page, as in `firefox --new-window %s`.
     command.args(words.filter(|word| *word != "%s")).arg(page);
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
     // A separate process group keeps Ctrl-C from reaching the browser.

@@ -11,7 +11,6 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, Command};
 use world::error::Error;
 
-/// What a program wrote, and how it ended.
 #[derive(Debug)]
 pub struct Finished {
     pub status: ExitStatus,
@@ -23,12 +22,11 @@ pub struct Finished {
 /// How many bytes to keep from the end of stderr. A simulation may log every message there.
 const MAX_STDERR: usize = 1_000_000;
 
-/// Whether stdout accepts colours.
 pub fn has_colour() -> bool {
     anstream::AutoStream::choice(&io::stdout()) != anstream::ColorChoice::Never
 }
 
-/// A command that uses colours if stdout accepts them, for a program whose output is passed on.
+/// A command for a program whose output we print. The program is told to use colours if our stdout supports them.
 pub fn in_colour(program: &Path) -> Command {
     let mut command = Command::new(program);
     if has_colour() {
@@ -37,10 +35,9 @@ pub fn in_colour(program: &Path) -> Command {
     command
 }
 
-/// Runs a program, without a terminal. If the future is dropped or this process is killed, the program is killed, with
-/// those of its children that have stayed in its process group.
+/// Runs a program without a terminal. Its process group is killed if the future is dropped or this process dies.
 ///
-/// Fails if it cannot be started.
+/// Fails if the program cannot be started.
 pub async fn run(command: &mut Command) -> Result<Finished, Error> {
     run_with_input(command, &[]).await
 }
@@ -74,7 +71,7 @@ async fn run_to_string(
     Ok(Finished { stdout, ..finished })
 }
 
-/// Like [`run_with_input`], and passes each line of stdout to `each`. If that breaks, the program is killed.
+/// Like [`run_with_input`], and passes each line of stdout to `each`. If `each` returns `Break`, the program is killed.
 pub async fn run_by_line(
     command: &mut Command,
     input: &[u8],
@@ -152,10 +149,10 @@ async fn communicate(
 
 const SHELL: &str = "/bin/sh";
 
-/// A process group that is killed when this is dropped, or when this process dies.
+/// A process group that is killed when this value is dropped, or when this process dies.
 ///
-/// A process that receives SIGKILL can't clean up. So the group's leader is a shell that waits for the end of a pipe
-/// from this process, and then kills the group. While the leader exists, no other group can get the same ID.
+/// This process can't clean up after SIGKILL. The group's leader is therefore a shell that reads from a pipe, and kills
+/// the group when this process closes the pipe or dies. While the leader exists, the group's ID can't be reused.
 struct ProcessGroup {
     id: Pid,
     _leader: Child,
@@ -175,7 +172,7 @@ impl ProcessGroup {
     }
 
     fn kill(&self) {
-        // It may have been killed before.
+        // The group may already have been killed.
         let _ = kill_process_group(self.id, Signal::KILL);
     }
 }

@@ -12,10 +12,10 @@ use world::error::{Error, WRONG_ARGUMENTS};
 use super::child::{self, Finished};
 use crate::output::seed_outcome::SeedOutcome;
 
-/// The folder in which cargo puts examples, unless its settings name another.
+/// Cargo's default folder for built examples.
 pub const EXAMPLES: &str = "target/debug/examples";
 
-/// The crate of a stage of the workspace in the current folder.
+/// Finds a stage's crate in the workspace in the current folder.
 pub fn stage_crate(stage: &str) -> StageCrate {
     StageCrate::find(Path::new(""), stage)
 }
@@ -24,7 +24,7 @@ pub fn stage_crate(stage: &str) -> StageCrate {
 #[derive(Debug, Clone)]
 pub struct StageProgram {
     pub stage: String,
-    /// The program that cargo builds from its example `simulate`.
+    /// The executable of the stage's `simulate` example.
     pub simulate: PathBuf,
 }
 
@@ -36,7 +36,7 @@ impl StageProgram {
         StageProgram { stage, simulate }
     }
 
-    /// Builds the program. Cargo's output is coloured if ours is.
+    /// Builds the program. Cargo uses colours if our stdout supports them.
     pub async fn build(&self) -> Result<Finished, Error> {
         let colour = if child::has_colour() { "always" } else { "never" };
         let build = Build::simulation(&stage_crate(&self.stage).package, Profile::Dev);
@@ -45,7 +45,7 @@ impl StageProgram {
 
     /// Sends a [`Question`](crate::lab::Question) from the lab to the program, and returns the answer. Both are JSON.
     ///
-    /// Fails with [`Error::Asked`] if the question is wrong, and with another error if the run does not end.
+    /// Fails with [`Error::Asked`] if the question is invalid, and with another error if the run does not finish.
     pub async fn ask(&self, question: &[u8]) -> Result<String, Error> {
         const LAST_LINES: usize = 5;
         let Finished { status, stdout, stderr } =
@@ -67,8 +67,8 @@ impl StageProgram {
         Err(Error::System { doing: "finish the run".into(), source: io::Error::other(why) })
     }
 
-    /// Simulates `seeds` seeds, and passes their outcomes to `each` in order, until it breaks. The
-    /// inner error says why the program ended early.
+    /// Simulates `seeds` seeds, and passes their outcomes to `each` in order, until `each` returns `Break`. The inner
+    /// error says why the program ended early.
     pub async fn sweep(
         &self,
         flags: &[String],
@@ -78,7 +78,6 @@ impl StageProgram {
         read_outcomes(|flags| self.command("outcomes", flags), flags, seeds, each).await
     }
 
-    /// A command of the simulation, such as `test`, with these arguments.
     pub fn command(&self, name: &str, arguments: &[String]) -> Command {
         let mut command = child::in_colour(&self.simulate);
         command.arg(name).args(arguments);
@@ -86,7 +85,7 @@ impl StageProgram {
     }
 }
 
-/// Like [`StageProgram::sweep`], for any `outcomes` command, which `command` makes from its flags.
+/// Like [`StageProgram::sweep`], for any program with an `outcomes` command. `command` builds that command from flags.
 pub async fn read_outcomes(
     command: impl FnOnce(&[String]) -> Command,
     flags: &[String],
@@ -110,8 +109,8 @@ pub async fn read_outcomes(
     })
 }
 
-/// Whether an error of [`read_outcomes`] suggests a program that is not a simulation. A simulation
-/// that dies says why, while another program is silent or rejects the arguments.
+/// Whether an error from [`read_outcomes`] suggests that the program is not a simulation. A failing simulation prints
+/// the reason, whereas another program prints nothing or prints its usage.
 pub fn is_another_program(why: &str) -> bool {
     why.starts_with("exit status") || why.contains("Usage:")
 }

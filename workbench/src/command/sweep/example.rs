@@ -30,18 +30,18 @@ use crate::simulation::simulate_with_logs;
 use crate::store::Store;
 use crate::sweep::Nodes;
 
-/// The failure that a sweep explains: the first of the most severe.
+/// The failure that a sweep explains. It is the most severe failure, and the earliest one if there is a tie.
 pub(super) struct SweepExample<'a> {
     nodes: &'a Nodes,
-    /// The program of real processes.
+    /// The node's program, if the nodes are real processes.
     node: Option<&'a NodeCommand>,
     options: &'a Options,
     sweep: &'a Store,
     failure: Option<SeedOutcome>,
-    /// The run of real processes in which `failure` happened, if it can't be shrunk. The seed may not fail again.
+    /// The real run in which `failure` happened, if it can't be shrunk. It is kept because the seed may not fail again.
     whole_run: Option<ProcessRun>,
     shrinking: Option<Shrinking<Smallest>>,
-    /// What the summary says about the smallest run, once that is known.
+    /// The summary's rows about the smallest run, once shrinking has ended.
     rows: Option<Rows>,
 }
 
@@ -77,19 +77,19 @@ impl<'a> SweepExample<'a> {
         self.failure.as_ref()
     }
 
-    /// The seed to suggest the `shrink` command for, if that command would find a smallest run.
+    /// The seed for which to suggest the `shrink` command. `None` unless the sweep has found a smallest run.
     pub fn shrinkable_seed(&self) -> Option<u64> {
         let is_shrunk = self.sweep.has("scenario.toml");
         self.failure.as_ref().filter(|_| is_shrunk).map(|failure| failure.seed)
     }
 
-    /// How far the search for the smallest run is, if it is in progress.
+    /// The progress of shrinking, if it is still running.
     pub fn progress(&self) -> Option<String> {
         self.shrinking.as_ref().map(Shrinking::progress)
     }
 
-    /// If an outcome is a better example than the current one, prints it and starts to shrink it.
-    /// `run` is given for real processes.
+    /// Makes `outcome` the example if it is a more severe failure than the current example. Then prints it and starts
+    /// to shrink it. `run` is `Some` for real processes.
     pub fn offer(
         &mut self,
         outcome: &SeedOutcome,
@@ -131,7 +131,7 @@ impl<'a> SweepExample<'a> {
         Ok(())
     }
 
-    /// Stores the smallest run if the search has just ended. Returns whether it has.
+    /// If shrinking has just ended, stores the smallest run and returns true.
     pub fn poll(&mut self, interrupt: &mut Interrupt) -> bool {
         let Some(result) = self.shrinking.as_mut().and_then(Shrinking::try_result) else {
             return false;
@@ -141,12 +141,11 @@ impl<'a> SweepExample<'a> {
         true
     }
 
-    /// What the summary says about the smallest run, if that is known.
     pub fn rows(&self) -> Option<&Rows> {
         self.rows.as_ref()
     }
 
-    /// Waits for the smallest run, or until Ctrl-C. Afterwards, [`SweepExample::rows`] has it or says why there is none.
+    /// Waits until shrinking ends or Ctrl-C is pressed, and then sets the summary's [`rows`](SweepExample::rows).
     pub fn finish(&mut self, has_failures: bool, interrupt: &mut Interrupt) {
         if let Some(shrinking) = self.shrinking.take() {
             let result = shrinking.finish(interrupt);
@@ -179,7 +178,7 @@ impl<'a> SweepExample<'a> {
         self.discard_if_failed(stored);
     }
 
-    /// Stores the result of the search, and describes it.
+    /// Stores the result of shrinking, and returns the summary's rows about it.
     fn store_smallest(&self, result: Result<Smallest, Error>, interrupt: &mut Interrupt) -> Rows {
         let (shrunk, described, repeats) = match result {
             Ok(Smallest::Simulated(smallest)) => {
@@ -219,7 +218,7 @@ impl<'a> SweepExample<'a> {
         command.inspect_err(|error| print_stderr(&error.to_string())).ok().flatten()
     }
 
-    /// Simulates and stores the smallest run. Returns `None` if it is valid now: its server is not deterministic.
+    /// Simulates and stores the smallest run. Returns `None` if a nondeterministic server passes this time.
     fn simulate_smallest(
         &self,
         SmallestSimulation { shrunk, is_quick }: &SmallestSimulation,
@@ -239,7 +238,7 @@ impl<'a> SweepExample<'a> {
         })
     }
 
-    /// Calls `write` with the example's folder. Ctrl-C cancels it as in [`Interrupt::wrap_up`].
+    /// Calls `write` with the example's folder on another thread. See [`Interrupt::wrap_up`] for the effect of Ctrl-C.
     fn store_slowly<T: Send + 'static>(
         &self,
         is_quick: bool,
@@ -260,7 +259,7 @@ impl<'a> SweepExample<'a> {
         Ok(run)
     }
 
-    /// If storing the example failed, prints why and removes its files: the page needs a complete run.
+    /// If storing the example failed, prints the error and removes the example. The report needs a complete run.
     fn discard_if_failed<T>(&self, stored: Result<T, Error>) -> Option<T> {
         if let Err(error) = &stored {
             print_stderr(&format!("The sweep's report has no replay: {error}"));
@@ -281,7 +280,6 @@ fn no_smallest(why: &str) -> Rows {
     rows
 }
 
-/// Simulates a run, and writes its files.
 fn store_simulation<'a>(
     program: Program,
     options: &Options,

@@ -37,10 +37,10 @@ use crate::store::size::print_hint;
 use crate::sweep::Nodes;
 use crate::sweep::{Next, Sweep};
 
-/// Up to this many runs, the page takes well under a second, so it is rendered even after Ctrl-C.
+/// The report of a sweep with at most this many runs takes well under a second, so it is rendered even after Ctrl-C.
 const MAX_QUICKLY_RENDERED_RUNS: u64 = 10_000;
 
-/// In a sweep that takes longer than this, the smallest run is printed before the summary repeats it.
+/// A sweep that lasts longer than this prints the smallest run as soon as it is found, and again in the summary.
 const LONG_SWEEP: Duration = Duration::from_secs(2);
 
 /// Simulates many runs on all cores, and prints a summary
@@ -68,8 +68,8 @@ impl SweepArguments {
     }
 }
 
-/// Judges `count` seeds, stores the sweep and prints its summary. Returns the exit status of the worst run. `node` is the
-/// program of real processes.
+/// Judges `count` seeds, stores the sweep and prints its summary. Returns the exit status of the worst run. `node` is
+/// the node's program, if the nodes are real processes.
 ///
 /// Early results go to stderr, because their order depends on timing. Stdout gets the summary, in a fixed order.
 pub(super) fn sweep(
@@ -147,7 +147,7 @@ pub(super) fn sweep(
     if interrupt.is_requested() { Err(Error::Interrupted) } else { Ok(tally.exit_status()) }
 }
 
-/// Fails if the nodes would fail every run for the same reason. Returns a note on how they are hosted, if there is one.
+/// Fails if every run would fail for the same reason. May return a note on how the simulation hosts the nodes.
 fn check_nodes(
     nodes: &Nodes,
     options: &Options,
@@ -160,7 +160,7 @@ fn check_nodes(
         Nodes::Simulated(program) => {
             let (program, options, seeds) = (program.clone(), options.clone(), seeds.clone());
             interrupt.run(move || {
-                // If faults are random, one of the first twenty seeds has kills.
+                // The check needs a run with kills. If faults are random, one of the first twenty seeds has some.
                 let notes =
                     seeds.take(20).map(|seed| Ok(check_server(&program, &options, seed)?.note));
                 notes.filter_map(Result::<_, Error>::transpose).next().transpose()
@@ -179,7 +179,7 @@ fn advice(
     tally: &Tally,
     interrupt: &mut Interrupt,
 ) -> Vec<String> {
-    // A verdict says little if the seed does not determine the run.
+    // Warn if runs aren't deterministic, because their verdicts then mean little.
     let caveats = match Caveat::blocked(tally.slept()) {
         Some(blocked) => vec![blocked],
         // Repeating a run with a stall or a message storm would take seconds.
@@ -207,7 +207,8 @@ pub(super) fn check_determinism(
     interrupt.run(move || caveats(&program, &options, seed)).unwrap_or_default()
 }
 
-/// Writes and sums up the outcomes, and offers failures to `example`. After Ctrl-C, it doesn't wait for runs in progress.
+/// Writes each outcome to `runs.jsonl`, adds it to the tally, and offers it to `example`. After Ctrl-C, returns without
+/// waiting for the runs in progress.
 fn tally(
     nodes: &Nodes,
     sweep: Sweep,
@@ -237,7 +238,7 @@ fn tally(
             break;
         }
         let next = sweep.next(POLL);
-        // A real failure doesn't wait for the long runs of lower seeds. A simulated one does, to be reproducible.
+        // Report a real failure at once. Simulated failures are reported in seed order, to be reproducible.
         if let Some((outcome, run)) = first_failure.take() {
             example.offer(&outcome, Some(run), &status)?;
         }
@@ -264,7 +265,7 @@ fn tally(
         throttle.set(shrinking.is_some());
         let mut details = shrinking.map(|progress| format!("; {progress}")).unwrap_or_default();
         if let Some(pool) = nodes.pool() {
-            // Many short runs end while a long one with a lower seed continues.
+            // Also count the finished runs that are buffered behind a long run with a lower seed.
             valid += sweep.waiting().filter(|outcome| outcome.is_valid()).count() as u64;
             other += sweep.waiting().filter(|outcome| !outcome.is_valid()).count() as u64;
             details.insert_str(0, &format!(", {} running", pool.running()));

@@ -103,10 +103,10 @@ pub struct WatchArguments {
 }
 
 impl WatchArguments {
-    /// Watches until Ctrl-C. Returns the exit status, which says nothing about the runs.
+    /// Watches until Ctrl-C. The exit status does not depend on the verdicts.
     ///
-    /// Fails if a flag has no effect, the port is taken, or a program cannot be started. A stage that does not
-    /// compile is not an error, nor is a program that has not been built yet.
+    /// Fails if a flag has no effect, the port is taken, or a program cannot be started. It is not an error if the
+    /// stage does not compile, or if the program has not been built yet.
     pub fn run(self) -> Result<u8, Error> {
         let (subject, curriculum) = self.subject()?;
         let options = match Options::parse(curriculum.setup()?.flags.iter().map(String::as_str)) {
@@ -189,7 +189,7 @@ impl WatchArguments {
                 "name a challenge, as in `--challenge broadcast-3c`: `workbench challenges` lists them".into(),
             ));
         }
-        // A round is a sweep. Its commands for one seed don't imply `--draw`, so they get the flag.
+        // A round's sweep implies `--draw`, but its single runs don't, so pass the flag explicitly.
         let is_implied = Goal::Sweep.implies_draw(has(&flags, "--seed"), has(&flags, "--scenario"));
         let draws = is_implied && !self.no_draw;
         if draws && self.challenge.is_none() {
@@ -206,7 +206,7 @@ impl WatchArguments {
     }
 }
 
-/// Fails if a flag has no effect when that subject is watched.
+/// Fails if a flag has no effect when watching `subject`.
 fn check(options: &Options, subject: &WatchSubject) -> Result<(), Error> {
     match subject {
         WatchSubject::Stage(_) => options.check()?,

@@ -1,11 +1,11 @@
 //! Detects changes to a program, or to the files that a stage is built from, by polling.
 //!
-//! The operating system could report changes, but not for every folder: not on a network drive, nor on a
-//! Windows drive under WSL, nor once it watches too many.
+//! Notifications from the operating system are unreliable: they don't work on network drives or on Windows drives under
+//! WSL, and the number of watched folders is limited.
 //!
-//! For a stage, two sources say which files count. The stage's folders are searched, which finds new files and works before the
-//! first build. And next to each program, cargo writes a *dep-info* file that lists everything the compiler read. That
-//! adds path dependencies, modules with a `#[path]`, and the files of `include_str!`.
+//! A stage's files are found in two ways. Searching the stage's folders finds new files, and works before the first
+//! build. Cargo's *dep-info* file, which is next to the program, lists every file that the compiler read. It adds path
+//! dependencies, modules with a `#[path]`, and files used by `include_str!`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
@@ -18,14 +18,14 @@ use tokio::time::{Instant, sleep};
 
 use crate::challenge::challenges_file;
 
-/// The time between two polls. A change counts when two polls in a row agree: an editor writes a file in
-/// several steps, and a formatter soon writes it again.
+/// The time between two polls. A change is reported only once two polls in a row agree, because an editor writes a file
+/// in several steps, and a formatter may then write it again.
 const INTERVAL: Duration = Duration::from_millis(50);
 
 /// On a slow drive, the interval grows to this multiple of a poll's duration.
 const IDLE_FACTOR: u32 = 20;
 
-/// The workspace's own settings. `Cargo.lock` is not among them, because a build writes it.
+/// The workspace's configuration files. `Cargo.lock` is omitted, because a build writes it.
 const SETTINGS: [&str; 3] = ["Cargo.toml", ".cargo/config.toml", "rust-toolchain.toml"];
 
 /// The extensions of source files that an interpreter reads when a node starts.
@@ -34,17 +34,17 @@ const SCRIPTS: [&str; 16] = [
     "exs", "jl",
 ];
 
-/// How many levels of folders are searched below a script's folder, which may be as large as a home directory.
+/// How many levels to search below a script's folder. The limit matters because that folder may be a home directory.
 const SCRIPT_DEPTH: usize = 2;
 
 pub struct FileChanges {
-    /// What is searched: folders, and files that may not exist yet.
+    /// The folders to search and the files to watch. The files may not exist yet.
     roots: Vec<PathBuf>,
-    /// Whether an entry of a searched folder counts.
+    /// Selects the entries to watch in the `roots`.
     counts: Filter,
-    /// The folders in which only scripts count, so that a node's own files do not.
+    /// Folders in which only scripts are watched, so that files written by a node don't start a round.
     script_folders: Vec<PathBuf>,
-    /// The files that count wherever they are.
+    /// Individual files to watch: the workspace's settings and the inputs of the last build.
     files: BTreeSet<OsString>,
     dep_info: Option<PathBuf>,
     dep_info_stamp: Option<Stamp>,
@@ -53,8 +53,8 @@ pub struct FileChanges {
 
 type Filter = fn(&Path, &Metadata) -> bool;
 
-/// Identifies a version of a file. The time isn't enough: a rename may keep it, and `chmod +x`
-/// changes only the mode.
+/// Identifies a version of a file. The modification time isn't enough, because neither replacing the file by a rename
+/// nor `chmod +x` has to change it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Stamp {
     modified: (i64, i64),
@@ -66,7 +66,7 @@ struct Stamp {
 type SourceFiles = BTreeMap<OsString, Stamp>;
 
 impl FileChanges {
-    /// Watches these folders of crates from now on, and whatever else cargo builds `program` from.
+    /// Starts to watch the crates in `folders`, and any other files that cargo builds `program` from.
     pub fn of_stage(folders: &[&str], program: &Path) -> FileChanges {
         let settings =
             SETTINGS.map(PathBuf::from).into_iter().chain([challenges_file(Path::new(""))]);
@@ -83,7 +83,7 @@ impl FileChanges {
         changes
     }
 
-    /// Watches the `roots`, which are files and folders, and the scripts in `script_folders` from now on.
+    /// Starts to watch the files and folders in `roots`, and the scripts in `script_folders`.
     pub fn of_program(roots: Vec<PathBuf>, script_folders: Vec<PathBuf>) -> FileChanges {
         let mut changes = FileChanges {
             roots,
@@ -98,8 +98,7 @@ impl FileChanges {
         changes
     }
 
-    /// Waits for the next change, or burst of changes, and returns one of the changed files.
-    /// Cancelling this loses no change.
+    /// Waits for the next change or burst of changes, and returns one of the changed files. This method is cancel safe.
     pub async fn next(&mut self) -> PathBuf {
         let mut last = None;
         loop {
@@ -126,7 +125,7 @@ impl FileChanges {
         found
     }
 
-    /// Adds the files that the last build has read. The build has seen them, so adding one is not a change.
+    /// Starts to watch the files that the last build read. Adding a file to the list doesn't count as a change.
     fn follow_dep_info(&mut self) {
         let Some(dep_info) = &self.dep_info else { return };
         let stamp = stamp_of(dep_info);
@@ -144,7 +143,7 @@ impl FileChanges {
     }
 }
 
-/// A file that is new, changed or gone.
+/// Finds a file that was added, changed or removed.
 fn difference(new: &SourceFiles, old: &SourceFiles) -> Option<PathBuf> {
     new.keys().chain(old.keys()).find(|file| new.get(*file) != old.get(*file)).map(PathBuf::from)
 }
@@ -162,13 +161,14 @@ fn stamp(metadata: &Metadata) -> Stamp {
     }
 }
 
-/// The files in a dep-info file, `PROGRAM: a.rs with\ space.rs`, and the manifests of their crates.
+/// The inputs listed in a dep-info file, and their crates' manifests. The file's format is
+/// `PROGRAM: a.rs with\ space.rs`.
 fn build_inputs(dep_info: &Path) -> Vec<OsString> {
     let text = fs::read_to_string(dep_info).unwrap_or_default().replace("\\ ", "\0");
     let Some((_, inputs)) = text.lines().next().and_then(|rule| rule.split_once(": ")) else {
         return vec![];
     };
-    // Build scripts write there during a build, which must not restart it.
+    // Ignore the output of build scripts, or each build would trigger another build.
     let generated = dep_info.ancestors().nth(2).unwrap_or(dep_info).join("build");
     let inputs = inputs.split(' ').map(|input| PathBuf::from(input.replace('\0', " ")));
     let with_manifest = |input: PathBuf| {
@@ -179,8 +179,8 @@ fn build_inputs(dep_info: &Path) -> Vec<OsString> {
     inputs.flat_map(with_manifest).map(OsString::from).collect()
 }
 
-/// The files among `roots`, and those that count in its folders and up to `depth` levels below. Links are followed, and each folder is
-/// searched once.
+/// Collects the files in `roots`, and searches the folders in `roots` up to `depth` levels deep for entries that
+/// `counts` accepts. Follows links, but searches each folder only once.
 fn search(roots: &[PathBuf], counts: Filter, depth: usize) -> SourceFiles {
     let with_metadata = |path: PathBuf| fs::metadata(&path).ok().map(|metadata| (path, metadata));
     let (mut files, mut searched) = (SourceFiles::new(), BTreeSet::new());
@@ -205,7 +205,6 @@ fn search(roots: &[PathBuf], counts: Filter, depth: usize) -> SourceFiles {
     files
 }
 
-/// Whether cargo builds into that folder.
 fn is_target_folder(path: &Path) -> bool {
     path.join("CACHEDIR.TAG").exists()
 }
@@ -218,12 +217,11 @@ fn is_source(path: &Path) -> bool {
     is_rust || name == "Cargo.toml"
 }
 
-/// Whether a file's name is that of a script.
 pub fn is_script(path: &Path) -> bool {
     path.extension().is_some_and(|extension| SCRIPTS.iter().any(|script| extension == *script))
 }
 
-/// Whether an entry is a script, or a folder that is neither a by-product nor full of installed packages.
+/// Whether an entry is a script, or a folder to search for scripts. Skips by-products and installed packages.
 fn may_hold_scripts(path: &Path, metadata: &Metadata) -> bool {
     !is_by_product(path)
         && if metadata.is_dir() { !path.ends_with("node_modules") } else { is_script(path) }
@@ -247,7 +245,7 @@ mod tests {
 
     use super::*;
 
-    /// Makes a file longer, and creates it first if necessary.
+    /// Appends a line to a file, creating the file if necessary.
     fn edit(root: &Path, file: &str) {
         let path = root.join(file);
         fs::create_dir_all(path.parent().unwrap()).unwrap();

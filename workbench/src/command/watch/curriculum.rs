@@ -11,14 +11,14 @@ use crate::challenge::{
 };
 use crate::options::words::without_flags;
 
-/// The challenges of a stage or program, one after the other.
+/// Tracks which challenge a watched stage or program is working on.
 #[derive(Debug)]
 pub struct Curriculum {
-    /// The name of the stage; none for a program.
+    /// The name of the stage, or `None` for a program.
     pub stage: Option<String>,
-    /// The current challenge. A stage's own challenge has the stage's name. None if there are only `flags`.
+    /// The current challenge, or `None` if only `flags` were given. A stage's own challenge has the stage's name.
     pub challenge: Option<String>,
-    /// Flags that are added to those of the challenge.
+    /// Flags that the user added to the challenge's flags.
     pub flags: Vec<String>,
     /// Whether seeds randomise the challenge (`--draw`).
     pub draws: bool,
@@ -27,7 +27,7 @@ pub struct Curriculum {
 /// The flags and the challenge of one round.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RoundSetup {
-    /// All flags of its runs.
+    /// The complete flags of the round's runs.
     pub flags: Vec<String>,
     /// The tutorial's challenge, if known, with any added flags: `broadcast-3b with --loss 0.2`.
     pub challenge: Option<String>,
@@ -37,7 +37,7 @@ pub struct RoundSetup {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NextChallenge {
     pub name: String,
-    /// The command for it, if it has another workload and so needs another server.
+    /// The command that starts this challenge, if it has a different workload and so needs a different server.
     pub command: Option<String>,
 }
 
@@ -55,8 +55,9 @@ impl Curriculum {
         let current =
             current.ok_or_else(|| Error::Asked(format!("there is no challenge `{name}`")))?;
         let listed = challenge_of(&challenges, &current.flags);
-        // A reader's stage may have moved on by the time a run is reproduced, so name its challenge. Equal flags aren't
-        // enough: seeds vary only the flags that a stage takes from a challenge.
+        // A stage's challenge can change, so a command that reproduces a run should name the tutorial's challenge
+        // instead. The stage must refer to that challenge by name, because `--draw` doesn't vary flags that a stage
+        // spells out.
         let is_same = |listed: &&Challenge| {
             listed.flags == current.flags && current.began_as.as_ref() == Some(&listed.name)
         };
@@ -75,7 +76,7 @@ impl Curriculum {
         Ok(RoundSetup { flags, challenge, next })
     }
 
-    /// The command or flag that starts on `next` with another stage or program.
+    /// The command or flag with which the user starts `next`, using a different stage or program.
     fn command_for(&self, next: &Challenge, challenges: &[Challenge]) -> String {
         match self.stage {
             Some(_) => watch_command(next, stages_for(challenges, next).next()),
@@ -99,9 +100,9 @@ impl Curriculum {
         }
     }
 
-    /// Continues to `challenge`. A reader's stage records it in its `Cargo.toml`, for all commands.
+    /// Switches to `challenge`. For a reader's stage, also saves the challenge in its `Cargo.toml`, for other commands.
     ///
-    /// Fails if its `Cargo.toml` cannot be read or written.
+    /// Fails if that file cannot be read or written.
     pub fn continue_to(&mut self, challenge: &str) -> Result<(), Error> {
         let name = match &self.stage {
             Some(stage) if set_challenge(Path::new(""), stage, challenge)? => stage,

@@ -1,10 +1,10 @@
-//! Ctrl-C during a round. Most of a round is simply dropped, but a shrink can still show the smallest run so far.
+//! Handles Ctrl-C during a round. A round that is shrinking shows the smallest run so far before it ends.
 
 use std::cell::Cell;
 
 use tokio::sync::Notify;
 
-/// Passes Ctrl-C on to a round that is shrinking.
+/// Forwards Ctrl-C to a round that is shrinking.
 #[derive(Debug, Default)]
 pub struct Interruption {
     is_shrinking: Cell<bool>,
@@ -13,7 +13,7 @@ pub struct Interruption {
 }
 
 impl Interruption {
-    /// Asks the round to end. Returns whether it has a result to wait for.
+    /// Asks the round to end. Returns true if the round is shrinking, and so will still produce a result.
     pub fn request(&self) -> bool {
         self.is_requested.set(true);
         self.notify.notify_one();

@@ -1,7 +1,7 @@
 //! `workbench watch`: whenever a stage's source or a program changes, sweeps it and shows a run.
 //!
-//! Each change starts a *round*, and ends the previous one. A round runs other programs (cargo, a stage's simulation, or
-//! the workbench itself with `--bin`), so that ending it only takes killing them.
+//! Each change ends the current *round* and starts a new one. A round does its work in child processes (cargo, a
+//! stage's simulation, or the workbench itself), so it can be cancelled by killing them.
 
 mod arguments;
 mod changes;

@@ -1,4 +1,4 @@
-//! A program in any language as `watch` runs it: through `workbench outcomes`, `shrink` and `test`, with `--bin`.
+//! A watched program in any language. `watch` runs it by passing `--bin` to `workbench outcomes`, `shrink` and `test`.
 
 use std::collections::BTreeSet;
 use std::fs::{self, DirBuilder, File};
@@ -18,7 +18,7 @@ use super::changes::is_script;
 use crate::command::subprocess::child;
 use crate::options::words::has;
 
-/// A program that is watched, and a temporary folder for its runs, which are removed when this is dropped.
+/// A watched program, and a temporary folder for its runs. The runs are removed when this value is dropped.
 #[derive(Debug)]
 pub struct WatchedProgram {
     pub node: NodeCommand,
@@ -44,7 +44,7 @@ impl WatchedProgram {
             )));
         }
         if node.file.exists() && node.file.components().count() == 1 {
-            // While a build replaces it, a program of the same name on the PATH must not run instead.
+            // Make the path explicit, so that the PATH isn't searched while a build has removed the file.
             node.file = Path::new(".").join(node.file);
         }
         let workbench = env::current_exe()
@@ -70,10 +70,10 @@ impl WatchedProgram {
         self.candidates().into_iter().chain(arguments).chain(self.watched.clone()).collect()
     }
 
-    /// The folders of the program and of its arguments, if these are scripts. A script may import the scripts around it.
+    /// The folders of any scripts among the program and its arguments. A script may import other scripts near it.
     pub fn script_folders(&self) -> Vec<PathBuf> {
         let arguments = self.node.arguments.iter().flat_map(|argument| files_in(argument));
-        // A program on the PATH, such as a wrapper of `python3`, is not among the node's sources.
+        // Don't search the PATH here: a script there, such as a wrapper for `python3`, isn't part of the node.
         let files = [self.node.file.clone()].into_iter().chain(arguments);
         let scripts = files.filter(|file| file.is_file() && (is_script(file) || has_shebang(file)));
         let folders = scripts.filter_map(|script| {
@@ -84,7 +84,7 @@ impl WatchedProgram {
         folders.collect()
     }
 
-    /// Why the program can't be started yet, if it is missing, as it is in the middle of a build.
+    /// A message for the user if the program is missing, as it may be in the middle of a build.
     pub fn missing(&self) -> Option<String> {
         let is_missing = !self.candidates().iter().any(|path| path.is_file());
         let file = quoted(self.node.file.display());
@@ -93,8 +93,7 @@ impl WatchedProgram {
         })
     }
 
-    /// Where the program is or, if it is missing, all paths where it may appear. A name without a slash is also searched
-    /// for on the PATH.
+    /// The program's path. If the program is missing, returns every path where it may appear, including on the PATH.
     fn candidates(&self) -> Vec<PathBuf> {
         let file = &self.node.file;
         let path = env::var_os("PATH").filter(|_| file.components().count() == 1);
@@ -103,18 +102,18 @@ impl WatchedProgram {
         all.iter().find(|path| path.is_file()).map(|found| vec![found.clone()]).unwrap_or(all)
     }
 
-    /// Where the run that a round shows is stored.
+    /// The store for the runs that the page shows.
     pub fn store(&self) -> PathBuf {
         self.folder.join("store")
     }
 
-    /// Prepares a round: removes the temporary files of commands that were killed. Stored runs stay, so that a scenario
-    /// can be run against a fix, but none of them is the latest.
+    /// Prepares for a round by removing the `latest` link and the temporary files of killed commands. Stored runs are
+    /// kept, so that the user can run an earlier scenario against a fix.
     pub fn clean(&self) -> Result<(), Error> {
         // The first round has no such link.
         let _ = fs::remove_file(self.store().join("latest"));
         let temporary = self.temporary();
-        // A node that is being killed may still create a file. The next round removes that.
+        // This can fail if a dying node is still creating files. The next round removes them.
         let _ = fs::remove_dir_all(&temporary);
         fs::create_dir_all(&temporary).map_err(Error::path("create", &temporary))
     }
@@ -123,15 +122,15 @@ impl WatchedProgram {
         self.folder.join("tmp")
     }
 
-    /// A command of the workbench, such as `test`, for this program with these flags.
+    /// Builds the command `workbench NAME FLAGS --bin PROGRAM`.
     pub fn command(&self, name: &str, flags: &[String]) -> Command {
         let mut command = child::in_colour(&self.workbench);
-        // The commands that the child prints then use the program name that the user typed.
+        // The child prints commands, which must call the workbench by the name that the user typed.
         command.arg0(env::args_os().next().unwrap_or("workbench".into()));
         command.env("TMPDIR", self.temporary());
         command.arg(name).args(flags);
         if name == "outcomes" && !has(flags, "--draw") {
-            // `outcomes` implies `--draw`, and must agree with the commands for one seed, which don't.
+            // `outcomes` implies `--draw`, but `test` and `shrink --seed` don't. All three must produce the same run.
             command.arg("--no-draw");
         }
         command.arg("--bin").arg(&self.node.file);
@@ -148,7 +147,7 @@ impl Drop for WatchedProgram {
         for folder in [self.store(), self.temporary()] {
             let _ = fs::remove_dir_all(folder);
         }
-        // This fails if the folder holds a smallest scenario, which must stay: a printed command names it.
+        // This fails on purpose if the folder contains a smallest scenario, because a printed command refers to it.
         let _ = fs::remove_dir(&self.folder);
     }
 }

@@ -1,7 +1,8 @@
 //! One round of watching.
 //!
-//! A round sweeps up to the first failure, reports it, shrinks it, and then counts the remaining seeds. For a stage, it
-//! first builds, and shows the run of one seed. A program's runs take real time, so its round starts with the sweep.
+//! A round sweeps until the first failure, reports and shrinks that failure, and then judges the remaining seeds. For a
+//! stage, it first builds the stage and shows the run of one seed. For a program, it starts with the sweep, because
+//! each run takes real time.
 
 use std::fs;
 use std::ops::ControlFlow;
@@ -30,7 +31,6 @@ use crate::store::Store;
 pub struct Round<'a, O> {
     pub subject: &'a WatchSubject,
     pub setup: &'a RoundSetup,
-    /// How many seeds are swept.
     pub seeds: u64,
     /// The first seed.
     pub first: u64,
@@ -39,9 +39,7 @@ pub struct Round<'a, O> {
 }
 
 impl<O: Observer> Round<'_, O> {
-    /// Runs the round.
-    ///
-    /// Fails if a program cannot be started, or a file not be read or removed, and after an interrupted shrink.
+    /// Fails if a program cannot be started, if a file cannot be read or removed, or if Ctrl-C interrupts shrinking.
     pub async fn run(&self) -> Result<RoundOutcome, Error> {
         match self.subject {
             WatchSubject::Stage(stage) => self.run_stage(stage).await,
@@ -130,7 +128,8 @@ impl<O: Observer> Round<'_, O> {
         .await
     }
 
-    /// Explains the sweep's failure, and then judges the remaining seeds. `built` and `warnings` are about the build.
+    /// Explains the sweep's failure, and then judges the remaining seeds. `built` says how long the build took, and
+    /// `warnings` are the compiler's warnings.
     async fn explain_and_count(
         &self,
         mut swept: Swept,
@@ -164,7 +163,7 @@ impl<O: Observer> Round<'_, O> {
         })
     }
 
-    /// Reports a failure as soon as it is found. An error has details, such as the end of a node's log.
+    /// Reports a failure as soon as it is found, with the full text of the error if the run ended with one.
     fn announce(&self, failing: &SeedOutcome, took: &str) {
         let headline = failing.headline() + took;
         let mut details = format!("To reproduce it: {}\n", self.reproduce(failing.seed));
@@ -177,7 +176,7 @@ impl<O: Observer> Round<'_, O> {
         self.observer.found(&RoundOutcome::of(RoundKind::Invalid, &headline, text));
     }
 
-    /// Finds the smallest run that fails in that way or, if there is none, shows the whole run and says why.
+    /// Shrinks the failing run. If that isn't possible, shows the whole run and says why it wasn't shrunk.
     async fn explain(&self, failing: &SeedOutcome) -> Result<RoundOutcome, Error> {
         let start = Instant::now();
         let mut why_whole = failing.why_not_shrinkable().map(str::to_owned);
@@ -198,7 +197,7 @@ impl<O: Observer> Round<'_, O> {
             why_whole = shrunk.stderr.lines().last().map(str::to_owned);
         }
         let mut outcome = match (&failing.error, self.subject) {
-            // The error has been shown already, and a real run may not crash again.
+            // Don't rerun the seed: the error has been shown already, and a real node may not crash again.
             (Some(error), WatchSubject::Program(_)) => {
                 RoundOutcome::of(RoundKind::Invalid, "", format!("{error}\n"))
             }
@@ -211,7 +210,7 @@ impl<O: Observer> Round<'_, O> {
         Ok(RoundOutcome { headline: failing.headline(), ..outcome })
     }
 
-    /// Runs the `shrink` command, and shows its progress. Ctrl-C is passed on to it.
+    /// Runs the `shrink` command, shows its progress, and forwards Ctrl-C to it.
     async fn shrink(&self, seed: u64) -> Result<Finished, Error> {
         self.observer.doing(&format!("shrinking seed {seed}"));
         let show = |line: &str| {
@@ -229,7 +228,7 @@ impl<O: Observer> Round<'_, O> {
         }
     }
 
-    /// Ends a program's round after a valid sweep, which has stored no run.
+    /// Ends a program's round after a valid sweep. A sweep stores no run, so this reruns the first seed for its report.
     async fn show_valid_run(&self, swept: &Swept) -> Result<RoundOutcome, Error> {
         let (seed, took) = (self.first, format!("Swept in {:.0} s.", swept.took.as_secs_f64()));
         let without_run =
@@ -297,7 +296,7 @@ impl<O: Observer> Round<'_, O> {
         )
     }
 
-    /// An outcome without a headline, with the report of the latest run.
+    /// An outcome with the latest run's report. The caller adds the headline.
     fn read_run(&self, kind: RoundKind, text: String) -> Result<RoundOutcome, Error> {
         let path = self.subject.store().join("latest").join(REPORT);
         let report = path
@@ -308,7 +307,7 @@ impl<O: Observer> Round<'_, O> {
         Ok(RoundOutcome { report, ..RoundOutcome::of(kind, "", text) })
     }
 
-    /// The flags of a command that stores one run.
+    /// The flags that make `test` or `shrink` run `seed`, and store the run where the round expects it.
     fn flags_of_run(&self, seed: u64) -> Vec<String> {
         let store = self.subject.store().to_string_lossy().into_owned();
         [&self.setup.flags[..], &["--seed".into(), seed.to_string(), "--store".into(), store]]
@@ -326,7 +325,7 @@ impl<O: Observer> Round<'_, O> {
     /// Completes the outcome of a round whose runs are all valid. `took` says how long it took.
     fn succeed(&self, outcome: RoundOutcome, swept: &Swept, took: &str) -> RoundOutcome {
         let next = self.setup.next.as_ref().filter(|next| next.command.is_none());
-        // The page shows only the headline above the report.
+        // The warnings go into the headline, because the page shows no other text above the report.
         let warnings =
             swept.tally.warnings().into_iter().map(|words| format!(" Warning: {words}."));
         RoundOutcome {
@@ -337,7 +336,6 @@ impl<O: Observer> Round<'_, O> {
         }
     }
 
-    /// The headline for a sweep whose runs are all valid.
     fn success(&self) -> String {
         let Some(challenge) = &self.setup.challenge else {
             let runs = if self.seeds == 1 { "The run is valid" } else { "All runs are valid" };
@@ -361,7 +359,6 @@ impl<O: Observer> Round<'_, O> {
     }
 }
 
-/// The verdict of a `test` or `shrink` command, from its exit status.
 fn verdict(command: &Finished) -> Option<Verdict> {
     Verdict::of_exit_status(command.status.code()?.try_into().ok()?)
 }
@@ -375,13 +372,12 @@ fn story(shown: &Finished) -> String {
     }
     // The first paragraph only introduces the run.
     let why = stderr.split_once("\n\n").map_or(stderr.as_str(), |(_, why)| why);
-    // That command names a file in the store, which a later round or Ctrl-C removes.
+    // Omit the command to run it again, which refers to a file that the next round or Ctrl-C removes.
     let why = why.rsplit_once(RUN_AGAIN).map_or(why, |(why, _)| why);
     let why = why.split_inclusive('\n').filter(|line| status_message(line).is_none());
     format!("{stdout}{}", why.collect::<String>())
 }
 
-/// Formats each caveat as a paragraph.
 fn paragraphs(caveats: &[String]) -> String {
     caveats.iter().map(|caveat| wrap("", "", caveat) + "\n").collect()
 }

@@ -10,11 +10,11 @@ use world::text::counted;
 pub struct RoundOutcome {
     pub kind: RoundKind,
     pub headline: String,
-    /// The compiler's output, then the smallest run's story or the costs of valid runs. May have colours.
+    /// The compiler's output, followed by the smallest run's story or the valid runs' costs. May contain colour codes.
     pub text: String,
-    /// The page of the run, if there is one.
+    /// The HTML report of the run to show, if there is one.
     pub report: Option<Vec<u8>>,
-    /// The scenario of that run, if it is the smallest one that fails.
+    /// The run's scenario, if the run is the smallest failing run.
     pub smallest: Option<String>,
     /// The challenge that the stage can continue to.
     pub next: Option<String>,
@@ -28,7 +28,7 @@ pub struct RoundOutcome {
 pub enum RoundKind {
     /// All runs are valid.
     Valid,
-    /// At least one is not.
+    /// At least one run is not valid.
     Invalid,
     /// The nodes cannot run.
     Broken,
@@ -42,17 +42,17 @@ pub trait Observer {
     /// The stage has been built, and will run with these flags.
     async fn built(&self, flags: &[String]);
 
-    /// A seed has been judged: the first one, or the first that fails. Its report follows. `details` are for the terminal.
+    /// The first seed or the first failing seed has a verdict, but no report yet. Only the terminal shows `details`.
     fn judged(&self, kind: RoundKind, headline: &str, details: &str);
 
-    /// There is a run to look at on the page, while the round continues.
+    /// The page has something new to show, although the round is not over yet.
     fn found(&self, outcome: &RoundOutcome);
 
-    /// Like `found`, for the explanation of a failure, which the terminal shows too.
+    /// A failure has been explained. Unlike with `found`, the terminal shows the outcome too.
     fn explained(&self, outcome: &RoundOutcome);
 }
 
-/// The headline of a sweep of `seeds` in which `failed` runs are not valid, the first of them with seed `first`.
+/// The headline for a sweep of `seeds` seeds, of which `failed` are not valid. `first` is the first failing seed.
 pub fn not_valid(failed: usize, seeds: u64, first: u64, took: Took) -> String {
     let are = if failed == 1 { "is" } else { "are" };
     let runs = counted(seeds, "run");
@@ -60,12 +60,11 @@ pub fn not_valid(failed: usize, seeds: u64, first: u64, took: Took) -> String {
 }
 
 impl RoundOutcome {
-    /// The outcome if the nodes can't run.
     pub fn broken(headline: &str, text: String) -> RoundOutcome {
         RoundOutcome::of(RoundKind::Broken, headline, text)
     }
 
-    /// An outcome without a run.
+    /// An outcome without a report.
     pub fn of(kind: RoundKind, headline: &str, text: String) -> RoundOutcome {
         let headline = headline.to_owned();
         RoundOutcome {
@@ -89,7 +88,7 @@ pub struct Took {
     pub sweeping: Duration,
 }
 
-/// `Built in 1.2 s, swept in 0.9 s.`
+/// Formats a sentence such as `Built in 1.2 s, swept in 0.9 s.`
 impl std::fmt::Display for Took {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let [building, sweeping] =

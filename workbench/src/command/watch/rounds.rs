@@ -27,14 +27,14 @@ use crate::command::{process_sweep, progress};
 use crate::http::LocalServer;
 use crate::options::Options;
 
-/// The backoff before a program that could not be started is tried again. It doubles up to the maximum.
+/// The initial backoff before retrying a program that could not be started. It doubles up to [`MAX_BACKOFF`].
 const FIRST_BACKOFF: Duration = Duration::from_millis(250);
 const MAX_BACKOFF: Duration = Duration::from_secs(4);
 
 /// The settings that all rounds share.
 pub struct Watch {
     pub subject: WatchSubject,
-    /// The number of seeds, unless it depends on the challenge.
+    /// The value of `--seeds`. The default depends on the challenge.
     pub seeds: Option<u64>,
     pub first: u64,
     /// Only a stage has a lab.
@@ -46,7 +46,7 @@ impl Watch {
     fn seeds(&self, setup: &RoundSetup) -> u64 {
         self.seeds.unwrap_or_else(|| match self.subject {
             WatchSubject::Stage(_) => progress::default_seeds(&setup.flags),
-            // The sweep reports invalid flags.
+            // If the flags are invalid, the number doesn't matter, because the sweep will report the error.
             WatchSubject::Program(_) => Options::parse(setup.flags.iter().map(String::as_str))
                 .map_or(1, |options| process_sweep::default_seeds(&options)),
         })
@@ -96,7 +96,7 @@ impl Watch {
                         return Ok(0);
                     }
                     changed = changes.next() => {
-                        // Nodes may write to a watched file themselves, and the user needs to know which.
+                        // Name the file, in case the nodes themselves write to it and so keep restarting the round.
                         if matches!(self.subject, WatchSubject::Program(_)) {
                             print_headline(&format!("{} has changed.", quoted(changed.display())))?;
                         }
@@ -159,7 +159,6 @@ impl Watch {
     }
 }
 
-/// Shows a round's progress on the page, in the lab and in the terminal.
 struct Observers<'a> {
     page: &'a WatchPage,
     lab: Option<&'a Lab>,
@@ -173,7 +172,7 @@ impl Observer for Observers<'_> {
     }
 
     async fn built(&self, flags: &[String]) {
-        // The round itself reports invalid flags and a closed stdout.
+        // Errors can be ignored here, because the round itself reports invalid flags and a closed stdout.
         let Ok(challenge) = Options::parse(flags.iter().map(String::as_str)) else { return };
         if let Some(lab) = self.lab
             && let Some(news) = lab.built(&challenge).await
@@ -210,7 +209,6 @@ fn print_outcome(RoundOutcome { headline, text, next, .. }: &RoundOutcome) -> Re
     Ok(())
 }
 
-/// Prints a line with the time of day.
 fn print_headline(headline: &str) -> Result<(), Error> {
     print(&format!("{}  {headline}\n", Local::now().format("%H:%M:%S")))
 }

@@ -1,7 +1,8 @@
-//! The flags of `workbench test`, typed directly after `workbench watch`.
+//! Lets `workbench watch` accept the flags of `workbench test`.
 //!
-//! `watch` can't parse them into [`Options`] at once: they are added to the flags of a challenge, which changes while it
-//! runs. So clap only separates them from the flags of `watch` and the program's arguments, and they become words again.
+//! These flags can't be parsed into [`Options`] yet, because they extend a challenge's flags, and the challenge can
+//! change during `watch`. Clap only separates them from the other arguments, and this module turns them back into
+//! words.
 
 use clap::builder::Resettable::Reset;
 use clap::parser::ValueSource;
@@ -21,9 +22,9 @@ fn declared() -> Vec<Arg> {
 
 impl Args for RunFlags {
     fn augment_args(command: Command) -> Command {
-        // `watch` declares `--draw` itself, to describe it.
+        // `watch` declares `--draw` itself, with a different help text.
         let flags = declared().into_iter().filter(|flag| flag.get_id() != "draw");
-        // A later `--nemesis` must not remove `--reset-nemesis`, which also resets the challenge's list.
+        // Keep `--reset-nemesis` even if `--nemesis` follows it, because it must still reset the challenge's list.
         command.args(flags.map(|flag| flag.required(false).hide(true).overrides_with(Reset)))
     }
 

@@ -15,11 +15,11 @@ use crate::command::subprocess::stage_program::{StageProgram, stage_crate};
 use crate::options::Options;
 use crate::options::words::without_flags;
 
-/// The folder that every stage of the tutorial is built from, besides its own.
+/// The crate that every stage depends on.
 const COMMON: &str = "common";
 
-/// Where the runs of a stage's last round are. Every round empties its stage's folder there. (In `store/`, Maelstrom's
-/// start page would read the stage's name as a time, and fail.)
+/// The folder for the runs of each stage's last round. It is not inside `store/`, where Maelstrom's start page would
+/// try to parse a stage's name as a time, and fail.
 pub(super) const STORE: &str = "target/watch";
 
 /// The nodes that `watch` tests.
@@ -30,7 +30,7 @@ pub enum WatchSubject {
 }
 
 impl WatchSubject {
-    /// What the page and the terminal call it.
+    /// The name to show on the page and in the terminal.
     pub fn name(&self) -> String {
         match self {
             WatchSubject::Stage(program) => program.stage.clone(),
@@ -54,7 +54,7 @@ impl WatchSubject {
         }
     }
 
-    /// The command that reproduces the run with these flags and that seed.
+    /// The command that reproduces the run with `flags` and `seed`.
     pub fn reproduce(&self, flags: &[String], seed: u64) -> String {
         match parse(flags).filter(|options| options.reproduce_with.is_some()) {
             Some(options) => options.reproduce(seed),
@@ -67,8 +67,8 @@ impl WatchSubject {
         }
     }
 
-    /// Copies a scenario to a path that the next round leaves alone, so that it can be run against a fix. Returns the
-    /// command that runs it.
+    /// Copies a scenario to a path that the next round doesn't delete, so that the user can run it against a fix.
+    /// Returns the command that runs the copy.
     pub fn keep_scenario(&self, scenario: &Path, flags: &[String]) -> Result<String, Error> {
         let kept = self.store().with_file_name(match self {
             WatchSubject::Stage(program) => format!("{}.toml", program.stage),
@@ -97,7 +97,8 @@ impl WatchSubject {
         }
     }
 
-    /// Starts watching its files. Also returns a description: `after every save in echo/ and common/`.
+    /// Starts to watch the subject's files. Also returns a description, such as
+    /// `after every save in echo/ and common/`.
     pub fn watch(&self) -> (FileChanges, String) {
         match self {
             WatchSubject::Stage(program) => {

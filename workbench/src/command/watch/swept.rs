@@ -1,4 +1,4 @@
-//! The sweep of a round, which stops whenever it has a failure to explain.
+//! The state of a round's sweep. The sweep pauses whenever it finds a failure to explain.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use crate::output::tally::Tally;
 pub struct Swept {
     pub tally: Tally,
     judged: BTreeSet<u64>,
-    /// The failure to explain: the first of the most severe.
+    /// The most severe failure so far. If several are equally severe, this is the earliest.
     pub failure: Option<SeedOutcome>,
     is_unexplained: bool,
     pub took: Duration,
@@ -32,12 +32,12 @@ impl Swept {
         self.judged.contains(&seed)
     }
 
-    /// Whether the sweep should stop: for good, or until its failure has been explained.
+    /// Whether the sweep should stop, either because too many runs were endless or to explain a new failure.
     pub fn is_enough(&self) -> bool {
         self.tally.says_enough() || self.is_unexplained
     }
 
-    /// Returns each failure to explain once.
+    /// Returns `failure` if it has not been explained yet, and marks it as explained.
     pub fn take_unexplained(&mut self) -> Option<SeedOutcome> {
         self.failure.clone().filter(|_| std::mem::take(&mut self.is_unexplained))
     }

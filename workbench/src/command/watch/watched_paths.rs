@@ -7,11 +7,12 @@ use clap::{Arg, ArgAction, ArgMatches, Args, Command, Error, FromArgMatches, val
 /// The heading of the flags that need `--bin`.
 pub const PROGRAM: &str = "A program in any language";
 
-/// The words after each `--watch`.
+/// The words that follow `--watch` on the command line.
 #[derive(Debug, Default)]
 pub struct WatchedPaths {
     pub paths: Vec<PathBuf>,
-    /// The program's arguments among them, as in `--bin python3 --watch lib /home/me/node.py`.
+    /// Words that are really the program's arguments, such as the last word in
+    /// `--bin python3 --watch lib /home/me/node.py`.
     pub arguments: Vec<String>,
 }
 
@@ -36,7 +37,8 @@ impl FromArgMatches for WatchedPaths {
         let mut all = WatchedPaths::default();
         for mut words in matches.get_occurrences::<PathBuf>("watch").into_iter().flatten() {
             let Some(first) = words.next() else { continue };
-            // Nodes run in another folder, so a path among their arguments is absolute.
+            // Nodes run in a different folder, so a path in their arguments must be absolute. An absolute path after a
+            // relative one is therefore an argument.
             let is_watched =
                 |word: &&PathBuf| word.exists() && (word.is_relative() || first.is_absolute());
             let (paths, arguments): (Vec<_>, Vec<_>) = words.partition(is_watched);

@@ -10,11 +10,11 @@ use world::text::escape_control;
 
 use super::node_arguments::{check_node_arguments, make_variable};
 
-/// Fails, and says what to write, if a word after the command's name only looks like a flag or a flag's value. Words
-/// after `--` belong to the node, and may be anything.
+/// Fails with advice if a word is a mistyped flag or value. `words` are the arguments after the command's name. Words
+/// after `--` belong to the node, and are not checked.
 pub fn check_words(command: &Command, words: &[&str]) -> Result<(), Error> {
     let mut own = super::own(words).iter();
-    // `watch` would take a make variable for the name of a stage.
+    // `watch` would mistake a make variable for the name of a stage.
     let is_watch = command.get_name() == "watch";
     let variable = |word| make_variable(command, word).filter(|_| is_watch);
     match own.find_map(|word| mistake(word, |flag| has_flag(command, flag)).or(variable(word))) {
@@ -23,7 +23,6 @@ pub fn check_words(command: &Command, words: &[&str]) -> Result<(), Error> {
     }
 }
 
-/// Whether a command has that flag, such as `--rate` or `-w`.
 fn has_flag(command: &Command, flag: &str) -> bool {
     command.get_arguments().any(|known| {
         let longs = known.get_long_and_visible_aliases().into_iter().flatten();
@@ -33,7 +32,7 @@ fn has_flag(command: &Command, flag: &str) -> bool {
     })
 }
 
-/// What is wrong with a word, and what to write instead.
+/// If `word` is mistyped, returns a message that says what is wrong and what to write instead.
 fn mistake(word: &str, is_flag: impl Fn(&str) -> bool) -> Option<String> {
     let (name, value) = word.split_once('=').unwrap_or((word, ""));
     let Some(flag) = flag(name) else { return mistake_in_value(word) };
@@ -46,8 +45,7 @@ fn mistake(word: &str, is_flag: impl Fn(&str) -> bool) -> Option<String> {
     }
 }
 
-/// The intended flag, if a word starts with any kind of dash: `--nemesis` for `–nemesis` and
-/// `-Nemesis`.
+/// The flag that a word with any kind of leading dash was meant to be: `--nemesis` for `–nemesis` or `-Nemesis`.
 fn flag(name: &str) -> Option<String> {
     let plain = plain(name);
     let letters = plain.trim_start_matches('-');
@@ -59,7 +57,7 @@ fn flag(name: &str) -> Option<String> {
     }
 }
 
-/// What is wrong with a value. Unlike a flag, a value may contain any kind of dash.
+/// Like [`mistake`], for a value. Unlike a flag, a value may contain any kind of dash.
 fn mistake_in_value(value: &str) -> Option<String> {
     let plain = plain(value);
     if plain.is_empty() && !value.is_empty() {
@@ -68,7 +66,7 @@ fn mistake_in_value(value: &str) -> Option<String> {
     }
     let edges = [value.chars().next(), value.chars().last()].into_iter().flatten();
     let mut odd_edges = edges.filter(|edge| is_unusual(*edge) && !is_dash(*edge));
-    // A word with a plain space was quoted on purpose. Otherwise, an unusual space may hide a flag.
+    // An unusual space may join a value to the next flag. But a word that also has a plain space was quoted on purpose.
     let hides_flag = !value.contains(' ') && plain.contains(" -");
     let odd = odd_edges.next().or_else(|| value.chars().find(|one| hides_flag && is_unusual(*one)));
     odd.map(|odd| instead(value, odd, &plain))
@@ -90,7 +88,7 @@ fn instead(typed: &str, odd: char, meant: &str) -> String {
     format!("`{typed}` has {name} (U+{code:04X}) in it: write `{meant}`")
 }
 
-/// The word with plain hyphens and spaces, and without curly quotes and invisible characters.
+/// Replaces unusual dashes and spaces with plain ones, and removes curly quotes and invisible characters.
 fn plain(word: &str) -> String {
     let plain = word.chars().filter_map(|character| match character {
         _ if is_dash(character) => Some('-'),
@@ -118,7 +116,7 @@ fn is_quote(character: char) -> bool {
 mod tests {
     use super::*;
 
-    /// What to write instead of a word, if it is wrong.
+    /// The suggested replacement for `word`, if it is mistyped.
     fn instead_of(word: &str) -> Option<String> {
         let known = ["--nemesis", "--node-count", "--rate", "--consistency-models", "-w"];
         let mistake = mistake(word, |flag| known.contains(&flag))?;

@@ -1,7 +1,7 @@
-//! The words of a command line, for code that reads or edits it without clap.
+//! Helpers that read and edit a command line without clap.
 //!
-//! A word is a flag (`--rate`), a flag with its value (`--rate=5`, `-wecho`), or something else.
-//! Everything after `--` belongs to the node, so no function here looks at it or changes it.
+//! A word is a flag (`--rate`), a flag with its value (`--rate=5`, `-wecho`), or any other argument. The words after
+//! `--` belong to the node, so these functions ignore them and leave them unchanged.
 
 pub(super) mod mistyped;
 pub(super) mod node_arguments;
@@ -16,7 +16,7 @@ pub(crate) fn has(words: &[impl AsRef<str>], flag: &str) -> bool {
     own(words).iter().any(|word| word.as_ref().split('=').next() == Some(flag))
 }
 
-/// The values of all occurrences of a flag with these spellings, in order.
+/// Every value of a flag, in order, under any of its `spellings`.
 pub(crate) fn values<'a>(words: &[&'a str], spellings: &[&str]) -> Vec<&'a str> {
     let words = own(words);
     let value_at = |index: usize, flag: &str| match words[index].strip_prefix(flag)? {
@@ -27,7 +27,7 @@ pub(crate) fn values<'a>(words: &[&'a str], spellings: &[&str]) -> Vec<&'a str> 
     (0..words.len()).filter_map(value).collect()
 }
 
-/// The words without these `flags`, their values and these `switches`.
+/// Removes the `flags` with their values, and the `switches`, which take no value.
 pub(crate) fn without_flags<'a>(
     words: impl IntoIterator<Item = &'a str>,
     flags: &[&str],
@@ -50,7 +50,7 @@ pub(crate) fn without_flags<'a>(
     kept
 }
 
-/// Adds flags after the others, but before the node's arguments.
+/// Inserts `flags` after the existing flags, but before the node's arguments.
 pub(crate) fn add_flags<'a>(words: &mut Vec<&'a str>, flags: &[&'a str]) {
     let end = own(words).len();
     words.splice(end..end, flags.iter().copied());

@@ -1,4 +1,4 @@
-//! Words that were meant for the workbench, but would become arguments of the node.
+//! Detects words that were meant for the workbench, but would become arguments of the node.
 //!
 //! As in Maelstrom, the node gets every word that is neither a flag nor a flag's value. `--faults partition kill` would
 //! therefore run without kills, and pass. A word's position says how likely such a mistake is:
@@ -33,8 +33,9 @@ pub(super) fn check_node_arguments(command: &Command, words: &[&str]) -> Result<
     Err(Error::raw(ErrorKind::UnknownArgument, message))
 }
 
-/// A flag of the node such as `-host a` or `-name a`, which clap would take for `-h` or `-n`, and why it is rejected.
-/// `-na` is valid, unless the words after it are a mistake.
+/// Detects a node's flag such as `-host a` or `-name a`, which clap would read as `-h` or `-n` with more letters
+/// attached. Returns the flag with its value, and the error message. A word such as `-na` is also a valid way to write
+/// `-n a`, so it is rejected only if `has_mistake` is set.
 fn misread_flag(command: &Command, words: &[&str], has_mistake: bool) -> Option<(String, String)> {
     let own = super::own(words);
     let flags = flags_for_node(command, own).filter(|_| own.contains(&"--bin"))?;
@@ -59,9 +60,11 @@ pub(crate) fn note_on_node_arguments(command: &Command, words: &[&str]) -> Optio
     Some(escape_control(&note).into_owned())
 }
 
-/// The first flag that `command` doesn't have, and the words up to its next own flag. They may be meant for the node.
+/// Finds the first flag that `command` doesn't have, which may be meant for the node. Returns that flag and the
+/// following words, up to the next known flag.
 pub(crate) fn flags_for_node<'a>(command: &Command, words: &'a [&'a str]) -> Option<&'a [&'a str]> {
-    // Clap reads `-workers` as `-w orkers`, so a short flag only counts with a value that it accepts. `-n` accepts any.
+    // Clap reads `-workers` as `-w orkers`, so treat a short flag as ours only if its attached value is valid. Exclude
+    // `-n`, for which any value is valid.
     let is_own = |word: &str| match flag_in(command, word) {
         Some((flag, Some(value))) if !word.starts_with("--") => {
             flag.get_value_delimiter().is_none() && accepts(flag, value)
@@ -76,7 +79,6 @@ fn is_flag(word: &str) -> bool {
     word.starts_with('-') && word != "-" && word.parse::<f64>().is_err()
 }
 
-/// A word that is neither a flag nor a flag's value.
 struct NodeArgument<'a> {
     word: &'a str,
     position: WordPosition<'a>,
@@ -86,17 +88,17 @@ struct NodeArgument<'a> {
 enum WordPosition<'a> {
     /// Before the first flag.
     Start,
-    /// After that flag and its value, which is empty if it has none.
+    /// After this flag and its value. The value is empty for a switch.
     AfterFlag(&'a Arg, &'a str),
-    /// After `--bin` and that program.
+    /// After `--bin` and this program.
     AfterProgram(&'a str),
     AfterDashes,
 }
 
-/// The words that would go to the node. It stops at an unknown flag, which clap reports.
+/// Collects the words that would go to the node. Stops at the first unknown flag, which clap will report.
 fn node_arguments<'a>(command: &'a Command, words: &[&'a str]) -> Vec<NodeArgument<'a>> {
     let mut arguments = vec![];
-    // Without `--bin`, `watch` takes a stage, and the flags of its runs after `--`.
+    // Without `--bin`, `watch` has no node arguments: its other words are a stage's name and, after `--`, more flags.
     let watches_a_stage = command.get_name() == "watch" && !super::has(words, "--bin");
     let starts_a_run = long_flag(command, "nemesis").is_some() && !watches_a_stage;
     let (mut words, mut position) = (words.iter().copied().peekable(), WordPosition::Start);
@@ -124,7 +126,7 @@ fn node_arguments<'a>(command: &'a Command, words: &[&'a str]) -> Vec<NodeArgume
 }
 
 impl NodeArgument<'_> {
-    /// Why the word is not for the node, if that is certain enough to reject it.
+    /// Returns an error message if the word was almost certainly not meant for the node.
     fn mistake(&self, command: &Command) -> Option<String> {
         let word = self.word;
         let variable = || make_variable(command, word);
@@ -151,7 +153,7 @@ impl NodeArgument<'_> {
     }
 }
 
-/// What to write instead of a make variable such as `SEED=1`.
+/// If `word` is a make variable such as `SEED=1`, returns advice on what to write instead.
 pub(super) fn make_variable(command: &Command, word: &str) -> Option<String> {
     let (name, value) = word.split_once('=')?;
     let is_for_runs = |variable: &Variable| {
@@ -177,7 +179,8 @@ pub(super) fn make_variable(command: &Command, word: &str) -> Option<String> {
     Some(format!("`{word}` is a make variable, not a flag: {advice}"))
 }
 
-/// The `kill` of `--faults partition kill`, the `yes` of `--draw yes`, or the `n` of `--concurrency 2 n`.
+/// Advice for a word that belongs to the preceding flag, such as the last word of `--faults partition kill`,
+/// `--draw yes` or `--concurrency 2 n`.
 fn detached_value(flag: &Arg, value: &str, word: &str) -> Option<String> {
     let name = flag.get_long()?;
     if flag.get_value_delimiter().is_some() {
@@ -198,7 +201,7 @@ fn detached_value(flag: &Arg, value: &str, word: &str) -> Option<String> {
     }
 }
 
-/// `strict` and `rate=5`, which are flags without their dashes, or `kill`, which is a fault without its flag.
+/// Advice for a flag without its dashes, such as `strict` or `rate=5`, or for a value without its flag, such as `kill`.
 fn missing_flag(command: &Command, word: &str) -> Option<String> {
     let (name, value) = word.split_once('=').unwrap_or((word, ""));
     if let Some(flag) = long_flag(command, &name.to_lowercase().replace('_', "-")) {
@@ -209,7 +212,6 @@ fn missing_flag(command: &Command, word: &str) -> Option<String> {
     Some(format!("`{word}` needs a flag: {}", advice(flag, word)))
 }
 
-/// Advice on how to pass `value` to `flag`.
 fn advice(flag: &Arg, value: &str) -> String {
     let name = flag.get_long().unwrap_or_default();
     let is_switch = !flag.get_action().takes_values() || flag.is_require_equals_set();
@@ -253,7 +255,7 @@ fn long_flag<'a>(command: &'a Command, name: &str) -> Option<&'a Arg> {
     command.get_arguments().find(|flag| flag.get_long() == Some(name))
 }
 
-/// The possible value of `flag` that a word names, in any case and also in the plural.
+/// The possible value of `flag` that `word` names, ignoring case and a plural `s`.
 fn named_value(flag: &Arg, word: &str) -> Option<String> {
     let spellings = [word, word.strip_suffix('s').unwrap_or(word)];
     let mut values = flag.get_possible_values().into_iter();

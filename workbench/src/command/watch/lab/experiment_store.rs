@@ -27,7 +27,7 @@ impl ExperimentStore {
         ExperimentStore { stage: stage.to_owned(), stage_crate, folder }
     }
 
-    /// The name of a file for what was typed: `Late copy` becomes `late-copy`.
+    /// Turns the name that the user typed into a file name: `Late copy` becomes `late-copy`.
     pub fn name(typed: &str) -> Result<String, Error> {
         let words: Vec<&str> = typed.trim().trim_end_matches(".toml").split_whitespace().collect();
         let name = words.join("-").replace('_', "-").to_ascii_lowercase();
@@ -40,12 +40,11 @@ impl ExperimentStore {
         )))
     }
 
-    /// The names of all experiments, sorted.
     pub fn names(&self) -> Vec<String> {
         let files = fs::read_dir(&self.folder).into_iter().flatten().flatten();
         let names = files
             .filter_map(|file| Some(file.file_name().to_str()?.strip_suffix(".toml")?.to_owned()));
-        // Editors keep their own files next to those that are open.
+        // Skip hidden files, such as an editor's swap and lock files.
         let mut names: Vec<String> = names.filter(|name| !name.starts_with('.')).collect();
         names.sort_compact();
         names
@@ -55,9 +54,9 @@ impl ExperimentStore {
         self.folder.join(format!("{name}.toml"))
     }
 
-    /// Saves a scenario, with a test of it or without. Returns a sentence that says where.
+    /// Saves a scenario and, if `as_test` is set, a test that runs it. Returns a message that names the file.
     ///
-    /// Fails, before anything is written, if one of the files exists with another content.
+    /// Fails without writing anything if one of the files already exists with different contents.
     pub fn save(&self, name: &str, scenario: &str, as_test: bool) -> Result<String, Error> {
         let (stage, path) = (&self.stage, self.path(name));
         let test = self.stage_crate.folder.join(format!("tests/experiment-{name}.rs"));

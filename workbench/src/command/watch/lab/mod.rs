@@ -1,4 +1,4 @@
-//! The lab's side of `make watch`: answers the page, and runs the saved experiments again after each build.
+//! The lab's server in `make watch`. It answers the page's requests, and reruns the saved experiments after each build.
 
 mod experiment_store;
 mod reruns;
@@ -21,7 +21,7 @@ use crate::http::{HttpResponse, LocalServer};
 use crate::lab::Experiment;
 use crate::options::Options;
 
-/// The maximum number of concurrent questions. Each needs a process.
+/// The maximum number of requests that are simulated at once. Each runs in its own process.
 const MAX_PROCESSES: usize = 4;
 
 #[derive(Debug)]
@@ -43,11 +43,10 @@ struct LabState {
     first: Option<Experiment>,
     faults: Vec<String>,
     saved: Vec<Rerun>,
-    /// How the saved experiments ended after the last build, in a sentence.
+    /// A sentence on how the saved experiments ended after the last build.
     news: Option<String>,
 }
 
-/// What the page sends to save an experiment.
 #[derive(Deserialize)]
 struct SaveRequest {
     name: String,
@@ -56,14 +55,14 @@ struct SaveRequest {
 }
 
 impl Lab {
-    /// The lab of that stage. The page starts with `first`, if that is given.
+    /// Creates the lab for a stage. If `first` is given, the page opens with that experiment.
     pub fn new(program: StageProgram, first: Option<Experiment>) -> Arc<Lab> {
         let experiments = ExperimentStore::of(&program.stage);
         let state = Mutex::new(LabState { first, ..LabState::default() });
         Arc::new(Lab { program, experiments, processes: Semaphore::new(MAX_PROCESSES), state })
     }
 
-    /// Adds the lab's requests to a server. All are `POST`s, so only its own page can send them.
+    /// Adds the lab's routes to `server`. They all use `POST`, which the server accepts only from its own page.
     pub fn attach(self: &Arc<Lab>, server: LocalServer) -> LocalServer {
         let route = |handle: fn(&Lab, &[u8]) -> Result<String, Error>| {
             let lab = self.clone();
@@ -82,7 +81,7 @@ impl Lab {
             .on_post("/lab/save", route(Lab::save))
     }
 
-    /// Runs the saved experiments again after a build. Returns a summary, if there are any.
+    /// Reruns the saved experiments after a build. Returns a summary, or `None` if there are no experiments.
     pub async fn built(&self, challenge: &Options) -> Option<String> {
         let mut saved = vec![];
         for name in self.experiments.names() {
@@ -104,13 +103,12 @@ impl Lab {
         })
     }
 
-    /// Turns the text of a scenario into an experiment.
     fn read(&self, body: &[u8]) -> Result<String, Error> {
         let file = ScenarioFile::new("the scenario", parse::<String>(body)?);
         Ok(json!(Experiment::read(file)?).to_string())
     }
 
-    /// Saves an experiment, and returns a sentence that says where.
+    /// Saves an experiment, and returns a message that names the file.
     fn save(&self, body: &[u8]) -> Result<String, Error> {
         let SaveRequest { name, experiment, as_test } = parse(body)?;
         let name = ExperimentStore::name(&name)?;
@@ -130,7 +128,7 @@ fn parse<'a, T: Deserialize<'a>>(body: &'a [u8]) -> Result<T, Error> {
         .map_err(|error| Error::Asked(format!("the lab cannot read this request: {error}")))
 }
 
-/// The faults of a challenge, named as its flags name them.
+/// The names of a challenge's faults, as they are spelled on the command line.
 fn faults(challenge: &Options) -> Vec<String> {
     let nemesis = challenge.nemesis.iter().filter_map(ValueEnum::to_possible_value);
     let chosen = challenge.faults.iter().filter_map(ValueEnum::to_possible_value);

@@ -10,17 +10,17 @@ use super::experiment_store::ExperimentStore;
 use crate::command::subprocess::stage_program::StageProgram;
 use crate::lab::{Experiment, LabVerdict, Question};
 
-/// A saved experiment, and how it ends.
+/// A saved experiment and its current verdict.
 #[derive(Debug, Serialize)]
 pub struct Rerun {
     pub name: String,
-    /// None if its file cannot be read. The verdict then says why.
+    /// `None` if the experiment's file cannot be read. `verdict` then holds the error.
     experiment: Option<Experiment>,
     verdict: LabVerdict,
 }
 
 impl Rerun {
-    /// Reads the experiment of that name, and runs it.
+    /// Loads and runs the experiment `name`.
     pub async fn of(program: &StageProgram, experiments: &ExperimentStore, name: String) -> Rerun {
         let read = ScenarioFile::open(&experiments.path(&name)).and_then(Experiment::read);
         let experiment = read.as_ref().ok().cloned();
@@ -46,7 +46,7 @@ impl Rerun {
     }
 }
 
-/// `3 of 4 experiments end as before; late-copy is now valid.` None if there are no experiments.
+/// A summary such as `3 of 4 experiments end as before; late-copy is now valid.`, if there are any experiments.
 pub fn news(before: &[Rerun], now: &[Rerun]) -> Option<String> {
     let changes = now.iter().filter_map(|rerun| {
         let (name, ending) = (&rerun.name, rerun.ending());

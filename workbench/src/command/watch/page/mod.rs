@@ -19,7 +19,6 @@ const PAGE: &str = include_str!("watch.html");
 const STYLE: &str = include_str!("watch.css");
 const SCRIPT: &str = include_str!("watch.js");
 
-/// A handle to the page's state.
 #[derive(Debug, Clone)]
 pub struct WatchPage {
     shown: Arc<Mutex<Shown>>,
@@ -30,24 +29,24 @@ pub struct WatchPage {
 /// The state that the page polls, as JSON.
 #[derive(Debug, Default, Serialize)]
 struct Shown {
-    /// How often anything below has changed.
+    /// Increases with every update, so that the page knows when to redraw.
     version: u64,
     /// The stage and its challenge.
     title: String,
-    /// The round's current activity; none when it is over.
+    /// What the round is doing, or `None` when the round is over.
     doing: Option<String>,
-    /// The last round's result; none until the first round has one.
+    /// The last round's result, or `None` until the first round has one.
     kind: Option<RoundKind>,
-    /// Whether that result predates the last change.
+    /// Whether `kind` is from before the latest change to the source.
     is_stale: bool,
     headline: String,
     /// The text to show if there is no report.
     text: Option<String>,
-    /// The version in which the report last changed, if there is a report.
+    /// The `version` at which the report last changed, or `None` if there is no report.
     report_version: Option<u64>,
     /// The report's scenario, if it shows the smallest failing run.
     smallest: Option<String>,
-    /// The command that runs that scenario without the lab.
+    /// The command that runs `smallest` without the lab.
     run_smallest: String,
     /// Whether there is a lab. It needs a stage that can be simulated.
     has_lab: bool,
@@ -55,7 +54,7 @@ struct Shown {
     begins_in_lab: bool,
     /// The challenge that the stage can continue to.
     next: Option<String>,
-    /// The token that the page sends with its requests. Each `make watch` has its own.
+    /// The token that the page must send with its requests. Each `make watch` process has a different one.
     token: String,
     #[serde(skip)]
     report: Vec<u8>,
@@ -95,7 +94,6 @@ impl WatchPage {
         Ok((page, receiver))
     }
 
-    /// Shows that a round has started.
     pub fn start_round(&self, stage: &str, challenge: Option<&str>) {
         let mut shown = self.shown.lock();
         shown.title = match challenge {
@@ -104,20 +102,19 @@ impl WatchPage {
         };
         shown.is_stale = true;
         shown.next = None;
-        // With the new source, that run may no longer fail.
+        // The previous smallest run may no longer fail with the new source.
         shown.smallest = None;
         shown.run_smallest =
             format!("make simulate MODULE={stage} SCENARIO={STORE}/{stage}/latest/scenario.toml");
     }
 
-    /// Shows the round's current activity.
     pub fn doing(&self, what: &str) {
         let mut shown = self.shown.lock();
         shown.version += 1;
         shown.doing = Some(what.to_owned());
     }
 
-    /// Shows how a round's first run ended. The report below it is still the previous round's.
+    /// Shows a verdict before its report is ready. Until then, the page keeps the previous report.
     pub fn judged(&self, kind: RoundKind, headline: &str) {
         let mut shown = self.shown.lock();
         shown.version += 1;
@@ -126,7 +123,6 @@ impl WatchPage {
         headline.clone_into(&mut shown.headline);
     }
 
-    /// Shows a round's outcome.
     pub fn found(&self, outcome: &RoundOutcome) {
         let RoundOutcome { kind, headline, text, report, smallest, next, .. } = outcome;
         self.judged(*kind, headline);
@@ -149,7 +145,7 @@ impl WatchPage {
         }
     }
 
-    /// The round is over.
+    /// Shows that the round is over.
     pub fn end(&self) {
         let mut shown = self.shown.lock();
         shown.version += 1;

@@ -1,4 +1,4 @@
-// Asks where the round is, and shows it.
+// Polls the state of the current round, and shows it.
 
 "use strict";
 
@@ -17,7 +17,7 @@ function show(state) {
   latest = state;
   isInLab ??= state.begins_in_lab || location.hash.startsWith("#lab");
   isInLab &&= state.has_lab;
-  // A first valid run says little before the sweep is over; one that is not says enough.
+  // A valid result is provisional until the sweep ends, but an invalid result is final.
   const isOpen = state.is_stale || (state.doing && state.kind === "valid");
   document.title = `${isOpen ? "…" : (SIGNS[state.kind] ?? "…")} ${state.title}`;
   document.body.className = [state.kind, state.is_stale && "stale", isInLab && "in-lab"].filter(Boolean).join(" ");
@@ -42,13 +42,13 @@ function show(state) {
   }
 }
 
-// Shows a new report. Whoever has scrolled to the replay stays there, unless the verdict is another one.
+// Shows a new report. Keeps the scroll position, unless the verdict has changed.
 function showReport(state) {
   const run = element("run");
   const top = state.kind === shownKind ? run.contentWindow.scrollY : 0;
-  // Not to the top: a reader may begin to scroll before the report has loaded.
+  // Don't scroll to position 0, because the reader may start to scroll before the report has loaded.
   run.onload = top > 0 ? () => run.contentWindow.scrollTo({ top, behavior: "instant" }) : null;
-  // Not `src`: the button Back would lead through all rounds.
+  // Setting `src` would add every round to the browser's history.
   run.contentWindow.location.replace(`report?${state.report_version}`);
   shownKind = state.kind;
   shownReport = state.report_version;
@@ -62,7 +62,7 @@ function showLab(isShown) {
 async function look() {
   try {
     const state = await (await fetch("state")).json();
-    // Another token is that of another `make watch`, which counts its versions from the start.
+    // A new token means that `make watch` was restarted, and its version numbers start again.
     if (state.token !== token) seen = shownReport = undefined;
     if (state.version !== seen) show(state);
     seen = state.version;
