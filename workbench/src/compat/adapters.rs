@@ -1,4 +1,4 @@
-//! Functions with their earlier signatures, from when nodes were always numbered and there were three workloads.
+//! Adapters that keep the function signatures of earlier releases.
 
 use std::io::{self, BufRead, Write};
 use std::path::Path;
@@ -18,14 +18,17 @@ use world::record::partitions::{PartitionRecord, PartitionSpan};
 use world::workload::client::after_reply;
 use world::workload::{ClientStep, Explanation, Request, Results, Session, WorkloadKind};
 
+use crate::command::single_run::conclude::conclude_with;
 use crate::command::single_run::run_and_judge;
 use crate::options::Options;
+use crate::output::plan_source::PlanSource;
 use crate::output::print::render_summary;
 use crate::output::reread::read_history;
 use crate::output::run_info::RunInfo;
 use crate::report::diagram::busiest_window;
 use crate::report::message_window::{MessageWindow, Window};
 use crate::report::operations::{ShownOperation, operations};
+use crate::run::FinishedRun;
 use crate::store::Store;
 
 /// Runs the cluster that `start` starts, judges it, and prints the summary. Returns the exit status.
@@ -39,12 +42,31 @@ pub async fn bench(
     run_and_judge(options, console, &mut ctrl_c, watchdog, start, Box::new(|_, _| vec![])).await
 }
 
+impl RunInfo {
+    /// Runs the configured checks on the run's history.
+    pub fn check(&self, history: &History) -> Results {
+        PlanSource::inferred(self).check(&self.input(history))
+    }
+}
+
+impl FinishedRun<'_> {
+    /// Writes the history, the nodes' states, any conflict between claims, and `run.json`.
+    pub fn write_record(&self, store: &Store) -> Result<(), Error> {
+        self.write_record_with(PlanSource::inferred(&self.info), store)
+    }
+}
+
+/// Writes a run's files, except its journal, and renders its report. Returns the summary to print.
+pub fn conclude_run(run: &FinishedRun, store: &Store, console: &Console) -> Result<String, Error> {
+    conclude_with(run, PlanSource::inferred(&run.info), store, console)
+}
+
 /// The name of node number `index`: `n0`, `n1`, …
 pub fn node_name(index: usize) -> String {
     format!("n{index}")
 }
 
-/// Numbered nodes, up to the highest that received a client request.
+/// Numbered nodes, up to the last node that received a client request.
 fn nodes_of(history: &History) -> NodeNames {
     NodeNames::numbered(
         history.operations().iter().map(|operation| operation.node + 1).max().unwrap_or(1),
@@ -70,7 +92,7 @@ pub fn write_json(history: &History, out: &mut impl Write) -> io::Result<()> {
     history_files::write_json(history, &nodes_of(history), out)
 }
 
-/// [`read_history`] and [`operations`].
+/// Calls [`read_history`], and then [`operations`].
 pub fn read_operations(mut file: impl BufRead) -> io::Result<Vec<ShownOperation>> {
     let (nodes, mut text) = (NodeNames::numbered(1000), vec![]);
     file.read_to_end(&mut text)?;
@@ -100,12 +122,12 @@ pub fn printed(
     render_summary(info, results, explanation, store, report.as_deref(), Style::new())
 }
 
-/// The [`busiest_window`] of a run in which nothing is explained.
+/// Calls [`busiest_window`] with an empty explanation.
 pub fn telling(run: &MessageWindow) -> Window {
     busiest_window(run, &Explanation::default()).0
 }
 
-/// The outcome of an operation `f` without a value, given its reply. See [`after_reply`].
+/// The outcome of the operation `f`, which takes no argument, given its reply. See [`after_reply`].
 pub fn outcome(
     session: &dyn Session,
     f: &str,
