@@ -57,6 +57,28 @@ fn requiring_fast_reads_or_snapshots_adds_a_race_against_them() {
 }
 
 #[test]
+fn named_races_take_turns_and_change_only_their_own_seeds() {
+    let flags = format!("{CHURN} --consensus --nemesis partition,kill --draw");
+    let named = format!("{flags} --races late-duplicate,reelection");
+    for seed in SEEDS {
+        assert_eq!(scenario(&flags, seed) == scenario(&named, seed), seed % 4 != 3, "seed {seed}");
+    }
+    assert!(scenario(&named, 3).contains("late duplicate"));
+    assert!(scenario(&named, 7).contains("reelection"));
+}
+
+#[test]
+fn a_named_race_that_cannot_run_is_rejected_or_noted() {
+    assert!(rejection("-w unique-ids --races duel").contains("without --churn"));
+    let flags = format!("{CHURN} --nemesis partition --draw");
+    assert!(rejection(&format!("{flags} --races slow-election")).contains("--max-downtime"));
+    for (more, note) in [("", "needs --consensus"), ("--consensus", "needs kills")] {
+        let options: Options = format!("{flags} --races duel {more}").parse().unwrap();
+        assert!(options.without_effect().concat().contains(note), "{more}");
+    }
+}
+
+#[test]
 fn there_are_no_races_with_a_fixed_rate_or_two_nodes() {
     for fixed in ["--rate 5", "--node-count 2", "--consensus=false"] {
         assert_eq!(
@@ -70,9 +92,11 @@ fn there_are_no_races_with_a_fixed_rate_or_two_nodes() {
 #[test]
 fn a_race_and_its_scenario_have_the_same_journal_with_any_number_of_nodes() {
     for nodes in [3, 4, 7] {
-        let flags =
-            format!("{CHURN} --consensus --nemesis partition,kill --draw --node-count {nodes}");
-        for seed in SEEDS.filter(|seed| seed.is_multiple_of(4)) {
+        let flags = format!(
+            "{CHURN} --consensus --nemesis partition,kill --draw --node-count {nodes} \
+             --races staggered-replies,reelection,late-duplicate,interrupted-saves"
+        );
+        for seed in SEEDS.filter(|seed| seed.is_multiple_of(4)).chain([3, 7, 11, 15]) {
             let race = run::<NeedsMajority>(&flags, seed);
             assert_eq!(race.results.verdict, Verdict::Valid, "{nodes} nodes, seed {seed}");
             let written = run_scenario::<NeedsMajority>(&scenario(&flags, seed));

@@ -41,6 +41,15 @@ fn only_messages_sent_on_the_link_during_the_hold_wait_for_its_end() {
     assert_replies(&run::<NeedsAll>(HELD_REPLY), [0, 1400, 1400, 1200, 1500]);
 }
 
+fn overtaken_reply() -> String {
+    HELD_REPLY.replace("until", "sent-before = 1.1, until")
+}
+
+#[test]
+fn messages_sent_after_the_cutoff_overtake_the_held_messages() {
+    assert_replies(&run::<NeedsAll>(&overtaken_reply()), [0, 1400, 1200, 1200, 1500]);
+}
+
 #[test]
 fn a_hold_never_shortens_a_latency() {
     let run = run::<NeedsAll>(&format!("latency = 150\n{HELD_REPLY}"));
@@ -57,11 +66,13 @@ fn the_end_of_the_main_phase_releases_messages() {
 
 #[test]
 fn a_hold_survives_the_plan_and_the_lab() {
-    let options = options(HELD_REPLY).unwrap();
+    for text in [HELD_REPLY, &overtaken_reply()] {
+    let options = options(text).unwrap();
     let planned = options.render_scenario(&options.whole_plan(1).unwrap(), 1);
-    assert_eq!(planned.replace("time-limit = 2\n", ""), HELD_REPLY);
-    let experiment = Experiment::read(ScenarioFile::new("hold.toml", HELD_REPLY)).unwrap();
-    assert_eq!(experiment.scenario().unwrap(), HELD_REPLY);
+    assert_eq!(planned.replace("time-limit = 2\n", ""), text);
+    let experiment = Experiment::read(ScenarioFile::new("hold.toml", text)).unwrap();
+    assert_eq!(experiment.scenario().unwrap(), text);
+    }
 }
 
 #[test]
@@ -88,7 +99,9 @@ fn a_wrong_hold_is_rejected_with_advice() {
         ("hold = 'n0 -> n0', until = 2", "this hold has no link between two nodes"),
         ("hold = 'n0', until = 2", "n1 is on no side of this hold"),
         ("hold = 'n0 -> n7', until = 2", "there is no node n7"),
-        ("hold = 'n0 -> n1', until = 2, heal = true", "a step takes at, hold and until"),
+        ("hold = 'n0 -> n1', until = 2, heal = true", "a step takes at, hold, sent-before and until"),
+        ("hold = 'n0 -> n1', until = 2, sent-before = 0.5", "a time during the hold"),
+        ("hold = 'n0 -> n1', until = 2, sent-before = 3", "a time during the hold"),
     ] {
         let text = format!("workload = 'echo'\nnode-count = 2\nsteps = [{{ at = 1, {fields} }}]");
         let why = options(&text).unwrap_err();
