@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use common::{Node, View};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use crate::messages::{AppendEntries, RequestVote, Response};
@@ -14,10 +14,7 @@ pub const ELECTION_TIMEOUT: Duration = Duration::from_millis(500);
 
 pub struct Raft {
     node: Node,
-
-    // Persistent: saved before any message depends on it.
-    current_term: u64,
-    voted_for: Option<String>,
+    persistent: Persistent,
 
     // Volatile.
     role: Role,
@@ -34,6 +31,13 @@ pub struct Raft {
     count: u64,
 }
 
+/// The state that survives a restart. Every change is saved before any message depends on it.
+#[derive(Default, Serialize, Deserialize)]
+struct Persistent {
+    current_term: u64,
+    voted_for: Option<String>,
+}
+
 #[derive(Clone, Copy, PartialEq, Serialize)]
 pub enum Role {
     Follower,
@@ -45,9 +49,9 @@ pub enum Role {
 impl Raft {
     /// Checks the term of a request or reply. A later term makes this node a follower.
     fn observe_term(&mut self, term: u64) {
-        if term > self.current_term {
-            self.current_term = term;
-            self.voted_for = None;
+        if term > self.current_term() {
+            self.persistent.current_term = term;
+            self.persistent.voted_for = None;
             self.save();
             self.role = Role::Follower;
             self.leader_id = None;
@@ -60,28 +64,28 @@ impl Raft {
 
     /// Starts an election, and returns the request for every peer.
     pub fn become_candidate(&mut self) -> RequestVote {
-        self.current_term += 1;
-        self.voted_for = Some(self.node.id().to_owned());
+        self.persistent.current_term += 1;
+        self.persistent.voted_for = Some(self.node.id().to_owned());
         self.save();
         self.role = Role::Candidate;
         self.leader_id = None;
         self.reset_election_timer();
         self.votes.clear();
         self.count_vote(self.node.id().to_owned());
-        RequestVote { term: self.current_term, candidate_id: self.node.id().to_owned() }
+        RequestVote { term: self.current_term(), candidate_id: self.node.id().to_owned() }
     }
 
     pub fn on_request_vote(&mut self, request: RequestVote) -> Response {
         self.observe_term(request.term);
-        let term = self.current_term;
+        let term = self.current_term();
         let reply = |vote_granted| Response::RequestVoteOk { term, vote_granted };
-        if request.term < self.current_term {
+        if request.term < self.current_term() {
             return reply(false);
         }
-        if self.voted_for.as_ref().is_some_and(|id| *id != request.candidate_id) {
+        if self.persistent.voted_for.as_ref().is_some_and(|id| *id != request.candidate_id) {
             return reply(false);
         }
-        self.voted_for = Some(request.candidate_id);
+        self.persistent.voted_for = Some(request.candidate_id);
         self.save();
         self.reset_election_timer();
         reply(true)
@@ -91,7 +95,7 @@ impl Raft {
         let Response::RequestVoteOk { term, vote_granted } = reply else { return };
         self.observe_term(term);
         // A vote from an earlier term belongs to another election.
-        if term < self.current_term || self.role != Role::Candidate {
+        if term < self.current_term() || self.role != Role::Candidate {
             return;
         }
         if vote_granted {
@@ -107,7 +111,7 @@ impl Raft {
     }
 
     fn become_leader(&mut self) {
-        self.node.claim(format!("leader of term {}", self.current_term), self.node.id());
+        self.node.claim(format!("leader of term {}", self.current_term()), self.node.id());
         self.role = Role::Leader;
         self.count = 0;
     }
@@ -121,7 +125,7 @@ impl Raft {
             return None;
         }
         self.count += 1;
-        Some((self.current_term, self.count))
+        Some((self.current_term(), self.count))
     }
 
     /// Returns the next request for a follower, if this node is still the leader.
@@ -129,14 +133,14 @@ impl Raft {
         if self.role != Role::Leader {
             return None;
         }
-        Some(AppendEntries { term: self.current_term, leader_id: self.node.id().to_owned() })
+        Some(AppendEntries { term: self.current_term(), leader_id: self.node.id().to_owned() })
     }
 
     pub fn on_append_entries(&mut self, request: AppendEntries) -> Response {
         self.observe_term(request.term);
-        let term = self.current_term;
+        let term = self.current_term();
         let reply = |success| Response::AppendEntriesOk { term, success };
-        if request.term < self.current_term {
+        if request.term < self.current_term() {
             return reply(false);
         }
         self.role = Role::Follower;
@@ -155,10 +159,8 @@ impl Raft {
 impl Raft {
     pub fn load(node: Node) -> Raft {
         let saved = node.disk().load().expect("a disk that works");
-        let (current_term, voted_for) = saved.unwrap_or_default();
         Raft {
-            current_term,
-            voted_for,
+            persistent: saved.unwrap_or_default(),
             role: Role::Follower,
             leader_id: None,
             election_deadline: next_election_deadline(&node),
@@ -169,8 +171,7 @@ impl Raft {
     }
 
     fn save(&self) {
-        let persistent = (self.current_term, &self.voted_for);
-        self.node.disk().save(&persistent).expect("a disk that works");
+        self.node.disk().save(&self.persistent).expect("a disk that works");
     }
 
     pub fn role(&self) -> Role {
@@ -185,8 +186,12 @@ impl Raft {
         self.election_deadline
     }
 
+    fn current_term(&self) -> u64 {
+        self.persistent.current_term
+    }
+
     pub fn show(&self, view: &mut View) {
-        view.field("role", self.role).field("term", self.current_term);
+        view.field("role", self.role).field("term", self.current_term());
     }
 }
 

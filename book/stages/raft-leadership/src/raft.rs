@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use common::{Node, View};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
@@ -21,12 +21,7 @@ const MAX_ENTRIES: usize = 64;
 
 pub struct Raft {
     node: Node,
-
-    // Persistent: saved before any message depends on it.
-    current_term: u64,
-    voted_for: Option<String>,
-    /// As in the paper, indexes start at 1: the entry with index `i` is `log[i - 1]`.
-    log: Vec<Entry>,
+    persistent: Persistent,
 
     // Volatile.
     role: Role,
@@ -44,14 +39,28 @@ pub struct Raft {
     votes: BTreeSet<String>,
 
     // Volatile, on a leader.
-    /// The index of the next entry to send to each follower.
-    next_index: BTreeMap<String, usize>,
-    /// The highest index that each follower has acknowledged in this term.
-    match_index: BTreeMap<String, usize>,
-    /// When each follower last replied.
-    last_reply: BTreeMap<String, Instant>,
+    progress: BTreeMap<String, Progress>,
     /// The clients that wait for a commit, by index.
     waiting: BTreeMap<usize, oneshot::Sender<Txn>>,
+}
+
+/// The state that survives a restart. Every change is saved before any message depends on it.
+#[derive(Default, Serialize, Deserialize)]
+struct Persistent {
+    current_term: u64,
+    voted_for: Option<String>,
+    /// As in the paper, indexes start at 1: the entry with index `i` is `log[i - 1]`.
+    log: Vec<Entry>,
+}
+
+/// What a leader has learned about one follower in this term.
+struct Progress {
+    /// The index of the next entry to send.
+    next_index: usize,
+    /// The highest index that the follower has acknowledged.
+    match_index: usize,
+    /// When the follower last replied.
+    last_reply: Instant,
 }
 
 #[derive(Clone, Copy, PartialEq, Serialize)]
@@ -66,9 +75,9 @@ pub enum Role {
 impl Raft {
     /// Checks the term of a request or reply. A later term makes this node a follower.
     fn observe_term(&mut self, term: u64) {
-        if term > self.current_term {
-            self.current_term = term;
-            self.voted_for = None;
+        if term > self.current_term() {
+            self.persistent.current_term = term;
+            self.persistent.voted_for = None;
             self.save();
             self.step_down();
         }
@@ -87,8 +96,8 @@ impl Raft {
 
     /// Starts an election, and returns the request for every peer.
     pub fn become_candidate(&mut self) -> RequestVote {
-        self.current_term += 1;
-        self.voted_for = Some(self.node.id().to_owned());
+        self.persistent.current_term += 1;
+        self.persistent.voted_for = Some(self.node.id().to_owned());
         self.save();
         self.role = Role::Candidate;
         self.leader_id = None;
@@ -96,7 +105,7 @@ impl Raft {
         self.votes.clear();
         self.count_vote(self.node.id().to_owned());
         RequestVote {
-            term: self.current_term,
+            term: self.current_term(),
             candidate_id: self.node.id().to_owned(),
             last_log_index: self.last_index(),
             last_log_term: self.last_term(),
@@ -105,18 +114,18 @@ impl Raft {
 
     pub fn on_request_vote(&mut self, request: RequestVote) -> Response {
         self.observe_term(request.term);
-        let term = self.current_term;
+        let term = self.current_term();
         let reply = |vote_granted| Response::RequestVoteOk { term, vote_granted };
-        if request.term < self.current_term {
+        if request.term < self.current_term() {
             return reply(false);
         }
-        if self.voted_for.as_ref().is_some_and(|id| *id != request.candidate_id) {
+        if self.persistent.voted_for.as_ref().is_some_and(|id| *id != request.candidate_id) {
             return reply(false);
         }
         if !self.is_up_to_date(&request) {
             return reply(false);
         }
-        self.voted_for = Some(request.candidate_id);
+        self.persistent.voted_for = Some(request.candidate_id);
         self.save();
         self.reset_election_timer();
         reply(true)
@@ -131,7 +140,7 @@ impl Raft {
         let Response::RequestVoteOk { term, vote_granted } = reply else { return };
         self.observe_term(term);
         // A vote from an earlier term belongs to another election.
-        if term < self.current_term || self.role != Role::Candidate {
+        if term < self.current_term() || self.role != Role::Candidate {
             return;
         }
         if vote_granted {
@@ -147,13 +156,16 @@ impl Raft {
     }
 
     fn become_leader(&mut self) {
-        self.node.claim(format!("leader of term {}", self.current_term), self.node.id());
+        self.node.claim(format!("leader of term {}", self.current_term()), self.node.id());
         self.role = Role::Leader;
         for peer in self.node.peers() {
-            self.next_index.insert(peer.clone(), self.last_index() + 1);
-            self.match_index.insert(peer.clone(), 0);
-            // Each follower gets a whole timeout for its first reply.
-            self.last_reply.insert(peer.clone(), Instant::now());
+            let progress = Progress {
+                next_index: self.last_index() + 1,
+                match_index: 0,
+                // Each follower gets a whole timeout for its first reply.
+                last_reply: Instant::now(),
+            };
+            self.progress.insert(peer.clone(), progress);
         }
     }
 }
@@ -165,7 +177,7 @@ impl Raft {
         if self.role != Role::Leader {
             return None;
         }
-        self.log.push(Entry { term: self.current_term, id, txn });
+        self.persistent.log.push(Entry { term: self.current_term(), id, txn });
         self.save();
         let (client, result) = oneshot::channel();
         self.waiting.insert(self.last_index(), client);
@@ -179,22 +191,26 @@ impl Raft {
         if self.role != Role::Leader {
             return None;
         }
-        let prev_log_index = self.next_index[peer] - 1;
+        let prev_log_index = self.progress[peer].next_index - 1;
         Some(AppendEntries {
-            term: self.current_term,
+            term: self.current_term(),
             leader_id: self.node.id().to_owned(),
             prev_log_index,
             prev_log_term: self.term_at(prev_log_index),
-            entries: self.log[prev_log_index..].iter().take(MAX_ENTRIES).cloned().collect(),
+            entries: self.persistent.log[prev_log_index..]
+                .iter()
+                .take(MAX_ENTRIES)
+                .cloned()
+                .collect(),
             leader_commit: self.commit_index,
         })
     }
 
     pub fn on_append_entries(&mut self, request: AppendEntries) -> Response {
         self.observe_term(request.term);
-        let term = self.current_term;
+        let term = self.current_term();
         let reply = |success, conflict| Response::AppendEntriesOk { term, success, conflict };
-        if request.term < self.current_term {
+        if request.term < self.current_term() {
             return reply(false, None);
         }
         self.role = Role::Follower;
@@ -209,8 +225,8 @@ impl Raft {
         for (index, entry) in (request.prev_log_index + 1..).zip(request.entries) {
             // A delayed request must not undo what this node has acknowledged since.
             if index > self.last_index() || self.term_at(index) != entry.term {
-                self.log.truncate(index - 1);
-                self.log.push(entry);
+                self.persistent.log.truncate(index - 1);
+                self.persistent.log.push(entry);
                 changed = true;
             }
         }
@@ -230,7 +246,8 @@ impl Raft {
         let own_term = self.term_at(index);
         if own_term != term {
             // Terms never decrease along a log, so a binary search works.
-            let first_index = self.log.partition_point(|entry| entry.term < own_term) + 1;
+            let first_index =
+                self.persistent.log.partition_point(|entry| entry.term < own_term) + 1;
             return Some(Conflict { term: Some(own_term), index: first_index });
         }
         None
@@ -241,41 +258,42 @@ impl Raft {
         let Response::AppendEntriesOk { term, success, conflict } = reply else { return };
         self.observe_term(term);
         // A reply from an earlier term says nothing about what the follower has now.
-        if term < self.current_term || self.role != Role::Leader {
+        if term < self.current_term() || self.role != Role::Leader {
             return;
         }
+        let progress = self.progress_mut(&peer);
         // Even a rejection shows that the link works in both directions.
-        self.last_reply.insert(peer.clone(), Instant::now());
+        progress.last_reply = Instant::now();
         // Replies can arrive out of order, so `match_index` only ever increases.
-        if success && last_sent > self.match_index[&peer] {
-            self.next_index.insert(peer.clone(), last_sent + 1);
-            self.match_index.insert(peer, last_sent);
+        if success && last_sent > progress.match_index {
+            progress.next_index = last_sent + 1;
+            progress.match_index = last_sent;
             self.advance_commit_index();
         } else if let Some(conflict) = conflict {
-            self.backtrack(peer, conflict);
+            self.backtrack(&peer, conflict);
         }
     }
 
     /// Lowers `next_index` by a term at a time, where figure 2 steps back by one entry.
-    fn backtrack(&mut self, peer: String, conflict: Conflict) {
+    fn backtrack(&mut self, peer: &str, conflict: Conflict) {
         // If this log has entries of the conflicting term too, the follower has all of them.
         let has_term = |index: &usize| Some(self.term_at(*index)) == conflict.term;
         let last_shared = (1..=self.last_index()).rfind(has_term);
         let next_index = last_shared.map_or(conflict.index, |index| index + 1);
+        let progress = self.progress_mut(peer);
         // A delayed rejection must not go back over entries that the follower has acknowledged since.
-        let next_index = next_index.max(self.match_index[&peer] + 1);
-        self.next_index.insert(peer, next_index);
+        progress.next_index = next_index.max(progress.match_index + 1);
     }
 
     /// Commits up to the highest index that a majority has acknowledged.
     fn advance_commit_index(&mut self) {
-        let mut indexes: Vec<usize> = self.match_index.values().copied().collect();
+        let mut indexes: Vec<_> = self.progress.values().map(|peer| peer.match_index).collect();
         indexes.push(self.last_index());
         indexes.sort();
         let index = indexes[indexes.len() - majority(&self.node)];
         // An entry of an earlier term can be overwritten even though a majority has it (§5.4.2, figure 8).
         // It is committed along with the first entry of this term.
-        if self.term_at(index) == self.current_term {
+        if self.term_at(index) == self.current_term() {
             self.commit(index);
         }
     }
@@ -284,7 +302,7 @@ impl Raft {
     fn commit(&mut self, index: usize) {
         while self.commit_index < index {
             self.commit_index += 1;
-            let entry = &self.log[self.commit_index - 1];
+            let entry = &self.persistent.log[self.commit_index - 1];
             self.node.claim(format!("term of entry {}", self.commit_index), entry.term);
             let txn = self.state_machine.execute(entry.id, entry.txn.clone());
             if let Some(client) = self.waiting.remove(&self.commit_index) {
@@ -299,11 +317,8 @@ impl Raft {
 impl Raft {
     pub fn load(node: Node) -> Raft {
         let saved = node.disk().load().expect("a disk that works");
-        let (current_term, voted_for, log) = saved.unwrap_or_default();
         Raft {
-            current_term,
-            voted_for,
-            log,
+            persistent: saved.unwrap_or_default(),
             role: Role::Follower,
             leader_id: None,
             last_heartbeat: Instant::now(),
@@ -311,17 +326,14 @@ impl Raft {
             commit_index: 0,
             state_machine: DedupLists::default(),
             votes: BTreeSet::new(),
-            next_index: BTreeMap::new(),
-            match_index: BTreeMap::new(),
-            last_reply: BTreeMap::new(),
+            progress: BTreeMap::new(),
             waiting: BTreeMap::new(),
             node,
         }
     }
 
     fn save(&self) {
-        let persistent = (self.current_term, &self.voted_for, &self.log);
-        self.node.disk().save(&persistent).expect("a disk that works");
+        self.node.disk().save(&self.persistent).expect("a disk that works");
     }
 
     pub fn role(&self) -> Role {
@@ -336,8 +348,16 @@ impl Raft {
         self.election_deadline
     }
 
+    fn current_term(&self) -> u64 {
+        self.persistent.current_term
+    }
+
+    fn progress_mut(&mut self, peer: &str) -> &mut Progress {
+        self.progress.get_mut(peer).expect("a leader tracks every peer")
+    }
+
     fn last_index(&self) -> usize {
-        self.log.len()
+        self.persistent.log.len()
     }
 
     fn last_term(&self) -> u64 {
@@ -345,12 +365,12 @@ impl Raft {
     }
 
     fn term_at(&self, index: usize) -> u64 {
-        if index == 0 { 0 } else { self.log[index - 1].term }
+        if index == 0 { 0 } else { self.persistent.log[index - 1].term }
     }
 
     pub fn show(&self, view: &mut View) {
-        view.field("role", self.role).field("term", self.current_term);
-        view.log(&self.log, self.commit_index, |entry| (entry.term, &entry.txn));
+        view.field("role", self.role).field("term", self.current_term());
+        view.log(&self.persistent.log, self.commit_index, |entry| (entry.term, &entry.txn));
     }
 }
 

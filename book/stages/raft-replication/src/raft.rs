@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use common::{Node, View};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
@@ -16,11 +16,7 @@ pub const ELECTION_TIMEOUT: Duration = Duration::from_millis(500);
 
 pub struct Raft {
     node: Node,
-
-    // Persistent: saved before any message depends on it.
-    current_term: u64,
-    voted_for: Option<String>,
-    state: State,
+    persistent: Persistent,
 
     // Volatile.
     role: Role,
@@ -33,10 +29,23 @@ pub struct Raft {
     votes: BTreeSet<String>,
 
     // Volatile, on a leader.
-    /// The highest index that each follower has acknowledged in this term.
-    match_index: BTreeMap<String, usize>,
+    progress: BTreeMap<String, Progress>,
     /// The clients that wait for a commit, by index, and their results.
     waiting: BTreeMap<usize, (oneshot::Sender<Txn>, Txn)>,
+}
+
+/// The state that survives a restart. Every change is saved before any message depends on it.
+#[derive(Default, Serialize, Deserialize)]
+struct Persistent {
+    current_term: u64,
+    voted_for: Option<String>,
+    state: State,
+}
+
+/// What a leader has learned about one follower in this term.
+struct Progress {
+    /// The highest index that the follower has acknowledged.
+    match_index: usize,
 }
 
 #[derive(Clone, Copy, PartialEq, Serialize)]
@@ -50,9 +59,9 @@ pub enum Role {
 impl Raft {
     /// Checks the term of a request or reply. A later term makes this node a follower.
     fn observe_term(&mut self, term: u64) {
-        if term > self.current_term {
-            self.current_term = term;
-            self.voted_for = None;
+        if term > self.current_term() {
+            self.persistent.current_term = term;
+            self.persistent.voted_for = None;
             self.save();
             self.role = Role::Follower;
             self.leader_id = None;
@@ -67,8 +76,8 @@ impl Raft {
 
     /// Starts an election, and returns the request for every peer.
     pub fn become_candidate(&mut self) -> RequestVote {
-        self.current_term += 1;
-        self.voted_for = Some(self.node.id().to_owned());
+        self.persistent.current_term += 1;
+        self.persistent.voted_for = Some(self.node.id().to_owned());
         self.save();
         self.role = Role::Candidate;
         self.leader_id = None;
@@ -76,7 +85,7 @@ impl Raft {
         self.votes.clear();
         self.count_vote(self.node.id().to_owned());
         RequestVote {
-            term: self.current_term,
+            term: self.current_term(),
             candidate_id: self.node.id().to_owned(),
             last_log_index: self.last_index(),
             last_log_term: self.last_term(),
@@ -85,19 +94,19 @@ impl Raft {
 
     pub fn on_request_vote(&mut self, request: RequestVote) -> Response {
         self.observe_term(request.term);
-        let term = self.current_term;
+        let term = self.current_term();
         let reply = |vote_granted| Response::RequestVoteOk { term, vote_granted };
-        if request.term < self.current_term {
+        if request.term < self.current_term() {
             return reply(false);
         }
-        if self.voted_for.as_ref().is_some_and(|id| *id != request.candidate_id) {
+        if self.persistent.voted_for.as_ref().is_some_and(|id| *id != request.candidate_id) {
             return reply(false);
         }
         // The election restriction (§5.4.1): the later term is more up to date, then the higher index.
         if (request.last_log_term, request.last_log_index) < (self.last_term(), self.last_index()) {
             return reply(false);
         }
-        self.voted_for = Some(request.candidate_id);
+        self.persistent.voted_for = Some(request.candidate_id);
         self.save();
         self.reset_election_timer();
         reply(true)
@@ -107,7 +116,7 @@ impl Raft {
         let Response::RequestVoteOk { term, vote_granted } = reply else { return };
         self.observe_term(term);
         // A vote from an earlier term belongs to another election.
-        if term < self.current_term || self.role != Role::Candidate {
+        if term < self.current_term() || self.role != Role::Candidate {
             return;
         }
         if vote_granted {
@@ -123,10 +132,11 @@ impl Raft {
     }
 
     fn become_leader(&mut self) {
-        self.node.claim(format!("leader of term {}", self.current_term), self.node.id());
+        self.node.claim(format!("leader of term {}", self.current_term()), self.node.id());
         self.role = Role::Leader;
         for peer in self.node.peers() {
-            self.match_index.insert(peer.clone(), 0);
+            let progress = Progress { match_index: 0 };
+            self.progress.insert(peer.clone(), progress);
         }
     }
 }
@@ -138,9 +148,9 @@ impl Raft {
         if self.role != Role::Leader {
             return None;
         }
-        let txn = self.state.lists.execute(txn);
-        self.state.term = self.current_term;
-        self.state.index += 1;
+        let txn = self.persistent.state.lists.execute(txn);
+        self.persistent.state.term = self.current_term();
+        self.persistent.state.index += 1;
         self.save();
         let (client, result) = oneshot::channel();
         self.waiting.insert(self.last_index(), (client, txn));
@@ -155,17 +165,17 @@ impl Raft {
             return None;
         }
         Some(AppendEntries {
-            term: self.current_term,
+            term: self.current_term(),
             leader_id: self.node.id().to_owned(),
-            state: self.state.clone(),
+            state: self.persistent.state.clone(),
         })
     }
 
     pub fn on_append_entries(&mut self, request: AppendEntries) -> Response {
         self.observe_term(request.term);
-        let term = self.current_term;
+        let term = self.current_term();
         let reply = |success| Response::AppendEntriesOk { term, success };
-        if request.term < self.current_term {
+        if request.term < self.current_term() {
             return reply(false);
         }
         self.role = Role::Follower;
@@ -174,7 +184,7 @@ impl Raft {
         // A delayed request must not undo what this node has acknowledged since. This also keeps a deposed
         // leader's uncommitted state, until the new leader sends one from its own term.
         if (request.state.term, request.state.index) > (self.last_term(), self.last_index()) {
-            self.state = request.state;
+            self.persistent.state = request.state;
             self.save();
         }
         reply(true)
@@ -185,19 +195,20 @@ impl Raft {
         let Response::AppendEntriesOk { term, success } = reply else { return };
         self.observe_term(term);
         // A reply from an earlier term says nothing about what the follower has now.
-        if term < self.current_term || self.role != Role::Leader {
+        if term < self.current_term() || self.role != Role::Leader {
             return;
         }
+        let progress = self.progress_mut(&peer);
         // Replies can arrive out of order, so `match_index` only ever increases.
-        if success && last_sent > self.match_index[&peer] {
-            self.match_index.insert(peer, last_sent);
+        if success && last_sent > progress.match_index {
+            progress.match_index = last_sent;
             self.advance_commit_index();
         }
     }
 
     /// Commits up to the highest index that a majority has acknowledged.
     fn advance_commit_index(&mut self) {
-        let mut indexes: Vec<usize> = self.match_index.values().copied().collect();
+        let mut indexes: Vec<_> = self.progress.values().map(|peer| peer.match_index).collect();
         indexes.push(self.last_index());
         indexes.sort();
         let index = indexes[indexes.len() - majority(&self.node)];
@@ -209,7 +220,7 @@ impl Raft {
     /// Answers the clients of all transactions up to `index`.
     fn commit(&mut self, index: usize) {
         while let Some(first) = self.waiting.first_entry().filter(|first| *first.key() <= index) {
-            self.node.claim(format!("term of entry {}", first.key()), self.current_term);
+            self.node.claim(format!("term of entry {}", first.key()), self.persistent.current_term);
             let (client, txn) = first.remove();
             // The client's request may have timed out.
             let _ = client.send(txn);
@@ -221,24 +232,20 @@ impl Raft {
 impl Raft {
     pub fn load(node: Node) -> Raft {
         let saved = node.disk().load().expect("a disk that works");
-        let (current_term, voted_for, state) = saved.unwrap_or_default();
         Raft {
-            current_term,
-            voted_for,
-            state,
+            persistent: saved.unwrap_or_default(),
             role: Role::Follower,
             leader_id: None,
             election_deadline: next_election_deadline(&node),
             votes: BTreeSet::new(),
-            match_index: BTreeMap::new(),
+            progress: BTreeMap::new(),
             waiting: BTreeMap::new(),
             node,
         }
     }
 
     fn save(&self) {
-        let persistent = (self.current_term, &self.voted_for, &self.state);
-        self.node.disk().save(&persistent).expect("a disk that works");
+        self.node.disk().save(&self.persistent).expect("a disk that works");
     }
 
     pub fn role(&self) -> Role {
@@ -253,17 +260,25 @@ impl Raft {
         self.election_deadline
     }
 
+    fn current_term(&self) -> u64 {
+        self.persistent.current_term
+    }
+
+    fn progress_mut(&mut self, peer: &str) -> &mut Progress {
+        self.progress.get_mut(peer).expect("a leader tracks every peer")
+    }
+
     fn last_index(&self) -> usize {
-        self.state.index
+        self.persistent.state.index
     }
 
     fn last_term(&self) -> u64 {
-        self.state.term
+        self.persistent.state.term
     }
 
     pub fn show(&self, view: &mut View) {
-        view.field("role", self.role).field("term", self.current_term);
-        view.field("last term", self.state.term).field("last index", self.state.index);
+        view.field("role", self.role).field("term", self.current_term());
+        view.field("last term", self.last_term()).field("last index", self.last_index());
     }
 }
 

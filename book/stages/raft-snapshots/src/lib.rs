@@ -197,7 +197,7 @@ impl Server {
         let Some((request, last_sent)) = self.raft.lock().next_request(&peer) else { return };
         let reply = self.node.rpc(&peer, &request, RPC_TIMEOUT).await;
         if let Ok(reply) = reply {
-            self.raft.lock().on_append_entries_reply(peer, last_sent, round, reply);
+            self.raft.lock().on_replication_reply(peer, last_sent, round, reply);
         }
     }
 }

@@ -26,6 +26,8 @@ pub enum Response {
     PreVoteOk { term: u64, vote_granted: bool },
     RequestVoteOk { term: u64, vote_granted: bool },
     AppendEntriesOk { term: u64, success: bool, conflict: Option<Conflict> },
+    // The term alone would not show a success: a request of an earlier term is rejected with the current one.
+    InstallSnapshotOk { term: u64, success: bool },
 }
 
 #[derive(Serialize, Deserialize)]
@@ -55,7 +57,7 @@ pub struct Entry {
     pub txn: Txn,
 }
 
-/// Stands in for an `AppendEntries` with every entry of the snapshot, and has the same reply.
+/// Stands in for an `AppendEntries` with every entry of the snapshot.
 #[derive(Serialize, Deserialize)]
 pub struct InstallSnapshot {
     pub term: u64,

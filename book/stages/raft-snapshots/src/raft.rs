@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use common::{Node, View};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
@@ -25,15 +25,7 @@ const MAX_ENTRIES: usize = 64;
 
 pub struct Raft {
     node: Node,
-
-    // Persistent: saved before any message depends on it.
-    current_term: u64,
-    voted_for: Option<String>,
-    snapshot: Snapshot,
-    /// The entries after the snapshot: the entry with index `i` is `log[self.offset(i)]`.
-    log: Vec<Entry>,
-    /// How many times this node has started. Only its session needs that, but the disk holds one value.
-    incarnation: u64,
+    persistent: Persistent,
 
     // Volatile.
     role: Role,
@@ -51,19 +43,39 @@ pub struct Raft {
     votes: BTreeSet<String>,
 
     // Volatile, on a leader.
-    /// The index of the next entry to send to each follower.
-    next_index: BTreeMap<String, usize>,
-    /// The highest index that each follower has acknowledged in this term.
-    match_index: BTreeMap<String, usize>,
-    /// When each follower last replied.
-    last_reply: BTreeMap<String, Instant>,
+    progress: BTreeMap<String, Progress>,
     /// The clients that wait for a commit, by index.
     waiting: BTreeMap<usize, oneshot::Sender<Txn>>,
     /// The current round of heartbeats. Each read starts a new one.
+    ///
+    /// An election never resets it. A follower rejects a delayed request of an earlier term with a reply
+    /// in the current term, and that request's round must be too low to confirm a read of this term.
     round: u64,
-    /// The latest round that each follower has replied to in this term.
-    acked_round: BTreeMap<String, u64>,
     pending_reads: Vec<PendingRead>,
+}
+
+/// The state that survives a restart. Every change is saved before any message depends on it.
+#[derive(Default, Serialize, Deserialize)]
+struct Persistent {
+    current_term: u64,
+    voted_for: Option<String>,
+    snapshot: Snapshot,
+    /// The entries after the snapshot: the entry with index `i` is `log[self.offset(i)]`.
+    log: Vec<Entry>,
+    /// How many times this node has started. Only its session needs that, but the disk holds one value.
+    incarnation: u64,
+}
+
+/// What a leader has learned about one follower in this term.
+struct Progress {
+    /// The index of the next entry to send.
+    next_index: usize,
+    /// The highest index that the follower has acknowledged.
+    match_index: usize,
+    /// When the follower last replied.
+    last_reply: Instant,
+    /// The latest round of heartbeats that the follower has replied to.
+    acked_round: u64,
 }
 
 #[derive(Clone, Copy, PartialEq, Serialize)]
@@ -78,9 +90,9 @@ pub enum Role {
 impl Raft {
     /// Checks the term of a request or reply. A later term makes this node a follower.
     fn observe_term(&mut self, term: u64) {
-        if term > self.current_term {
-            self.current_term = term;
-            self.voted_for = None;
+        if term > self.current_term() {
+            self.persistent.current_term = term;
+            self.persistent.voted_for = None;
             self.save();
             self.step_down();
         }
@@ -107,8 +119,8 @@ impl Raft {
 
     /// Starts an election, and returns the request for every peer.
     pub fn become_candidate(&mut self) -> RequestVote {
-        self.current_term += 1;
-        self.voted_for = Some(self.node.id().to_owned());
+        self.persistent.current_term += 1;
+        self.persistent.voted_for = Some(self.node.id().to_owned());
         self.save();
         self.role = Role::Candidate;
         self.leader_id = None;
@@ -116,7 +128,7 @@ impl Raft {
         self.votes.clear();
         self.count_vote(self.node.id().to_owned());
         RequestVote {
-            term: self.current_term,
+            term: self.current_term(),
             candidate_id: self.node.id().to_owned(),
             last_log_index: self.last_index(),
             last_log_term: self.last_term(),
@@ -125,18 +137,18 @@ impl Raft {
 
     pub fn on_request_vote(&mut self, request: RequestVote) -> Response {
         self.observe_term(request.term);
-        let term = self.current_term;
+        let term = self.current_term();
         let reply = |vote_granted| Response::RequestVoteOk { term, vote_granted };
-        if request.term < self.current_term {
+        if request.term < self.current_term() {
             return reply(false);
         }
-        if self.voted_for.as_ref().is_some_and(|id| *id != request.candidate_id) {
+        if self.persistent.voted_for.as_ref().is_some_and(|id| *id != request.candidate_id) {
             return reply(false);
         }
         if !self.is_up_to_date(&request) {
             return reply(false);
         }
-        self.voted_for = Some(request.candidate_id);
+        self.persistent.voted_for = Some(request.candidate_id);
         self.save();
         self.reset_election_timer();
         reply(true)
@@ -151,7 +163,7 @@ impl Raft {
         let Response::RequestVoteOk { term, vote_granted } = reply else { return };
         self.observe_term(term);
         // A vote from an earlier term belongs to another election.
-        if term < self.current_term || self.role != Role::Candidate {
+        if term < self.current_term() || self.role != Role::Candidate {
             return;
         }
         if vote_granted {
@@ -167,14 +179,17 @@ impl Raft {
     }
 
     fn become_leader(&mut self) {
-        self.node.claim(format!("leader of term {}", self.current_term), self.node.id());
+        self.node.claim(format!("leader of term {}", self.current_term()), self.node.id());
         self.role = Role::Leader;
         for peer in self.node.peers() {
-            self.next_index.insert(peer.clone(), self.last_index() + 1);
-            self.match_index.insert(peer.clone(), 0);
-            // Each follower gets a whole timeout for its first reply.
-            self.last_reply.insert(peer.clone(), Instant::now());
-            self.acked_round.insert(peer.clone(), 0);
+            let progress = Progress {
+                next_index: self.last_index() + 1,
+                match_index: 0,
+                // Each follower gets a whole timeout for its first reply.
+                last_reply: Instant::now(),
+                acked_round: 0,
+            };
+            self.progress.insert(peer.clone(), progress);
         }
         // The no-op entry (§8): an empty transaction. Committing it commits all earlier entries.
         self.propose(Id::default(), Txn::new());
@@ -188,7 +203,7 @@ impl Raft {
         if self.role != Role::Leader {
             return None;
         }
-        self.log.push(Entry { term: self.current_term, id, txn });
+        self.persistent.log.push(Entry { term: self.current_term(), id, txn });
         self.save();
         let (client, result) = oneshot::channel();
         self.waiting.insert(self.last_index(), client);
@@ -202,14 +217,14 @@ impl Raft {
         if self.role != Role::Leader {
             return None;
         }
-        let prev_log_index = self.next_index[peer] - 1;
-        if prev_log_index < self.snapshot.last_included_index {
+        let prev_log_index = self.progress[peer].next_index - 1;
+        if prev_log_index < self.snapshot_index() {
             let request = Request::InstallSnapshot(self.install_snapshot_request());
-            return Some((request, self.snapshot.last_included_index));
+            return Some((request, self.snapshot_index()));
         }
-        let unsent = &self.log[self.offset(prev_log_index + 1)..];
+        let unsent = &self.persistent.log[self.offset(prev_log_index + 1)..];
         let request = AppendEntries {
-            term: self.current_term,
+            term: self.current_term(),
             leader_id: self.node.id().to_owned(),
             prev_log_index,
             prev_log_term: self.term_at(prev_log_index),
@@ -222,9 +237,9 @@ impl Raft {
 
     pub fn on_append_entries(&mut self, request: AppendEntries) -> Response {
         self.observe_term(request.term);
-        let term = self.current_term;
+        let term = self.current_term();
         let reply = |success, conflict| Response::AppendEntriesOk { term, success, conflict };
-        if request.term < self.current_term {
+        if request.term < self.current_term() {
             return reply(false, None);
         }
         self.follow(request.leader_id);
@@ -235,13 +250,13 @@ impl Raft {
         let mut changed = false;
         for (index, entry) in (request.prev_log_index + 1..).zip(request.entries) {
             // The leader may not know yet that this node has applied and discarded the entry.
-            if index <= self.snapshot.last_included_index {
+            if index <= self.snapshot_index() {
                 continue;
             }
             // A delayed request must not undo what this node has acknowledged since.
             if index > self.last_index() || self.term_at(index) != entry.term {
-                self.log.truncate(self.offset(index));
-                self.log.push(entry);
+                self.persistent.log.truncate(self.offset(index));
+                self.persistent.log.push(entry);
                 changed = true;
             }
         }
@@ -256,7 +271,7 @@ impl Raft {
     /// The consistency check: returns a conflict unless this log has an entry with that index and term.
     fn find_conflict(&self, index: usize, term: u64) -> Option<Conflict> {
         // The snapshot has only committed entries, and every leader has those.
-        if index <= self.snapshot.last_included_index {
+        if index <= self.snapshot_index() {
             return None;
         }
         if index > self.last_index() {
@@ -265,62 +280,67 @@ impl Raft {
         let own_term = self.term_at(index);
         if own_term != term {
             // Terms never decrease along a log, so a binary search works.
-            let earlier = self.log.partition_point(|entry| entry.term < own_term);
-            let first_index = self.snapshot.last_included_index + earlier + 1;
+            let earlier = self.persistent.log.partition_point(|entry| entry.term < own_term);
+            let first_index = self.snapshot_index() + earlier + 1;
             return Some(Conflict { term: Some(own_term), index: first_index });
         }
         None
     }
 
     /// Handles the reply to a request of that `round`, which ended at the index `last_sent`.
-    pub fn on_append_entries_reply(
+    pub fn on_replication_reply(
         &mut self,
         peer: String,
         last_sent: usize,
         round: u64,
         reply: Response,
     ) {
-        let Response::AppendEntriesOk { term, success, conflict } = reply else { return };
+        let (term, success, conflict) = match reply {
+            Response::AppendEntriesOk { term, success, conflict } => (term, success, conflict),
+            Response::InstallSnapshotOk { term, success } => (term, success, None),
+            _ => return,
+        };
         self.observe_term(term);
         // A reply from an earlier term says nothing about what the follower has now.
-        if term < self.current_term || self.role != Role::Leader {
+        if term < self.current_term() || self.role != Role::Leader {
             return;
         }
+        let progress = self.progress_mut(&peer);
         // Even a rejection shows that the link works in both directions.
-        self.last_reply.insert(peer.clone(), Instant::now());
-        self.acked_round.insert(peer.clone(), round.max(self.acked_round[&peer]));
+        progress.last_reply = Instant::now();
+        progress.acked_round = progress.acked_round.max(round);
         // Replies can arrive out of order, so `match_index` only ever increases.
-        if success && last_sent > self.match_index[&peer] {
-            self.next_index.insert(peer.clone(), last_sent + 1);
-            self.match_index.insert(peer, last_sent);
+        if success && last_sent > progress.match_index {
+            progress.next_index = last_sent + 1;
+            progress.match_index = last_sent;
             self.advance_commit_index();
         } else if let Some(conflict) = conflict {
-            self.backtrack(peer, conflict);
+            self.backtrack(&peer, conflict);
         }
         self.answer_reads();
     }
 
     /// Lowers `next_index` by a term at a time, where figure 2 steps back by one entry.
-    fn backtrack(&mut self, peer: String, conflict: Conflict) {
+    fn backtrack(&mut self, peer: &str, conflict: Conflict) {
         // If this log has entries of the conflicting term too, the follower has all of them.
         let has_term = |index: &usize| Some(self.term_at(*index)) == conflict.term;
-        let last_shared = (self.snapshot.last_included_index..=self.last_index()).rfind(has_term);
+        let last_shared = (self.snapshot_index()..=self.last_index()).rfind(has_term);
         let next_index = last_shared.map_or(conflict.index, |index| index + 1);
+        let progress = self.progress_mut(peer);
         // A delayed rejection must not go back over entries that the follower has acknowledged since.
-        let next_index = next_index.max(self.match_index[&peer] + 1);
-        self.next_index.insert(peer, next_index);
+        progress.next_index = next_index.max(progress.match_index + 1);
     }
 
     /// Commits up to the highest index that a majority has acknowledged.
     fn advance_commit_index(&mut self) {
-        let mut indexes: Vec<usize> = self.match_index.values().copied().collect();
+        let mut indexes: Vec<_> = self.progress.values().map(|peer| peer.match_index).collect();
         indexes.push(self.last_index());
         indexes.sort();
         // After an election, that index can be inside the snapshot, where its term is unknown.
         let index = indexes[indexes.len() - majority(&self.node)].max(self.commit_index);
         // An entry of an earlier term can be overwritten even though a majority has it (§5.4.2, figure 8).
         // It is committed along with the first entry of this term.
-        if self.term_at(index) == self.current_term {
+        if self.term_at(index) == self.current_term() {
             self.commit(index);
         }
     }
@@ -329,7 +349,7 @@ impl Raft {
     fn commit(&mut self, index: usize) {
         while self.commit_index < index {
             self.commit_index += 1;
-            let entry = &self.log[self.offset(self.commit_index)];
+            let entry = &self.persistent.log[self.offset(self.commit_index)];
             self.node.claim(format!("term of entry {}", self.commit_index), entry.term);
             let txn = self.state_machine.execute(&entry.id, entry.txn.clone());
             if let (Some(client), Some(txn)) = (self.waiting.remove(&self.commit_index), txn) {
@@ -345,13 +365,8 @@ impl Raft {
 impl Raft {
     pub fn load(node: Node) -> Raft {
         let saved = node.disk().load().expect("a disk that works");
-        let (current_term, voted_for, snapshot, log, incarnation) = saved.unwrap_or_default();
         let mut raft = Raft {
-            current_term,
-            voted_for,
-            snapshot,
-            log,
-            incarnation,
+            persistent: saved.unwrap_or_default(),
             role: Role::Follower,
             leader_id: None,
             last_heartbeat: Instant::now(),
@@ -359,25 +374,20 @@ impl Raft {
             commit_index: 0,
             state_machine: DedupLists::default(),
             votes: BTreeSet::new(),
-            next_index: BTreeMap::new(),
-            match_index: BTreeMap::new(),
-            last_reply: BTreeMap::new(),
+            progress: BTreeMap::new(),
             waiting: BTreeMap::new(),
             round: 0,
-            acked_round: BTreeMap::new(),
             pending_reads: Vec::new(),
             node,
         };
         raft.restore_snapshot();
-        raft.incarnation += 1;
+        raft.persistent.incarnation += 1;
         raft.save();
         raft
     }
 
     fn save(&self) {
-        let persistent =
-            (self.current_term, &self.voted_for, &self.snapshot, &self.log, self.incarnation);
-        self.node.disk().save(&persistent).expect("a disk that works");
+        self.node.disk().save(&self.persistent).expect("a disk that works");
     }
 
     pub fn role(&self) -> Role {
@@ -397,11 +407,24 @@ impl Raft {
     }
 
     pub fn incarnation(&self) -> u64 {
-        self.incarnation
+        self.persistent.incarnation
+    }
+
+    fn current_term(&self) -> u64 {
+        self.persistent.current_term
+    }
+
+    fn progress_mut(&mut self, peer: &str) -> &mut Progress {
+        self.progress.get_mut(peer).expect("a leader tracks every peer")
+    }
+
+    /// The index of the snapshot's last entry.
+    fn snapshot_index(&self) -> usize {
+        self.persistent.snapshot.last_included_index
     }
 
     fn last_index(&self) -> usize {
-        self.snapshot.last_included_index + self.log.len()
+        self.snapshot_index() + self.persistent.log.len()
     }
 
     fn last_term(&self) -> u64 {
@@ -410,22 +433,22 @@ impl Raft {
 
     /// The term of an entry in the log, or of the snapshot's last entry. Earlier terms are gone.
     fn term_at(&self, index: usize) -> u64 {
-        if index == self.snapshot.last_included_index {
-            return self.snapshot.last_included_term;
+        if index == self.snapshot_index() {
+            return self.persistent.snapshot.last_included_term;
         }
-        self.log[self.offset(index)].term
+        self.persistent.log[self.offset(index)].term
     }
 
     /// Converts an index after the snapshot into an offset in `log`.
     fn offset(&self, index: usize) -> usize {
-        index - self.snapshot.last_included_index - 1
+        index - self.snapshot_index() - 1
     }
 
     pub fn show(&self, view: &mut View) {
-        view.field("role", self.role).field("term", self.current_term);
+        view.field("role", self.role).field("term", self.current_term());
         view.field("pending reads", self.pending_reads.len());
-        let compacted = self.snapshot.last_included_index;
-        view.compacted_log(compacted, &self.log, self.commit_index, |entry| {
+        let compacted = self.snapshot_index();
+        view.compacted_log(compacted, &self.persistent.log, self.commit_index, |entry| {
             (entry.term, &entry.txn)
         });
     }

@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use super::{ELECTION_TIMEOUT, Raft, Role, majority};
+use super::{ELECTION_TIMEOUT, Progress, Raft, Role, majority};
 use crate::messages::{RequestVote, Response};
 
 /// How long a leader waits for replies: the longest election timeout, since stepping down costs an election.
@@ -16,7 +16,8 @@ const QUORUM_TIMEOUT: Duration = ELECTION_TIMEOUT.saturating_mul(2);
 impl Raft {
     /// Makes a leader step down unless a majority has replied recently.
     pub fn check_quorum(&mut self) {
-        let active = self.last_reply.values().filter(|at| at.elapsed() < QUORUM_TIMEOUT).count();
+        let is_active = |peer: &&Progress| peer.last_reply.elapsed() < QUORUM_TIMEOUT;
+        let active = self.progress.values().filter(is_active).count();
         if self.role == Role::Leader && active + 1 < majority(&self.node) {
             // The term continues, so this node keeps its vote.
             self.step_down();
@@ -34,7 +35,7 @@ impl Raft {
         self.votes.clear();
         self.votes.insert(self.node.id().to_owned());
         RequestVote {
-            term: self.current_term + 1,
+            term: self.current_term() + 1,
             candidate_id: self.node.id().to_owned(),
             last_log_index: self.last_index(),
             last_log_term: self.last_term(),
@@ -43,10 +44,10 @@ impl Raft {
 
     /// Says whether this node would vote for the sender. It changes nothing: no term, vote or timer.
     pub fn on_pre_vote(&self, request: RequestVote) -> Response {
-        let vote_granted = request.term > self.current_term
+        let vote_granted = request.term > self.current_term()
             && self.is_up_to_date(&request)
             && !self.has_live_leader();
-        Response::PreVoteOk { term: self.current_term, vote_granted }
+        Response::PreVoteOk { term: self.current_term(), vote_granted }
     }
 
     /// Leader stickiness: a node doesn't help to replace a leader that still reaches it.
@@ -59,7 +60,8 @@ impl Raft {
         let Response::PreVoteOk { term, vote_granted } = reply else { return };
         // Otherwise a node whose term is behind would be rejected forever, even if only it can win.
         self.observe_term(term);
-        if vote_granted {
+        // A grant binds nobody, so one that arrives late must not count as a vote in the election.
+        if vote_granted && self.role == Role::PreCandidate {
             self.votes.insert(peer);
         }
     }

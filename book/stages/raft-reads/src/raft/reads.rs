@@ -39,7 +39,7 @@ impl Raft {
 
     /// Answers the reads that have nothing left to wait for.
     pub(super) fn answer_reads(&mut self) {
-        if self.term_at(self.commit_index) != self.current_term {
+        if self.term_at(self.commit_index) != self.current_term() {
             return;
         }
         let confirmed_round = self.confirmed_round();
@@ -51,7 +51,7 @@ impl Raft {
 
     /// The latest round that a majority has replied to.
     fn confirmed_round(&self) -> u64 {
-        let mut rounds: Vec<u64> = self.acked_round.values().copied().collect();
+        let mut rounds: Vec<_> = self.progress.values().map(|peer| peer.acked_round).collect();
         rounds.push(self.round);
         rounds.sort();
         rounds[rounds.len() - majority(&self.node)]

@@ -17,7 +17,7 @@ const SNAPSHOT_THRESHOLD: usize = 4;
 impl Raft {
     /// Replaces the committed entries with a snapshot, if there are enough of them.
     pub(super) fn compact(&mut self) {
-        if self.commit_index - self.snapshot.last_included_index >= SNAPSHOT_THRESHOLD {
+        if self.commit_index - self.snapshot_index() >= SNAPSHOT_THRESHOLD {
             self.save_snapshot(Snapshot {
                 last_included_index: self.commit_index,
                 last_included_term: self.term_at(self.commit_index),
@@ -28,17 +28,17 @@ impl Raft {
 
     pub(super) fn install_snapshot_request(&self) -> InstallSnapshot {
         InstallSnapshot {
-            term: self.current_term,
+            term: self.current_term(),
             leader_id: self.node.id().to_owned(),
-            snapshot: self.snapshot.clone(),
+            snapshot: self.persistent.snapshot.clone(),
         }
     }
 
     pub fn on_install_snapshot(&mut self, request: InstallSnapshot) -> Response {
         self.observe_term(request.term);
-        let term = self.current_term;
-        let reply = |success| Response::AppendEntriesOk { term, success, conflict: None };
-        if request.term < self.current_term {
+        let term = self.current_term();
+        let reply = |success| Response::InstallSnapshotOk { term, success };
+        if request.term < self.current_term() {
             return reply(false);
         }
         self.follow(request.leader_id);
@@ -53,22 +53,22 @@ impl Raft {
     /// Saves a later snapshot, and discards the entries that it replaces.
     fn save_snapshot(&mut self, snapshot: Snapshot) {
         let (index, term) = (snapshot.last_included_index, snapshot.last_included_term);
-        self.node.claim(format!("term of entry {index}"), term);
         if self.find_conflict(index, term).is_none() {
             // This node may have acknowledged the entries that follow, so it keeps them.
-            self.log.drain(..=self.offset(index));
+            self.persistent.log.drain(..=self.offset(index));
         } else {
             // The log ends before the snapshot does, or has diverged from it.
-            self.log.clear();
+            self.persistent.log.clear();
         }
-        self.snapshot = snapshot;
+        self.persistent.snapshot = snapshot;
         // One save for both, so that a crash can't leave a log that doesn't fit its snapshot.
         self.save();
+        self.node.claim(format!("term of entry {index}"), term);
     }
 
     /// Resets the state machine to the snapshot.
     pub(super) fn restore_snapshot(&mut self) {
-        self.commit_index = self.snapshot.last_included_index;
-        self.state_machine = self.snapshot.state_machine.clone();
+        self.commit_index = self.snapshot_index();
+        self.state_machine = self.persistent.snapshot.state_machine.clone();
     }
 }

@@ -58,7 +58,7 @@ fn a_follower_that_needs_compacted_entries_is_sent_the_snapshot() {
         .send(r#"{"src":"c2","dest":"n1","body":{"type":"txn","msg_id":3,"txn":[["append",1,9]]}}"#)
         .send(r#"{"src":"n2","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":11,"term":1,"success":true}}"#)
         .advance(Duration::from_millis(100))
-        .send(r#"{"src":"n3","dest":"n1","body":{"type":"append_entries_ok","in_reply_to":14,"term":1,"success":true}}"#)
+        .send(r#"{"src":"n3","dest":"n1","body":{"type":"install_snapshot_ok","in_reply_to":14,"term":1,"success":true}}"#)
         .advance(Duration::from_millis(100))
         .finish();
     insta::assert_snapshot!(transcript);
@@ -122,6 +122,16 @@ fn a_snapshot_keeps_the_entries_that_follow_it() {
 fn a_snapshot_replaces_a_log_that_has_diverged() {
     let follower = start().send(&append_entries((0, 0), &[1; 6], 0));
     assert_log_ends_at(follower.send(&install_snapshot(4, 2)), 4, 2);
+}
+
+#[test]
+fn a_snapshot_from_an_earlier_term_is_rejected() {
+    let transcript = start()
+        .send(r#"{"src":"n3","dest":"n1","body":{"type":"request_vote","msg_id":1,"term":3,"candidate_id":"n3","last_log_index":0,"last_log_term":0}}"#)
+        .send(&install_snapshot(4, 1))
+        .finish();
+    let rejection = r#""type":"install_snapshot_ok","term":3,"success":false"#;
+    assert!(transcript.contains(rejection), "{transcript}");
 }
 
 #[test]

@@ -1,13 +1,27 @@
 //! The mutations: the workbench's output for each.
 
-use book_runs::mutations::ALL;
+use std::fs;
 
-use crate::{keep, make, shortened};
+use book_runs::mutations::ALL;
+use workbench_make::{Invocation, Variable};
+
+use crate::{keep, make, shortened, small_runs};
+
+/// The text of the file in `small_runs` that a command names with `SCENARIO=`.
+fn scenario(command: &str) -> Option<String> {
+    let command = Invocation::read(command)?;
+    let name = command.get(Variable::Scenario)?;
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/pages/small_runs");
+    Some(fs::read_to_string(format!("{folder}/{name}")).expect(name))
+}
 
 fn run(names: impl Fn(&str) -> bool) {
     for mutation in ALL.iter().filter(|mutation| names(mutation.name)) {
-        let make = make(mutation.run);
-        let printed = make.prints(&(mutation.program)(), mutation.stage);
+        let program = (mutation.program)();
+        let printed = match scenario(mutation.run) {
+            Some(scenario) => small_runs::run(program, &scenario).printed().trim_start().to_owned(),
+            None => make(mutation.run).prints(&program, mutation.stage),
+        };
         keep(&format!("mutation-{}.txt", mutation.name), &shortened(&printed));
     }
 }

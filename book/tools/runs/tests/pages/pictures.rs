@@ -30,7 +30,7 @@ const STAIRCASE: &str =
     "make simulate MODULE=broadcast-3c FLAGS=\"--rate 1 --latency 100\" SEED=613";
 
 /// The pictures that show an idea, and not a run. They are edited in `book/src/pictures`.
-const DRAWINGS: [&str; 10] = [
+const DRAWINGS: [&str; 11] = [
     "no-reply.svg",
     "stable-values.svg",
     "spanning-trees.svg",
@@ -41,6 +41,7 @@ const DRAWINGS: [&str; 10] = [
     "raft-roles.svg",
     "raft-diverging-logs.svg",
     "raft-results-table.svg",
+    "one-follower.svg",
 ];
 
 /// The window of the run of `command`, in milliseconds.

@@ -22,14 +22,13 @@ const SENDS_THE_STATE: &str = "make simulate MODULE=raft-replication CHALLENGE=r
 const SENDS_THE_LOG: &str = "make simulate MODULE=raft-log SEED=1";
 
 const DOUBLE_VOTE: &str = include_str!("small_runs/double-vote.toml");
-const DEAF_LEADER: &str = include_str!("small_runs/deaf-leader.toml");
 const STALE_LEADER: &str = include_str!("small_runs/stale-leader.toml");
 const HIGHER_INDEX: &str = include_str!("small_runs/higher-index.toml");
 const DUPLICATED_TXN: &str = include_str!("small_runs/duplicated-txn.toml");
 const FIGURE_8: &str = include_str!("small_runs/figure-8.toml");
 
 /// The data for a replay of the run between two moments, in milliseconds.
-fn replay(run: &JudgedRun, from: i64, to: i64) -> String {
+pub fn replay(run: &JudgedRun, from: i64, to: i64) -> String {
     let window = Window { from: Time::from_millis(from), to: Time::from_millis(to) };
     let mut window = run.window(window);
     leave_out_set_up(&mut window);
@@ -70,14 +69,6 @@ fn voting_twice_elects_two_leaders_in_one_term() {
     let run = run(mutations::named("raft-votes-twice"), DOUBLE_VOTE);
     keep("trace-double-vote.json", &replay(&run, 500, 1200));
     assert_eq!(replies(&run), ["1000 ms: generate_ok [1,1]", "1100 ms: generate_ok [1,1]"]);
-}
-
-/// The exercise on CheckQuorum says so.
-#[test]
-fn a_leader_that_can_send_but_not_receive_is_never_replaced() {
-    let run = run(servers::named("raft-election"), DEAF_LEADER);
-    assert_eq!(leaders(&run), ["581 ms: n2 leads term 1"]);
-    assert_eq!(replies(&run), ["11000 ms: error 0"]);
 }
 
 #[test]

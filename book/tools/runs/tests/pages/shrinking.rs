@@ -17,7 +17,9 @@ const SEEDS: u64 = 10;
 #[test]
 fn every_failing_mutation_shrinks_to_at_most_four_operations() {
     let mut shrunk = 0;
-    for mutation in ALL.iter().filter(|mutation| !NEED_MANY.contains(&mutation.name)) {
+    // A scenario is small already.
+    let seeded = ALL.iter().filter(|mutation| !mutation.run.contains("SCENARIO="));
+    for mutation in seeded.filter(|mutation| !NEED_MANY.contains(&mutation.name)) {
         let make = make(mutation.run);
         let program = (mutation.program)();
         // Fewer operations show the same, and sooner.

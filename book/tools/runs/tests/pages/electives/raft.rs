@@ -1,18 +1,23 @@
-//! The storyboards of the track on Raft.
+//! The storyboards and replays of the track on Raft.
 
-use book_runs::servers;
+use book_runs::{mutations, servers};
 use serde_json::Value as Json;
+use world::checker::Verdict::{Invalid, Valid};
 
 use crate::consensus::replies;
 use crate::consensus::storyboard::{Card, Colour, Storyboard};
 use crate::keep;
-use crate::raft::{leaders, role};
+use crate::raft::{leaders, replay, role};
 use crate::small_runs::run;
 
 const DEAF_FOLLOWER: &str = include_str!("../small_runs/deaf-follower.toml");
 const CHECK_QUORUM: &str = include_str!("../small_runs/check-quorum.toml");
 const NEW_LEADER_BEHIND: &str = include_str!("../small_runs/new-leader-behind.toml");
 const INSTALL_SNAPSHOT: &str = include_str!("../small_runs/install-snapshot.toml");
+const ONE_FOLLOWER: &str = include_str!("../small_runs/one-follower.toml");
+const DEPOSED_LEADER: &str = include_str!("../small_runs/deposed-leader.toml");
+const OLD_ROUND: &str = include_str!("../small_runs/old-round.toml");
+const LATE_COPY: &str = include_str!("../small_runs/late-copy.toml");
 
 /// A node's role and term, coloured by its role.
 fn election(state: &Json) -> Card {
@@ -93,6 +98,21 @@ fn with_check_quorum_a_leader_that_cannot_receive_is_replaced_once() {
 }
 
 #[test]
+fn a_leader_with_one_follower_makes_way_for_a_successor() {
+    let run = run(servers::named("raft-leadership"), ONE_FOLLOWER);
+    keep("trace-one-follower.json", &replay(&run, 900, 2600));
+    assert_eq!(leaders(&run), ["621 ms: n2 leads term 1", "2487 ms: n3 leads term 2"]);
+    assert_eq!(run.results.verdict, Valid);
+}
+
+#[test]
+fn stickiness_without_check_quorum_is_less_available_than_neither() {
+    let verdict = |program| run(program, ONE_FOLLOWER).results.verdict;
+    assert_eq!(verdict(mutations::named("raft-no-check-quorum")), Invalid);
+    assert_eq!(verdict(servers::named("raft-dedup")), Valid);
+}
+
+#[test]
 fn without_a_no_op_entry_a_new_leader_has_not_applied_an_acknowledged_append() {
     let run = run(servers::named("raft-leadership"), NEW_LEADER_BEHIND);
     let picture = Storyboard::new(&run, only_entry)
@@ -103,6 +123,26 @@ fn without_a_no_op_entry_a_new_leader_has_not_applied_an_acknowledged_append() {
     keep("new-leader-behind.svg", &picture.svg("The new leader hasn't applied a committed entry."));
     assert_eq!(replies(&run), [r#"1030 ms: txn_ok [["append",1,7]]"#]);
     assert_eq!(leaders(&run), ["621 ms: n2 leads term 1", "1758 ms: n0 leads term 2"]);
+}
+
+#[test]
+fn a_read_at_a_deposed_leader_waits_for_its_successor() {
+    let run = run(servers::named("raft-reads"), DEPOSED_LEADER);
+    keep("trace-deposed-leader.json", &replay(&run, 1400, 3150));
+    let expected = [r#"2350 ms: txn_ok [["append",1,7]]"#, r#"3080 ms: txn_ok [["r",1,[7]]]"#];
+    assert_eq!(replies(&run), expected);
+}
+
+#[test]
+fn an_old_heartbeat_confirms_a_stale_read_only_if_the_round_is_reset() {
+    let reset = run(mutations::named("raft-round-reset"), OLD_ROUND);
+    keep("trace-old-round.json", &replay(&reset, 950, 3850));
+    let expected =
+        ["626 ms: n2 leads term 1", "2647 ms: n2 leads term 2", "3711 ms: n1 leads term 3"];
+    assert_eq!(leaders(&reset), expected);
+    let expected = [r#"3780 ms: txn_ok [["append",1,7]]"#, r#"3800 ms: txn_ok [["r",1,null]]"#];
+    assert_eq!(replies(&reset)[1..], expected);
+    assert_eq!(run(servers::named("raft-reads"), OLD_ROUND).results.verdict, Valid);
 }
 
 #[test]
@@ -119,4 +159,13 @@ fn a_follower_that_needs_compacted_entries_gets_the_snapshot() {
     );
     assert_eq!(leaders(&run), ["621 ms: n2 leads term 1"]);
     assert!(run.journal.contains(r#""type":"install_snapshot""#));
+}
+
+#[test]
+fn a_late_copy_is_executed_again_unless_the_session_skips_it() {
+    let forgetful = run(mutations::named("raft-forgotten-request"), LATE_COPY);
+    keep("trace-late-copy.json", &replay(&forgetful, 950, 3300));
+    let correct = run(servers::named("raft-snapshots"), LATE_COPY);
+    assert_eq!(replies(&forgetful)[2], r#"3220 ms: txn_ok [["r",1,[7,8,7]]]"#);
+    assert_eq!(replies(&correct)[2], r#"3220 ms: txn_ok [["r",1,[7,8]]]"#);
 }
