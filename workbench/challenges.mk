@@ -64,7 +64,7 @@ raft-leadership = -w txn-list-append --node-count 5 --concurrency 10n --time-lim
 raft-leadership_targets = --duplicate 0.2 --liveness 5 --churn --consensus --no-services --max-downtime 400 --races slow-election
 # With pauses, because a leader that was paused doesn't know how long it has been away.
 raft-reads   = -w txn-list-append --node-count 5 --concurrency 10n --time-limit 20 --rate 10 --latency 10 --key-count 4 --max-writes-per-key 256 --nemesis partition,kill,pause --nemesis-interval 3
-raft-reads_targets = --duplicate 0.2 --liveness 5 --churn --consensus --no-services --read-fraction 0.3 --write-free-reads --races reelection,staggered-replies
+raft-reads_targets = --duplicate 0.2 --liveness 5 --churn --consensus --no-services --read-fraction 0.3 --write-free-reads --races reelection
 # Short lists, because the deduplication table holds the lists that transactions have read.
 raft-snapshots = -w txn-list-append --node-count 5 --concurrency 10n --time-limit 20 --rate 10 --latency 10 --key-count 4 --max-writes-per-key 16 --nemesis partition,kill --nemesis-interval 3
 raft-snapshots_targets = --duplicate 0.2 --liveness 5 --churn --consensus --no-services --max-disk-overhead 3000 --separate-saves --races interrupted-saves,late-duplicate

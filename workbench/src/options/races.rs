@@ -118,7 +118,6 @@ impl Options {
             Straggler => (5, 400, 2_400),
             Blackout => (5, 2 * guess, 16 * guess),
             SlowElection => (25, 400, 100),
-            StaggeredReplies => (2, guess, 24 * guess),
             Reelection => (2, guess, 30 * guess),
             InterruptedSaves => (2, guess.max(400), 24 * guess.max(400)),
             LateDuplicate => (2, 400, 6_000),

@@ -18,7 +18,7 @@ const EXERCISED: &str =
 
 /// The commands and make goals that neither run nodes for a user nor read a run.
 const UNRELATED: &str = "help challenges new remove diff prune build clean book site book-serve maelstrom \
-    test-all test-rest test-browser lint bench bench-sweeps fuzz soak dist";
+    test-all test-changed test-rest test-browser lint bench bench-sweeps fuzz soak dist";
 
 pub fn trials() -> Vec<Trial> {
     vec![

@@ -67,11 +67,11 @@ fn the_end_of_the_main_phase_releases_messages() {
 #[test]
 fn a_hold_survives_the_plan_and_the_lab() {
     for text in [HELD_REPLY, &overtaken_reply()] {
-    let options = options(text).unwrap();
-    let planned = options.render_scenario(&options.whole_plan(1).unwrap(), 1);
-    assert_eq!(planned.replace("time-limit = 2\n", ""), text);
-    let experiment = Experiment::read(ScenarioFile::new("hold.toml", text)).unwrap();
-    assert_eq!(experiment.scenario().unwrap(), text);
+        let options = options(text).unwrap();
+        let planned = options.render_scenario(&options.whole_plan(1).unwrap(), 1);
+        assert_eq!(planned.replace("time-limit = 2\n", ""), text);
+        let experiment = Experiment::read(ScenarioFile::new("hold.toml", text)).unwrap();
+        assert_eq!(experiment.scenario().unwrap(), text);
     }
 }
 
@@ -99,7 +99,10 @@ fn a_wrong_hold_is_rejected_with_advice() {
         ("hold = 'n0 -> n0', until = 2", "this hold has no link between two nodes"),
         ("hold = 'n0', until = 2", "n1 is on no side of this hold"),
         ("hold = 'n0 -> n7', until = 2", "there is no node n7"),
-        ("hold = 'n0 -> n1', until = 2, heal = true", "a step takes at, hold, sent-before and until"),
+        (
+            "hold = 'n0 -> n1', until = 2, heal = true",
+            "a step takes at, hold, sent-before and until",
+        ),
         ("hold = 'n0 -> n1', until = 2, sent-before = 0.5", "a time during the hold"),
         ("hold = 'n0 -> n1', until = 2, sent-before = 3", "a time during the hold"),
     ] {

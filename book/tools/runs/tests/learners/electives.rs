@@ -37,6 +37,7 @@ fn add_leadership(table: &mut Table) {
     table.unseen("grants pre-votes despite a leader", with(&[PollIgnoresLeader]));
     table.wrong("learns no term from a pre-vote", with(&[PollIgnoresTerms]));
     table.wrong("a pre-vote elects", with(&[PollElects, Claims]));
+    table.wrong("a late pre-vote counts as a vote", with(&[LateSupportCounts, Claims]));
     table.wrong("replies never expire", with(&[RepliesNeverExpire]));
     table.wrong("the leader doesn't count itself", with(&[QuorumOmitsLeader]));
     table.unseen("stepping down clears the vote", with(&[SteppingDownClearsVote, Claims]));
@@ -67,6 +68,10 @@ fn add_reads(table: &mut Table) {
     table.wrong(
         "rounds start again, short timeouts",
         with(&[FAST, ReadIndex, OldRoundsConfirmReads]),
+    );
+    table.wrong(
+        "a rejection acknowledges entries",
+        with(&[ReadIndex, RejectionsAcknowledge, Claims]),
     );
     table.wrong("one reply confirms a read", with(&[ReadIndex, OneAckConfirmsReads]));
     table.wrong("a transaction with a read skips the log", with(&[ReadIndex, AnyReadSkipsLog]));
@@ -115,6 +120,10 @@ fn servers(kinds: &[Is]) -> Vec<Solution> {
     table().chosen(kinds)
 }
 
+fn server(does: &str) -> Solution {
+    table().solutions.into_iter().find(|server| server.does == does).expect(does)
+}
+
 #[test]
 fn each_stage_fails_the_next_challenge() {
     let servers = servers(&[Is::Wrong, Is::Large]);
@@ -130,33 +139,33 @@ fn bugs_and_shortcuts_are_found() {
     assert_eq!(missed.iter().map(Solution::name).collect::<Vec<_>>(), [""; 0]);
 }
 
-/// A bug counts only if it breaks safety or causes downtime in that race, and not if another check happens to fail.
+/// Other seeds or checks might fail these servers by luck. A named race must fail them for the bug itself.
 #[test]
 fn each_named_race_finds_its_bug() {
     for (race, bug, finding) in [
         ("slow election", "a pre-vote raises the term, short timeouts", "downtime"),
-        ("staggered replies", "an old reply confirms a read, short timeouts", "G-single"),
-        ("reelection", "rounds start again", "G-single"),
+        ("reelection", "an old reply confirms a read, short timeouts", "G-single-item-realtime"),
+        ("reelection", "rounds start again", "G-single-item-realtime"),
         ("late duplicate", "executes commands after 40 more", "duplicate-elements"),
-        ("interrupted saves", "truncates before the snapshot is saved", ""),
+        ("interrupted saves", "truncates before the snapshot is saved", "incompatible-order"),
     ] {
-        let wrong = table().solutions.into_iter().find(|wrong| wrong.does == bug).expect(bug);
+        let wrong = server(bug);
         let options = wrong.options();
-        let seeds: Vec<_> =
-            WATCHED.filter(|seed| options.for_seed(*seed).introduction().contains(race)).collect();
-        let failures: Vec<_> = seeds
-            .iter()
-            .filter_map(|seed| {
-                judge_seed(&wrong.program, &options, *seed).failure.map(|f| format!("{seed} {f:?}"))
-            })
-            .collect();
-        eprintln!(
-            "{race} {finding}: {} of {}: {:?}",
-            failures.len(),
-            seeds.len(),
-            &failures[..failures.len().min(6)]
-        );
+        let mut seeds =
+            WATCHED.filter(|seed| options.for_seed(*seed).introduction().contains(race));
+        let fails =
+            |seed| judge_seed(&wrong.program, &options, seed).failure.as_deref() == Some(finding);
+        assert!(seeds.any(fails), "{bug}");
     }
+}
+
+#[test]
+fn two_saves_are_atomic_without_the_flag() {
+    let wrong = server("truncates before the snapshot is saved");
+    let seed = wrong.first_failing(WATCHED).expect("a failing seed").seed;
+    assert!(
+        judge_seed(&wrong.program, &wrong.options_with("--separate-saves=false"), seed).is_valid()
+    );
 }
 
 #[test]

@@ -34,6 +34,7 @@ fn add_registers(table: &mut Table) {
         "reuses ballots, retries",
         registers(&[Paxos, ReusesBallots, Retries, LastReplyWins]),
     );
+    table.wrong("retries an unacknowledged value", registers(&[Paxos, RetriesUnacknowledged]));
     table.large("ignores rejections", registers(&[Paxos, IgnoresRejections]));
 }
 

@@ -28,6 +28,8 @@ pub enum Twist {
     ReusesBallots,
     /// A rejected proposer never learns the higher ballot that beat it.
     IgnoresRejections,
+    /// A proposer starts again if no peer has acknowledged its value, although its requests may still arrive.
+    RetriesUnacknowledged,
     // Correct variations.
     /// A proposer whose first phase fails tries again after a random backoff.
     Retries,
@@ -100,10 +102,10 @@ impl Handler for Server {
                 Ok(Response::ReadOk { value: existing(self.change(key, |_| None).await?)? })
             }
             Request::Write { key, value } => {
-                self.change(key, |_| Some(value)).await.map(|_| Response::WriteOk)
+                self.change(key, |_| Some(value.clone())).await.map(|_| Response::WriteOk)
             }
             Request::Cas { key, from, to } => {
-                let found = self.change(key, |found| (*found == from).then_some(to)).await?;
+                let found = self.change(key, |found| (*found == from).then(|| to.clone())).await?;
                 compare(found, &from).map(|()| Response::CasOk)
             }
             request => self.answer_peer(request),
@@ -113,11 +115,20 @@ impl Handler for Server {
 
 impl Server {
     /// Replaces a key's value by what `change` returns, if anything. Returns the previous value.
-    async fn change(
+    async fn change(&self, key: u64, change: impl Fn(&Value) -> Option<Value>) -> Result<Value> {
+        let mut outcome = self.attempt(key, &change).await?;
+        if self.twists.has(RetriesUnacknowledged) && matches!(outcome, Err(0 | 1)) {
+            outcome = self.attempt(key, &change).await?;
+        }
+        outcome.map_err(|_| Error::new(ErrorCode::Timeout, "outcome unknown"))
+    }
+
+    /// Runs both phases. If only the second one fails, the inner error is the number of nodes that granted it.
+    async fn attempt(
         &self,
         key: u64,
-        change: impl FnOnce(&Value) -> Option<Value>,
-    ) -> Result<Value> {
+        change: &impl Fn(&Value) -> Option<Value>,
+    ) -> Result<std::result::Result<Value, usize>> {
         let (ballot, latest) = self.query(key).await?;
         let changed = change(&latest.value);
         let version = match (self.twists.has(Paxos), &changed) {
@@ -129,19 +140,16 @@ impl Server {
             (false, Some(_)) => self.next_version(key, latest.version.0)?,
         };
         let value = changed.unwrap_or_else(|| latest.value.clone());
-        match self.ask_majority(key, Request::Store { key, version, value }).await {
-            Some(_) => Ok(latest.value),
-            None => Err(Error::new(ErrorCode::Timeout, "outcome unknown")),
-        }
+        let registers = self.ask_nodes(key, Request::Store { key, version, value }).await;
+        Ok(if self.is_majority(&registers) { Ok(latest.value) } else { Err(registers.len()) })
     }
 
     /// The first phase. Returns its ballot, and the latest register among a majority's replies.
     async fn query(&self, key: u64) -> Result<(Version, Register)> {
         for _ in 0..if self.twists.has(Retries) { 3 } else { 1 } {
             let ballot = if self.twists.has(Paxos) { self.next_version(key, 0)? } else { (0, 0) };
-            if let Some(mut registers) =
-                self.ask_majority(key, Request::Query { key, ballot }).await
-            {
+            let mut registers = self.ask_nodes(key, Request::Query { key, ballot }).await;
+            if self.is_majority(&registers) {
                 if !self.twists.has(LastReplyWins) {
                     registers.reverse();
                 }
@@ -167,8 +175,8 @@ impl Server {
         Ok(version)
     }
 
-    /// The registers of the first majority that grants a request. None after a rejection or a timeout.
-    async fn ask_majority(&self, key: u64, request: Request) -> Option<Vec<Register>> {
+    /// The registers of the nodes that grant a request, until a majority has, a node rejects it, or time runs out.
+    async fn ask_nodes(&self, key: u64, request: Request) -> Vec<Register> {
         let mut replies = self.node.rpc_peers(&request, PHASE_TIMEOUT);
         let (mut reply, mut registers) = (self.answer_peer(request), vec![]);
         loop {
@@ -176,17 +184,22 @@ impl Server {
                 Ok(Response::Granted { register }) => registers.push(register),
                 Ok(Response::Rejected { promised }) => {
                     if !self.twists.has(IgnoresRejections) {
-                        self.next_version(key, promised.0).ok()?;
+                        let _ = self.next_version(key, promised.0);
                     }
-                    return None;
+                    return registers;
                 }
                 _ => {}
             }
-            if 2 * registers.len() > self.node.peers().len() + 1 {
-                return Some(registers);
+            if self.is_majority(&registers) {
+                return registers;
             }
-            reply = replies.next().await?.1;
+            let Some((_, next)) = replies.next().await else { return registers };
+            reply = next;
         }
+    }
+
+    fn is_majority(&self, registers: &[Register]) -> bool {
+        2 * registers.len() > self.node.peers().len() + 1
     }
 
     /// In ABD, every ballot is zero, so nothing is rejected.

@@ -50,6 +50,8 @@ pub enum Twist {
     AnyVoteRequestResetsTimer,
     AppliesDuplicates,
     StaleVotesCount,
+    /// The rejection of an earlier term's request counts as an acknowledgement of its entries.
+    RejectionsAcknowledge,
     /// With [`ReadIndex`].
     AnyAckConfirmsReads,
     /// With [`Lease`].
@@ -62,6 +64,8 @@ pub enum Twist {
     PollIgnoresLeader,
     PollIgnoresTerms,
     PollElects,
+    /// A pre-vote that arrives during the election counts as a vote.
+    LateSupportCounts,
     RepliesNeverExpire,
     QuorumOmitsLeader,
     SteppingDownClearsVote,
@@ -140,36 +144,15 @@ pub enum Request {
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Message {
-    Poll {
-        last: Position,
-    },
+    Poll { last: Position },
     Support,
-    Elect {
-        last: Position,
-    },
+    Elect { last: Position },
     Vote,
-    Append {
-        after: Position,
-        entries: Vec<(u64, Command)>,
-        committed: usize,
-        round: usize,
-    },
-    Appended {
-        length: usize,
-        round: usize,
-    },
-    Mismatch {
-        after: usize,
-        length: usize,
-    },
-    Install {
-        snapshot: Snapshot,
-        round: usize,
-    },
-    /// The round is only sent with [`OldRoundsConfirmReads`].
-    Outdated {
-        round: Option<usize>,
-    },
+    Append { after: Position, entries: Vec<(u64, Command)>, committed: usize, round: usize },
+    Appended { length: usize, round: usize },
+    Mismatch { after: usize, length: usize },
+    Install { snapshot: Snapshot, round: usize },
+    Outdated,
 }
 
 #[derive(Serialize, Deserialize)]

@@ -242,6 +242,11 @@ impl Replica {
     }
 
     pub fn receive(&mut self, peer: &str, term: u64, message: Message) {
+        if let (Message::Support, Role::Candidate(_)) = (&message, &self.role)
+            && self.twists.has(LateSupportCounts)
+        {
+            return self.receive(peer, self.saved.term, Message::Vote);
+        }
         let is_vote_request = matches!(message, Message::Elect { .. });
         let is_sticky = self.twists.has(StickyVotes) && self.has_leader();
         if is_vote_request && (is_sticky || self.is_bound_by_lease()) {
@@ -264,13 +269,7 @@ impl Replica {
         }
         let counts_anyway = self.twists.has(StaleVotesCount) && matches!(message, Message::Vote);
         if term < self.saved.term && !counts_anyway {
-            let round = match message {
-                Message::Append { round, .. } if self.twists.has(OldRoundsConfirmReads) => {
-                    Some(round)
-                }
-                _ => None,
-            };
-            return self.send(peer, Message::Outdated { round });
+            return self.send(peer, self.rejection(message));
         }
         if matches!(message, Message::Appended { .. } | Message::Mismatch { .. }) {
             self.active.insert(peer.to_owned());
@@ -303,9 +302,6 @@ impl Replica {
                 self.rounds.note_answer(peer, round, self.twists.has(AnyAckConfirmsReads));
                 self.answer_confirmed_reads();
             }
-            (Message::Outdated { round: Some(round) }, Role::Leader(_)) => {
-                self.rounds.note_answer(peer, round, false);
-            }
             (Message::Mismatch { after, length }, Role::Leader(followers)) => {
                 let progress = followers.get_mut(peer).unwrap();
                 if after == progress.assumed.min(own_length) {
@@ -315,6 +311,19 @@ impl Replica {
                 }
             }
             _ => {}
+        }
+    }
+
+    /// The reply to a message from an earlier term. A leader that misreads it is modelled by what it would understand.
+    fn rejection(&self, message: Message) -> Message {
+        match message {
+            Message::Append { round, .. } if self.twists.has(OldRoundsConfirmReads) => {
+                Message::Appended { length: 0, round }
+            }
+            Message::Append { after, entries, .. } if self.twists.has(RejectionsAcknowledge) => {
+                Message::Appended { length: after.1 + entries.len(), round: 1 }
+            }
+            _ => Message::Outdated,
         }
     }
 

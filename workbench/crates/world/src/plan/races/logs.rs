@@ -177,12 +177,6 @@ pub fn interrupted_saves(plan: &mut Planner) {
     }
 }
 
-/// After the previous round, Left is no longer the leader, so this round tries another node.
-pub fn staggered_replies(plan: &mut Planner) {
-    plan.start_round_with(plan.node(Right));
-    read_from_deposed_leader(plan);
-}
-
 /// If Left leads, it loses its majority and steps down, but only Left can win the next election, because it has the
 /// latest write. The last requests of its old term reach Middle after that election, so Middle rejects them with
 /// Left's *current* term. The reads make sure that there are such requests, and that they have high numbers.

@@ -49,9 +49,8 @@ pub enum Race {
     StaleLeader,
     /// A node's acknowledgements are so late that it seems to need a snapshot. Finds snapshots that discard later entries.
     NeedlessSnapshot,
-    /// A node is cut off, and gets old replies one at a time. Finds reads that old replies confirm, despite CheckQuorum.
-    StaggeredReplies,
-    /// A leader is elected again before its old requests arrive. Finds replies that count for the wrong term.
+    /// A leader is elected again before its old requests arrive, and is then cut off. Finds reads that replies from an
+    /// earlier term or round confirm, despite CheckQuorum.
     Reelection,
     /// A request arrives long after its retry, and after many other requests. Finds tables that forget old requests.
     LateDuplicate,
@@ -92,7 +91,6 @@ impl Race {
             Race::RestartedVoter => "restarted voter",
             Race::StaleLeader => "stale leader",
             Race::NeedlessSnapshot => "needless snapshot",
-            Race::StaggeredReplies => "staggered replies",
             Race::Reelection => "reelection",
             Race::LateDuplicate => "late duplicate",
             Race::InterruptedSaves => "interrupted saves",
@@ -131,7 +129,6 @@ impl Race {
                 Race::RestartedVoter => logs::restarted_voter(&mut plan),
                 Race::StaleLeader => logs::stale_leader(&mut plan),
                 Race::NeedlessSnapshot => logs::needless_snapshot(&mut plan),
-                Race::StaggeredReplies => logs::staggered_replies(&mut plan),
                 Race::Reelection => logs::reelection(&mut plan),
                 Race::LateDuplicate => logs::late_duplicate(&mut plan),
                 Race::InterruptedSaves => logs::interrupted_saves(&mut plan),
