@@ -1,11 +1,12 @@
-//! The program to which the Makefile passes a goal. People type `make`, and never this:
+//! The program to which the Makefile passes a goal. Only the Makefile and its scripts call it:
 //!
 //! ```text
 //! workbench-make GOAL 'ALL GOALS' 'NAMES OF TYPED VARIABLES' FOLDER_OF_THE_CALLER [WORDS OF FLAGS=]…
-//! workbench-make --exclusions      cargo's flags that exclude the stages of your own
-//! workbench-make --stage-packages  cargo's flags that select the tutorial's stages
-//! workbench-make --package STAGE   the name of that stage's package
-//! workbench-make --last-stage      the name of the tutorial's last stage before those with a liveness check
+//! workbench-make --own-stages                lists the reader's own stages
+//! workbench-make --stage-packages            lists the packages of the tutorial's stages
+//! workbench-make --package STAGE             prints the name of a stage's package
+//! workbench-make --last-stage                prints the last stage before the first liveness check
+//! workbench-make --build-simulation PACKAGE  builds a stage's simulation, as `make simulate` does
 //! ```
 
 use std::env;
@@ -29,13 +30,14 @@ fn follow_arguments() -> Result<LastStep, MakeError> {
         env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
     let workspace = &Workspace::read(Path::new(""))?;
     match &arguments[..] {
-        [flag] if flag == "--exclusions" => Ok(LastStep::Print(
-            workspace.own_stages().iter().map(|stage| format!("--exclude {stage}\n")).collect(),
-        )),
+        [flag] if flag == "--own-stages" => Ok(LastStep::Print(workspace.own_stages().join("\n"))),
         [flag] if flag == "--stage-packages" => {
             let stages = workspace.stages().into_iter().filter(|stage| workspace.is_listed(stage));
-            let packages = stages.map(|stage| workspace.stage_crate(stage).package);
-            Ok(LastStep::Print(packages.map(|name| format!("--package {name}\n")).collect()))
+            let packages = stages.map(|stage| workspace.stage_crate(stage).package + "\n");
+            Ok(LastStep::Print(packages.collect()))
+        }
+        [flag, package] if flag == "--build-simulation" => {
+            Build::simulation(package, Profile::Dev).run(&[]).map(|_| LastStep::Nothing)
         }
         [flag, stage] if flag == "--package" => {
             let stage = workspace.canonical_name(stage.trim_end_matches('/'));
@@ -134,6 +136,6 @@ fn print_error(error: &MakeError) {
 }
 
 fn print_stderr(line: &str) {
-    // A closed stderr is no reason to stop.
+    // Continue even if stderr is closed.
     let _ = writeln!(io::stderr(), "{line}");
 }

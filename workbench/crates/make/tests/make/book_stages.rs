@@ -48,7 +48,7 @@ fn make_lists_tests_and_diffs_book_stages() {
     let folder = with_counters(Folder::with_makefile());
     assert_contains(&folder.shell("make").succeeds(), " second-stage counter better-counter\n");
     folder.shell("make test MODULE=counter").succeeds();
-    assert!(folder.called("bin/cargo").expect("a call").ends_with(" --package stage-counter"));
+    assert!(folder.called("bin/cargo").expect("a call").contains(" --package stage-counter "));
     let diff = folder.shell("make diff MODULE=better-counter").succeeds();
     assert_contains(&diff, "-//! Our counter.\n+//! Our better-counter.\n");
 }

@@ -12,5 +12,6 @@ mod own_stages;
 mod pgo;
 mod recipes;
 mod solutions;
+mod test_runner;
 mod update;
 mod variables;

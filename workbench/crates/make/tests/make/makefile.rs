@@ -49,40 +49,6 @@ fn real_processes_at_a_high_rate_get_an_optimised_workbench() {
 }
 
 #[test]
-fn the_projects_tests_do_not_include_a_readers_stage() {
-    let folder = Folder::with_makefile();
-    folder.stage("mine", "$(echo)");
-    folder.book_stage("later", "-w echo", "echo");
-    assert_contains(&folder.shell("make test").succeeds(), "\n  passed  your stage mine\n");
-    let tests = folder.called("bin/cargo").expect("a call of cargo");
-    assert_contains(&tests, " --package echo --package second-stage --test all ");
-    assert!(!tests.contains("later") && !tests.contains("--workspace"), "{tests}");
-    folder.shell("make test-all").succeeds();
-    let tests = folder.called("bin/cargo").expect("a call of cargo");
-    assert!(tests.contains(" --workspace ") && tests.ends_with(" --exclude mine"), "{tests}");
-    folder.shell("make test MODULE=mine").succeeds();
-    let tests = "test --no-fail-fast --lib --test * --package mine";
-    assert_eq!(folder.called("bin/cargo").as_deref(), Some(tests));
-}
-
-#[test]
-fn a_failed_unit_test_fails_make_test_and_the_other_tests_are_run() {
-    let folder = Folder::with_makefile();
-    let cargo = "#!/bin/sh\necho \"$@\" >>\"$0.args\"\ncase $* in *opt-level*) exit 101;; esac\n";
-    folder.program("bin/cargo", cargo);
-    for (goal, parts) in [
-        ("test", &["--package common", "--package verdict-tests --package echo"][..]),
-        ("test-all", &["--package workbench-world", "--tests", "--test book", "--doc"]),
-    ] {
-        folder.shell(&format!("make {goal}")).fails();
-        let calls = folder.called("bin/cargo").expect("calls of cargo") + " ";
-        for tests in parts {
-            assert_contains(&calls, &format!("test --no-fail-fast {tests} "));
-        }
-    }
-}
-
-#[test]
 fn maelstrom_is_downloaded_completely_or_not_at_all() {
     let folder = Folder::with_makefile();
     let archive = "maelstrom.part/maelstrom.tar.bz2";
@@ -231,9 +197,9 @@ fn variables_reach_the_calls_of_cargo() {
         folder.shell(&format!("make {typed}")).succeeds();
         assert_contains(&folder.called("bin/cargo").expect(typed), call);
     }
-    folder.program("bin/cargo", "#!/bin/sh\necho \"$CHROMIUM\" \"$@\"\n");
+    folder.program("bin/cargo", "#!/bin/sh\nprintenv CHROMIUM | tr '\\n' ' '\necho \"$@\"\n");
     let text = folder.shell("HOME=/me make test-browser 'CHROMIUM=~/chromium'").succeeds();
-    assert_contains(&text, "/me/chromium test --package browser-tests");
+    assert_contains(&text, "/me/chromium test --no-fail-fast --package browser-tests");
 }
 
 #[test]

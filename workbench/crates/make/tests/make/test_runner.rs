@@ -1,0 +1,114 @@
+//! Which tests `make test` and its relatives ask cargo to run.
+
+use crate::folder::{Folder, assert_contains};
+
+/// Each package's folder, its name, and the folders of its dependency and its dev-dependency.
+const PACKAGES: [(&str, &str, &str, &str); 6] = [
+    ("common", "common", "", ""),
+    ("workbench", "workbench", "common", "second-stage"),
+    ("echo", "echo", "common", "workbench"),
+    ("second-stage", "second-stage", "common", "workbench"),
+    ("mine", "mine", "common", "workbench"),
+    ("book/tools/runs", "book-runs", "echo", ""),
+];
+
+/// A committed workspace with the reader's stage `mine`. Its cargo records every call except `cargo tree`, which is real.
+fn workspace() -> Folder {
+    let folder = Folder::with_makefile();
+    folder.line("mine = $(echo)");
+    for (path, name, dependency, dev_dependency) in PACKAGES {
+        let mut manifest = format!("[package]\nname = '{name}'\nedition = '2024'\n");
+        for (table, other) in [("dependencies", dependency), ("dev-dependencies", dev_dependency)] {
+            if !other.is_empty() {
+                manifest += &format!("[{table}]\n{other}.path = {:?}\n", folder.path(other));
+            }
+        }
+        folder.write(&format!("{path}/Cargo.toml"), &manifest);
+        folder.write(&format!("{path}/src/lib.rs"), "");
+        folder.write(&format!("{path}/tests/all.rs"), "");
+    }
+    let members = PACKAGES.map(|(path, ..)| path);
+    folder.write("Cargo.toml", &format!("[workspace]\nresolver = '3'\nmembers = {members:?}\n"));
+    let cargo = format!(
+        "#!/bin/sh\n[ \"$1\" != tree ] || exec '{}' \"$@\"\n\
+         echo \"$*;\" >>\"$0.args\"\ncase $* in *unoptimised*) exit ${{FAIL:-0}};; esac\n",
+        env!("CARGO")
+    );
+    folder.program("bin/cargo", &cargo);
+    folder.write(".gitignore", "/bin\n/cargo-home\n/target\n/Cargo.lock\n");
+    folder.shell("git init -q -b main && git add . && git commit -q -m Start").succeeds();
+    folder
+}
+
+/// The recorded calls of cargo, without the words that they all share.
+fn calls(folder: &Folder) -> String {
+    let calls = folder.called("bin/cargo").unwrap_or_default();
+    calls.replace("test --no-fail-fast ", "").replace("--package ", "")
+}
+
+#[test]
+fn make_test_runs_the_top_level_stages_and_then_each_readers_stage() {
+    let folder = workspace();
+    folder.book_stage("later", "-w echo", "echo");
+    assert_contains(&folder.shell("make test").succeeds(), "\n  passed  your stage mine\n");
+    let calls_of_all = calls(&folder);
+    assert_contains(&calls_of_all, "; verdict-tests echo second-stage --test all ");
+    assert!(calls_of_all.ends_with("; mine --lib --test *;"), "{calls_of_all}");
+    folder.shell("make test MODULE=mine").succeeds();
+    assert_eq!(calls(&folder), "mine --lib --test *;");
+}
+
+#[test]
+fn make_test_all_omits_readers_stages_and_builds_unit_tests_only_for_stages_that_have_some() {
+    let folder = workspace();
+    folder.write("second-stage/src/log.rs", "#[tokio::test]\nasync fn appends() {}\n");
+    folder.shell("make test-all").succeeds();
+    let after_common = "echo --test *; book-runs second-stage workbench --tests -- --skip .md; \
+        book-runs second-stage workbench --test book; book-runs common echo second-stage workbench --doc;";
+    let common = "common --tests --config .cargo/unoptimised.toml";
+    assert_eq!(calls(&folder), format!("{common}; {after_common}"));
+    folder.shell("make test-rest").succeeds();
+    assert_eq!(calls(&folder), after_common);
+}
+
+#[test]
+fn a_failure_fails_the_goal_and_the_other_tests_still_run() {
+    let folder = workspace();
+    let text = folder.shell("FAIL=101 make test").fails();
+    assert_contains(&text, "\n  FAILED  common\n  passed  the top-level stages");
+    assert_contains(&folder.shell("FAIL=101 make test-all").fails(), "Error 101");
+    assert!(calls(&folder).ends_with(" --doc;"));
+}
+
+#[test]
+fn a_unit_test_that_the_manifest_disables_is_an_error() {
+    let folder = workspace();
+    folder.shell("printf '[lib]\\ntest = false\\n' >>book/tools/runs/Cargo.toml").succeeds();
+    folder.shell("make test-all").succeeds();
+    folder.write("book/tools/runs/src/lib.rs", "#[test]\nfn adds() {}\n");
+    assert_contains(&folder.shell("make test-all").fails(), "book-runs has unit tests, but ");
+}
+
+#[test]
+fn make_test_changed_tests_the_changed_packages_and_those_that_depend_on_them() {
+    let folder = workspace();
+    assert_contains(&folder.shell("make test-changed").succeeds(), "Nothing has changed");
+    let everything = "book-runs common echo second-stage workbench";
+    for (change, tested) in [
+        ("echo >>echo/src/lib.rs", "book-runs echo"),
+        ("git mv echo/src/lib.rs echo/src/main.rs", "book-runs echo"),
+        ("touch echo/tests/new.rs", "echo"),
+        ("echo >>echo/tests/all.rs && git commit -q -a -m Test", "echo"),
+        // Only the workbench's tests use this stage, so the workbench's other users are not affected.
+        ("echo >>second-stage/src/lib.rs", "second-stage workbench"),
+        ("echo >>workbench/src/lib.rs", "echo second-stage workbench"),
+        ("echo >>common/src/lib.rs", everything),
+        ("mkdir book/src && touch book/src/page.md", "book-runs"),
+        ("touch unknown.toml", everything),
+    ] {
+        let branch = "git reset -q --hard && git clean -q -d -f && git checkout -q -B work main";
+        let text = folder.shell(&format!("{branch} && {change} && make test-changed")).succeeds();
+        assert!(text.contains(&format!(": {tested}\n")), "{change}: {text}");
+        assert!(calls(&folder).ends_with(&format!("; {tested} --doc;")), "{change}");
+    }
+}

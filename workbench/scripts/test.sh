@@ -1,0 +1,159 @@
+# Runs the tests for the Makefile, from the repository's root. If a test fails, the remaining tests still run.
+#
+#     sh workbench/scripts/test.sh quick [STAGE] | changed [COMMIT] | all | rest | browser
+#
+# Lists of packages and flags are split into words on purpose. So is CARGO, as in CARGO="cargo +nightly".
+# shellcheck disable=SC2046,SC2086
+set -eu
+status=0 summary=''
+
+cargo() { command ${CARGO:-cargo} "$@"; }
+make_program() { sh workbench/crates/make/start.sh "$@"; }
+contains() { printf '%s\n' $1 | grep -qFx -e "$2"; }
+has_unit_tests() { grep -rqsE '#\[[a-z_:]*test[](]|cfg\(test\)' "$1/src"; }
+
+# cargo_test PACKAGES FLAG...: tests the packages, if there are any. Sets `result`, and `status` after a failure.
+cargo_test() {
+    [ -n "$1" ] || return 0
+    selection=$(printf -- '--package %s ' $1) result=passed
+    shift
+    cargo test --no-fail-fast $selection "$@" || status=$? result=FAILED
+}
+
+# Prints the name and the folder of each package that `cargo tree` finds with these flags.
+tree() {
+    lines=$(cargo tree --workspace --prefix none --color never "$@") || exit
+    printf '%s\n' "$lines" | root=$(pwd -P) awk '
+        (start = index($0, "(" ENVIRON["root"] "/")) && !seen[$1]++ {
+            folder = substr($0, start + length(ENVIRON["root"]) + 2)
+            print $1, substr(folder, 1, index(folder, ")") - 1)
+        }'
+}
+
+# test_stage PACKAGE
+test_stage() { cargo_test "$1" --lib --test '*'; }
+
+summarise() { summary="$summary  $result  $1\n"; }
+
+test_quickly() {
+    cargo_test common --tests --config .cargo/unoptimised.toml
+    summarise common
+    cargo_test "verdict-tests $(printf '%s\n' $tutorial_stages | grep -v '^stage-')" --test all -- \
+        --skip table::every_invalid_run --skip requirements::a_sweep
+    summarise "the top-level stages and the known-bad nodes"
+    # One at a time, so that a stage that doesn't compile yet doesn't stop the others.
+    for stage in $own_stages; do
+        test_stage "$stage"
+        summarise "your stage $stage"
+    done
+    printf '\nSummary:\n%b' "$summary"
+    echo "\`make test-all\` also tests the later stages, the workbench and the book."
+}
+
+# test_packages PACKAGES [TESTED]: runs all tests of the packages, but only the doctests of the package TESTED.
+test_packages() {
+    selected='' libraries='' stages='' others=''
+    while read -r package folder; do
+        contains "$1" "$package" || continue
+        ! contains "browser-tests benchmark-servers $own_stages" "$package" || continue
+        selected="$selected $package"
+        if grep -q '^test = false' "$folder/Cargo.toml" && has_unit_tests "$folder"; then
+            echo "error: $package has unit tests, but \`test = false\` in $folder/Cargo.toml disables them" >&2
+            status=1
+        fi
+        if [ "$package" = "${2:-}" ]; then
+            continue
+        elif contains "common workbench-runner workbench-world" "$package"; then
+            libraries="$libraries $package"
+        elif ! contains "$tutorial_stages starter" "$package" || has_unit_tests "$folder"; then
+            others="$others $package"
+        elif [ -d "$folder/tests" ]; then
+            stages="$stages $package"
+        fi
+    done <<END
+$members
+END
+    cargo_test "$libraries" --tests --config .cargo/unoptimised.toml
+    # For these stages, `--tests` would also build two test programs that contain no test.
+    cargo_test "$stages" --test '*'
+    # The tests named PAGE.md come last, because with INSTA_UPDATE, the others can change the pages.
+    cargo_test "$others" --tests -- --skip .md
+    cargo_test "$others" --test book
+    cargo_test "$selected" --doc
+}
+
+# Prints the package whose folder most closely encloses a file.
+package_of() {
+    printf '%s\n' "$members" | sort -k 2 | file=$1 awk 'index(ENVIRON["file"], $2 "/") == 1 { name = $1 } END { print name }'
+}
+
+# Prints the packages whose tests can be affected by the files that stdin lists.
+affected_packages() {
+    # These two read files from all over the repository, and their tests are quick.
+    echo book-check workbench-make
+    changed=''
+    while read -r file; do
+        package=$(package_of "$file")
+        # Cargo doesn't know which other files a test reads, so these patterns say it.
+        case $package:$file in
+        :.ci/* | :.github/* | :.devcontainer/* | :.vscode/* | :CONTRIBUTING.md) ;;
+        :book/src/* | :README.md) echo book-builder book-puzzles book-runs verdict-tests ;;
+        :* | *:workbench/fuzz/*) echo "$all_packages" ;;
+        workbench:workbench/tests/*) echo workbench verdict-tests ;;
+        *:*/tests/* | workbench:*.md) echo "$package" ;;
+        book-runs:*) echo book-runs book-puzzles ;;
+        *) changed="$changed --invert $package" ;;
+        esac
+    done
+    [ -n "$changed" ] || return 0
+    # A change affects the packages that depend on it, and the tests that depend on any of those packages.
+    dependents=$(tree --edges no-dev $changed)
+    tree --edges dev --depth 1 $(printf '%s\n' "$dependents" | awk '{ print "--invert", $1 }')
+}
+
+# test_changes [COMMIT]: the default is the commit at which this branch left the main branch.
+test_changes() {
+    base=${1:-$(git merge-base HEAD origin/main 2>/dev/null || git merge-base HEAD main)}
+    files=$(git diff --name-only --no-renames "$base" -- && git ls-files --others --exclude-standard)
+    if [ -z "$files" ]; then
+        echo "Nothing has changed since $base."
+        return
+    fi
+    affected=$(printf '%s\n' "$files" | affected_packages)
+    test_packages "$affected"
+    echo "Tested for the changes since $base:$selected"
+}
+
+test_in_browser() {
+    # Only some shells expand the ~ in CHROMIUM=~/chromium.
+    case ${CHROMIUM:-} in \~/*) CHROMIUM=$HOME/${CHROMIUM#??} ;; esac
+    cargo build --package workbench --package book-puzzles --bins --features workbench/allocator
+    # The browser tests run the simulations of the stages that they mention.
+    for stage in $tutorial_stages; do
+        ! grep -rqsF -e "$stage" workbench/crates/browser-tests/tests || make_program --build-simulation "$stage"
+    done
+    cargo_test browser-tests
+}
+
+tutorial_stages=$(make_program --stage-packages)
+own_stages=$(make_program --own-stages)
+case $1 in changed | all | rest)
+    members=$(tree --depth 0)
+    all_packages=$(printf '%s\n' "$members" | cut -d ' ' -f 1)
+    ;;
+esac
+
+case $1:${2:-} in
+quick:) test_quickly ;;
+quick:*) test_stage "$(make_program --package "$2")" ;;
+changed:*) test_changes "${2:-}" ;;
+all:)
+    test_packages "$all_packages"
+    echo "Not tested here: how pages look in a browser. \`make test-browser\` does that."
+    ;;
+# This repeats the quick tests outside `common`, which take only seconds.
+rest:) test_packages "$all_packages" common ;;
+browser:) test_in_browser ;;
+*) echo "error: there are no tests called \`$1\`" >&2 && exit 2 ;;
+esac
+exit "$status"
