@@ -10,20 +10,23 @@ on:
 permissions:
   contents: read
 
+# One version, because .ci/api reads rustdoc's JSON, whose format changes, and so that the published simulator is built
+# with the compiler that the tests used.
+env:
+  RUSTUP_TOOLCHAIN: 1.95.0
+
 concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  # What a contributor runs by hand, in the same words.
   everything:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v6
-      # One version, because .ci/api reads rustdoc's JSON, whose format changes.
-      - run: rustup toolchain install 1.95.0 --profile minimal --component rustfmt --component clippy
-      - run: RUSTUP_TOOLCHAIN=1.95.0 bash .ci/run
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component rustfmt --component clippy
+      - run: bash .ci/run
 
   # Publishing the book does not wait for this job.
   macos:
@@ -31,12 +34,12 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v6
-      - run: rustup toolchain install 1.95.0 --profile minimal --component rustfmt --component clippy
-      - run: RUSTUP_TOOLCHAIN=1.95.0 bash .ci/run
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component rustfmt --component clippy
+      - run: bash .ci/run
 
   # The Rust version that Cargo.toml declares.
   oldest-rust:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v6
@@ -47,17 +50,19 @@ jobs:
           cargo "+$version" build --workspace --all-targets --locked
 
   dependencies:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v6
-      - run: cargo install --locked cargo-deny
-      - run: cargo deny check
+      # The latest cargo-deny may need a newer compiler.
+      - run: rustup toolchain install stable --profile minimal
+      - run: cargo +stable install --locked cargo-deny
+      - run: cargo +stable deny check
 
   # The stages that `make` lists, except those whose challenge needs kills or --no-cas, which the release that
   # `make maelstrom` downloads doesn't have.
   stages:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     outputs:
       names: ${{ steps.find.outputs.names }}
     steps:
@@ -75,7 +80,7 @@ jobs:
       fail-fast: false
       matrix:
         stage: ${{ fromJSON(needs.stages.outputs.names) }}
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v6
@@ -84,6 +89,7 @@ jobs:
           distribution: temurin
           java-version: "21"
       - run: sudo apt-get update && sudo apt-get install --yes gnuplot graphviz
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - run: make maelstrom
       - run: make run MODULE=${{ matrix.stage }} BENCH=maelstrom
       - if: failure()
@@ -93,11 +99,11 @@ jobs:
           path: store/
 
   book:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v6
-      - run: rustup target add wasm32-wasip1
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target wasm32-wasip1
       - run: make site
       - uses: actions/upload-pages-artifact@v5
         with:
@@ -107,7 +113,7 @@ jobs:
   publish:
     if: github.event_name == 'push' && github.ref == 'refs/heads/main'
     needs: [everything, book]
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     permissions:
       pages: write
       id-token: write

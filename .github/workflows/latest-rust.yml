@@ -1,4 +1,5 @@
-# Builds with the latest Rust every week. The other workflows pin a version, but readers don't.
+# Tests with the latest Rust and Ubuntu every week. The other workflows build the project with a fixed version of Rust,
+# but readers don't.
 name: latest-rust
 
 on:
@@ -23,3 +24,13 @@ jobs:
       - uses: actions/checkout@v6
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - run: make test
+
+  # GitHub disables a schedule after 60 days without activity in the repository. Enabling it again resets that period.
+  stay-enabled:
+    runs-on: ubuntu-latest
+    permissions:
+      actions: write
+    steps:
+      - run: gh api --method PUT "repos/$GITHUB_REPOSITORY/actions/workflows/latest-rust.yml/enable"
+        env:
+          GH_TOKEN: ${{ github.token }}

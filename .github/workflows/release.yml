@@ -8,6 +8,10 @@ on:
 permissions:
   contents: read
 
+# The version that check.yml tests.
+env:
+  RUSTUP_TOOLCHAIN: 1.95.0
+
 jobs:
   build:
     strategy:
@@ -29,6 +33,7 @@ jobs:
           fetch-depth: 0
       # In a container, the clone belongs to another user.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - run: make dist
       - run: .ci/archive target/dist/*.tar.gz
       - uses: actions/upload-artifact@v7
@@ -40,7 +45,7 @@ jobs:
   attach:
     needs: build
     if: ${{ !cancelled() }}
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     permissions:
       contents: write
     env:
