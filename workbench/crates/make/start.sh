@@ -1,9 +1,9 @@
 # Starts the program in this folder for the Makefile, and builds it first if its sources have changed.
 #
-# Not `cargo run`, which changes the environment of nodes, and fails while any stage's Cargo.toml is broken.
+# `cargo run` is unsuitable: it changes the nodes' environment, and fails while any stage's Cargo.toml is broken.
 set -eu
 
-# Two things keep cargo from building anything, this program too, and its errors don't say what to do.
+# Either of the next two problems stops cargo from building anything, and cargo's errors don't say how to fix them.
 for folder_ in */examples/; do
     [ -f "$folder_../Cargo.toml" ] || [ ! -d "$folder_../src" ] ||
         echo "Cargo takes ${folder_%examples/} for a stage, because it has examples/ and src/: move it elsewhere." >&2
@@ -17,7 +17,8 @@ if grep -qs '^<<<<<<<' Cargo.lock; then
     exit 1
 fi
 
-# Cargo's settings may move the program. This link leads to it. (The underscores keep the environment unchanged.)
+# The program's path depends on cargo's settings, so a link records it. The names in this script end in an underscore,
+# so that they don't overwrite variables of the environment.
 link_=${CARGO_TARGET_DIR:-target}/make/program
 if [ ! -x "$link_" ] || [ -n "$(find -L workbench/crates/make/src workbench/crates/make/Cargo.toml -newer "$link_")" ]; then
     # Without quotes, for CARGO="cargo +nightly".

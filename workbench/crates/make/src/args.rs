@@ -70,7 +70,7 @@ impl MakeArgs<'_> {
         self.names.iter().any(|name| Variable::named(name) == Some(variable))
     }
 
-    /// The variable of that name, if one of the goals takes it.
+    /// Looks up a variable by name. Fails if none of the goals accepts it.
     fn with_effect(&self, name: &str) -> Result<Variable, MakeError> {
         let (mut command, mut taken) = ("make".to_owned(), String::new());
         for goal in &self.goals {

@@ -32,17 +32,17 @@ const WITHOUT_ASSERTIONS: [&str; 2] = ["-Cdebug-assertions=off", "-Coverflow-che
 pub enum Profile {
     /// Cargo's profile `dev`: for tests, single runs, shrinking, `make watch` and everyday sweeps.
     Dev,
-    /// As `Dev`, with the stage compiled in one piece: that takes seconds longer, and every run is faster.
+    /// As `Dev`, but the stage is one codegen unit. It builds a few seconds slower, and runs faster.
     Sweep,
-    /// The profile `sweep`: the fastest simulation, and minutes to build.
+    /// The profile `sweep`: the fastest simulation, which takes minutes to build.
     LongSweep,
 }
 
 /// One call of cargo.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Build {
-    /// The programs of these packages: the workbench, or a stage's node. The crates of the simulator are not optimised:
-    /// that takes longer than all the rest, and a run at a low rate mostly waits. See [`optimised_workbench`] for the others.
+    /// The programs of these packages: the workbench, or a stage's node. The simulator's crates are not optimised,
+    /// because that is slow and a run at a low rate mostly waits. High rates need [`optimised_workbench`].
     Programs(Vec<String>),
     /// The program that simulates this stage.
     Simulation(String, Profile),
@@ -126,7 +126,7 @@ fn output_folder(mut command: Command, packages: &str) -> Result<PathBuf, MakeEr
     Ok(folder.strip_prefix(here).unwrap_or(folder).to_owned())
 }
 
-/// The last program that cargo names in its lines of JSON.
+/// The last program that cargo's JSON messages name.
 fn last_program(messages: &str) -> Option<&Path> {
     let (_, rest) = messages.rsplit_once(r#""executable":""#)?;
     rest.split('"').next().map(Path::new)

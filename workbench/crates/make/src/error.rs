@@ -8,7 +8,7 @@ use std::process::ExitStatus;
 /// Why a command is rejected or fails, with a message for the user.
 #[derive(Debug)]
 pub enum MakeError {
-    /// The request cannot be satisfied: why, and what to do instead.
+    /// The command is invalid. The message says why, and what to do instead.
     Asked(String),
     /// A system call failed.
     System {
@@ -54,7 +54,7 @@ pub(crate) fn reject<T>(why: &str) -> Result<T, MakeError> {
     Err(MakeError::Asked(why.to_owned()))
 }
 
-/// Returns a variable's value if it is one of the `known` names. The error calls it a `noun`.
+/// Returns a variable's value if it is one of the `known` names. `noun` is the error's word for such a name.
 pub(crate) fn one_of<'a>(
     variable: &str,
     value: Option<&'a str>,

@@ -1,4 +1,4 @@
-//! The goals of make, its variables, and which goal takes which.
+//! Make's goals, and the variables that each goal accepts.
 
 /// Declares an enum with a command-line name for each variant.
 macro_rules! named {
@@ -12,7 +12,7 @@ macro_rules! named {
         impl $type {
             pub(crate) const ALL: &[$type] = &[$($type::$variant),*];
 
-            /// What people type.
+            /// The name on the command line.
             pub fn name(self) -> &'static str {
                 [$($name),*][self as usize]
             }
@@ -74,15 +74,15 @@ named! {
 pub(crate) const PUZZLE: &str = "PUZZLE";
 
 impl Goal {
-    /// The goal of that name.
+    /// Looks up a goal by name. An unknown name gives `Other`.
     pub fn named(name: &str) -> Goal {
         Goal::ALL.iter().copied().find(|goal| goal.name() == name).unwrap_or(Goal::Other)
     }
 
     /// Whether `--draw` is the default, for this goal or the workbench's command of the same name.
     ///
-    /// It is in a search for a failing seed. A scenario is one fixed run, and the seed of `shrink`
-    /// must mean the same run as it does for `test`. The lab's scenario doesn't affect its sweeps.
+    /// It is the default for goals that search for a failing seed. A scenario is one fixed run, and a seed
+    /// given to `shrink` must select the same run as it does for `test`. The lab's scenario doesn't affect its sweeps.
     pub fn implies_draw(self, has_seed: bool, has_scenario: bool) -> bool {
         match self {
             Goal::Watch | Goal::Lab | Goal::Progress => true,
@@ -92,7 +92,7 @@ impl Goal {
         }
     }
 
-    /// The variables that have an effect on it.
+    /// The variables that have an effect on this goal.
     pub fn takes(self) -> &'static [Variable] {
         use Variable::*;
         match self {

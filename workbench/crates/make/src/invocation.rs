@@ -17,7 +17,7 @@ pub struct Invocation {
 }
 
 impl Invocation {
-    /// That goal, without variables.
+    /// A command with this goal and no variables.
     pub fn of(goal: Goal) -> Invocation {
         Invocation { goal, values: Default::default(), puzzle: None, other_words: vec![] }
     }
@@ -42,7 +42,7 @@ impl Invocation {
         Some(read)
     }
 
-    /// Its goal.
+    /// The command's goal.
     pub fn goal(&self) -> Goal {
         self.goal
     }
@@ -112,7 +112,7 @@ impl Invocation {
         self.get(Draw).map_or(implied, |answer| answer == "yes")
     }
 
-    /// The command that reproduces one of its runs, once a seed is added.
+    /// The command that reproduces one of this command's runs, once a seed is added.
     pub fn single_run(&self) -> Invocation {
         let has_processes = self.goal == Goal::Run || self.get(Bin).is_some();
         let goal = if has_processes { Goal::Run } else { Goal::Simulate };
@@ -133,7 +133,7 @@ impl Invocation {
         flags
     }
 
-    /// What its runs are called: `broadcast-3b under broadcast-3c with --loss 0.2`. None if it names no node.
+    /// A title such as `broadcast-3b under broadcast-3c with --loss 0.2`. None without a stage or a program.
     pub fn title(&self) -> Option<String> {
         let program = || Path::new(self.get(Bin)?).file_name()?.to_str();
         let mut title = self.get(Stage).or_else(program)?.to_owned();

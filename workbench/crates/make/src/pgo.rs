@@ -29,7 +29,7 @@ pub struct Pgo {
 }
 
 impl Pgo {
-    /// None unless this Rust has the profiler runtime, and there is an `llvm-profdata` for its version of LLVM.
+    /// Finds the tools. None unless the toolchain has the profiler runtime and a matching `llvm-profdata`.
     pub fn find() -> Option<Pgo> {
         let libraries = PathBuf::from(stdout_of("rustc", "--print=target-libdir")?.trim_end());
         let mut names = libraries.read_dir().ok()?.flatten().map(|entry| entry.file_name());
@@ -48,7 +48,7 @@ impl Pgo {
     pub fn build(&self, stage: &str, flags: &[String]) -> Result<Option<PathBuf>, MakeError> {
         let folder = self.build_with(stage, "-Cprofile-generate")?;
         let program = folder.join(simulation_of(stage));
-        // Cargo starts the compiler in other folders.
+        // The path must be absolute, because cargo starts the compiler in other folders.
         let profile = std::path::absolute(program.with_extension("profdata"));
         let profile = profile.map_err(MakeError::path("find", &folder))?;
         // A new profile makes cargo build everything again.
@@ -87,7 +87,7 @@ impl Pgo {
     }
 }
 
-/// The user's `build.rustflags`, which cargo ignores as soon as a target has flags. The nearest setting counts.
+/// The user's `build.rustflags`, which cargo ignores if a target has flags. The nearest config file wins.
 fn build_rustflags() -> Vec<String> {
     let words = |text: &str| text.split_whitespace().map(str::to_owned).collect();
     let in_file = |path: PathBuf| {

@@ -1,4 +1,4 @@
-//! Stages of your own: how they are created and removed.
+//! Creates and removes a reader's own stages.
 
 mod manifest;
 mod name;

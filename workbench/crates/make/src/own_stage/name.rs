@@ -22,7 +22,7 @@ pub fn rejection(name: &str, root: &Path) -> Option<&'static str> {
     if !name.starts_with(|c: char| c.is_ascii_lowercase()) || !name.chars().all(is_plain) {
         return Some("use lower-case letters, digits and hyphens, and start with a letter");
     }
-    // This finds broken links, too.
+    // Unlike `exists`, this also finds a broken symbolic link.
     if root.join(name).symlink_metadata().is_ok() {
         return Some("a file or folder of that name already exists; choose another");
     }
@@ -32,7 +32,7 @@ pub fn rejection(name: &str, root: &Path) -> Option<&'static str> {
     if CARGO_NAMES.contains(&name) {
         return Some("cargo needs that name itself; choose another");
     }
-    // Make would read it instead of `Makefile`.
+    // Make would try to read a folder with this name instead of `Makefile`.
     if name == "makefile" {
         return Some("make needs that name itself; choose another");
     }

@@ -24,7 +24,7 @@ pub struct NewStage<'a> {
 }
 
 impl NewStage<'_> {
-    /// Creates the stage. Returns the next steps, a few lines.
+    /// Creates the stage. Returns a few lines that suggest what to do next.
     ///
     /// If the name cannot be used, the stage to copy or the challenge does not exist, or a file cannot be
     /// written, it fails and leaves nothing behind.
@@ -134,7 +134,7 @@ impl NewStage<'_> {
         manifest.rename(&original.package, self.name, &format!("Your own stage{origin}."));
         manifest.remove_benches();
         manifest.add_tokio();
-        // Another challenge may have no use for a solution's flags.
+        // A solution's flags apply only to the solution's own challenge.
         let faced = solution.filter(|solution| solution.challenge == self.challenge);
         let flags = faced.map_or("", |solution| &solution.flags);
         if !manifest.set_challenge(self.challenge, flags) {

@@ -6,7 +6,7 @@ use std::path::Path;
 use crate::error::{MakeError, reject};
 use crate::workspace::{Workspace, remove_lines};
 
-/// Where removed stages go, in case that was a mistake. `make clean` empties it.
+/// Removed stages are kept here until `make clean`, so that a mistake can be undone.
 const REMOVED_STAGES: &str = "target/removed";
 
 /// Removes a stage. Returns a line that says where its backup is.

@@ -82,7 +82,7 @@ impl Context<'_> {
         self.workspace.stage_crate(stage).package
     }
 
-    /// The stage that `FROM=` names, or else the one before.
+    /// The stage that `FROM=` names, or else the previous stage.
     pub(super) fn other_stage(&self) -> Result<&str, MakeError> {
         match self.asked.get(From) {
             None => self.workspace.stage_before(self.stage()?),
@@ -90,7 +90,7 @@ impl Context<'_> {
         }
     }
 
-    /// The challenge that is named, or else the stage's own.
+    /// The challenge that `CHALLENGE=` names, or else the stage's challenge.
     pub(super) fn challenge(&self) -> Result<&str, MakeError> {
         let name = self.asked.get(Challenge).or(self.asked.get(Stage));
         one_of(Challenge.name(), name, "challenge", &self.workspace.challenge_names())

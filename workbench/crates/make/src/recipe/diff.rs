@@ -28,7 +28,7 @@ pub(super) fn diff(make: &Context) -> Result<String, MakeError> {
     for pair in old.changes(&new) {
         git_diff(pair, &[], Stdio::inherit())?;
         let counts = git_diff(pair, &["--numstat"], Stdio::piped())?;
-        // A binary file has dashes for counts.
+        // For a binary file, git prints dashes instead of counts.
         let mut counts = counts.split('\t').map(|count| count.parse().unwrap_or(0_u64));
         changed += 1;
         insertions += counts.next().unwrap_or(0);

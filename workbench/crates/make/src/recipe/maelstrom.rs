@@ -89,11 +89,11 @@ pub(super) fn run(make: &Context) -> Result<Command, MakeError> {
 }
 
 fn print_note(note: &str) {
-    // A closed stderr is no reason to stop.
+    // Continue even if stderr is closed.
     let _ = writeln!(io::stderr(), "{note}");
 }
 
-/// Maelstrom uses only the last of two lists, but validates both. It also has none of the workbench's reset flags.
+/// If a list is given twice, Maelstrom uses the last one but validates both. It doesn't know the `--reset-…` flags.
 fn without_replaced_lists(words: Vec<String>) -> Vec<String> {
     let mut kept = vec![];
     for word in words {
@@ -148,7 +148,7 @@ fn check_words(words: &[String]) -> Result<(), MakeError> {
     Ok(())
 }
 
-/// Finds Maelstrom: at or in `MAELSTROM=`, else the downloaded copy, else on the `PATH`.
+/// Finds Maelstrom. It tries the program or folder in `MAELSTROM=`, then the downloaded copy, then the `PATH`.
 fn program(make: &Context) -> Result<PathBuf, MakeError> {
     let root = make.workspace.root();
     let program = match make.asked.get(Maelstrom) {

@@ -17,7 +17,7 @@ use crate::error::{MakeError, reject};
 use crate::goal::{Goal, Variable};
 use crate::invocation::Invocation;
 
-/// What is left to do when a goal has been checked, and its programs are built.
+/// The action that remains after a goal has been checked and its programs have been built.
 #[derive(Debug)]
 pub enum LastStep {
     /// Replace the running program with this one (`exec`).

@@ -19,7 +19,7 @@ pub(super) fn new(make: &Context) -> Result<String, MakeError> {
     };
     let name = asked.get_or(Stage, "");
     if is_in_lock(name, workspace.root()) {
-        // It may be the name of a stage whose folder was deleted.
+        // The lock file may still list a stage whose folder was deleted.
         make.builder.update_lock();
     }
     NewStage { name, from, challenge }.create(workspace)

@@ -2,7 +2,7 @@
 
 use crate::shell;
 
-/// What a line of `challenges.mk` or the `Cargo.toml` of a stage says, such as `$(broadcast-3c) --rate 10`.
+/// A challenge as written in `challenges.mk` or in a stage's `Cargo.toml`, such as `$(broadcast-3c) --rate 10`.
 #[derive(Debug, Default)]
 pub(super) struct Definition {
     pub name: String,
@@ -35,7 +35,7 @@ impl Definition {
         }
     }
 
-    /// Replaces a name among its references, and as its previous stage.
+    /// Replaces a name in `references` and `previous`.
     pub fn rename(&mut self, old: &str, new: &str) {
         let names = self.references.iter_mut().chain(&mut self.previous);
         names.filter(|name| *name == old).for_each(|name| new.clone_into(name));

@@ -1,7 +1,7 @@
 //! The file `challenges.mk`: lines `NAME = FLAGS`, in the notation of make.
 //!
-//! Readers' clones have lines in this released format, so it stays. Only the assignments of make are
-//! supported, which is too little to need a library.
+//! Readers' clones have lines in this released format, so it must keep working. Only make's
+//! assignments are supported, and they are simple enough to parse without a library.
 
 use std::fs;
 use std::io;
@@ -19,7 +19,7 @@ pub fn challenges_file(root: &Path) -> PathBuf {
     root.join("workbench/challenges.mk")
 }
 
-/// Reads all lines. Of two with one name, which a merge can leave, the last counts.
+/// Reads all lines. If a merge has left two lines with the same name, the last one wins.
 ///
 /// Where a reader's stage shadows a stage of the book, the tutorial's lines get the name of the
 /// package, so that both can be used.

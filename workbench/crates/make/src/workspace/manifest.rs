@@ -31,7 +31,7 @@ pub(super) fn read(root: &Path, name: &str) -> Option<Definition> {
         (Some(error), _) => {
             stage.mistake = Some(format!("{name}/Cargo.toml: {}", error.to_string().trim_end()))
         }
-        // A stage that shadows a book stage gets its challenge by default.
+        // By default, a stage that shadows a book stage uses the book stage's challenge.
         (None, None) if StageCrate::is_shadowed(root, name) => stage.add(&format!("$({name})")),
         (None, None) => {
             stage.mistake = Some(format!(

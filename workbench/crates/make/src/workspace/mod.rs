@@ -78,7 +78,7 @@ impl Workspace {
         Ok(Workspace { root, definitions })
     }
 
-    /// A note for each line of `challenges.mk` that is no challenge, and that no challenge uses.
+    /// A note for each line of `challenges.mk` that is neither a challenge nor used by one.
     pub fn notes_on_unused_lines(&self) -> Vec<String> {
         unused::notes(&self.definitions, &self.root)
     }
@@ -139,12 +139,12 @@ impl Workspace {
         Ok(self.solutions()?.into_iter().find(|solution| solution.name == name))
     }
 
-    /// Its folder.
+    /// The workspace's folder.
     pub fn root(&self) -> &Path {
         &self.root
     }
 
-    /// The names of all challenges, those of your own stages included.
+    /// The names of all challenges, including the reader's stages.
     pub fn challenge_names(&self) -> Vec<&str> {
         self.names(&|_| true)
     }
@@ -154,14 +154,13 @@ impl Workspace {
         self.names(&|one| self.has_folder(one))
     }
 
-    /// The names of the stages of your own.
+    /// The names of the reader's own stages.
     pub fn own_stages(&self) -> Vec<&str> {
         self.names(&|one| self.has_folder(one) && one.is_own())
     }
 
-    /// The name of the tutorial's last stage that must survive any message loss. That is the one before the first
-    /// liveness check: no server passes such a check reliably while messages are lost, and later stages assume a network
-    /// that mostly works.
+    /// The name of the tutorial's last stage that must survive any message loss. It precedes the first stage with a
+    /// liveness check, which no server passes reliably while messages are lost.
     pub fn last_stage(&self) -> Option<&str> {
         let checks_liveness = |name| {
             let flags = self.flags(name, FlagsFor::Workbench { draws: false });
@@ -178,10 +177,10 @@ impl Workspace {
 
     /// A challenge's flags, split into words.
     ///
-    /// Fails if there is no such challenge, or if it or one that it refers to has a mistake.
+    /// Fails if there is no such challenge, or if it or a challenge that it refers to is invalid.
     pub fn flags(&self, name: &str, receiver: FlagsFor) -> Result<Vec<String>, MakeError> {
         let mut flags = self.flags_within(name, receiver, 0)?;
-        // `--churn` says how seeds vary a challenge, so it belongs only to commands in which they do.
+        // `--churn` controls how a seed randomises the challenge, so it applies only together with `--draw`.
         if matches!(receiver, FlagsFor::Workbench { draws: false }) {
             flags.retain(|flag| flag != "--churn");
         }
@@ -216,17 +215,17 @@ impl Workspace {
         if let Some(targets) = self.find(&format!("{name}{TARGETS}")) {
             flags.append(&mut self.flags_within(&targets.name, FlagsFor::Maelstrom, depth + 1)?);
         }
-        // Seeds vary the flags before `--draw`: the tutorial's, but never a reader's.
+        // Only the flags before `--draw` are randomised. It follows the tutorial's flags, and precedes a reader's.
         if draws && definition.references.is_empty() {
             flags.insert(if definition.is_own() { 0 } else { flags.len() }, "--draw".to_owned());
         }
         Ok(flags)
     }
 
-    /// All challenges with their flags: the lines of `challenges.mk`, then your stages, each after the one that it
-    /// refers to. A stage that refers to one that is gone keeps `$(…)` as its flags.
+    /// All challenges with their flags: the lines of `challenges.mk`, then the reader's stages, each after the
+    /// challenge that it refers to. If that challenge no longer exists, the stage's flags remain `$(…)`.
     ///
-    /// Fails, with the line's number, if a line refers to a challenge that does not exist, or adds targets to one.
+    /// Fails, with the line's number, if a line refers to, or adds targets to, a challenge that does not exist.
     pub fn challenges(&self) -> Result<Vec<Challenge>, MakeError> {
         let mut left: Vec<&Definition> =
             self.definitions.iter().filter(|one| one.mistake.is_none()).collect();
@@ -269,8 +268,8 @@ impl Workspace {
         }
     }
 
-    /// A name that will keep these flags. A reader's stage may move on to another challenge, so if
-    /// it only refers to a challenge, this is that challenge's name.
+    /// A stable name for a challenge. A reader's stage may switch challenges later, so if its flags
+    /// are only a reference to a challenge, this returns that challenge's name.
     pub fn lasting_name<'a>(&'a self, name: &'a str) -> &'a str {
         let has_targets = self.find(&format!("{name}{TARGETS}")).is_some();
         match self.find(name).map(|one| (&one.references[..], &one.flags[..])) {
@@ -279,8 +278,8 @@ impl Workspace {
         }
     }
 
-    /// The stage to compare a stage with: the one that it names, or whose challenge it faces, or else the
-    /// tutorial's stage before it.
+    /// The stage that `stage` is compared with: its `previous` stage, or else the stage whose challenge it
+    /// uses, or else the preceding stage of the tutorial.
     pub fn stage_before(&self, stage: &str) -> Result<&str, MakeError> {
         let Some(own) = self.find(stage) else {
             return reject(&format!("there is no stage `{stage}`"));

@@ -18,7 +18,7 @@ pub struct Solution {
     pub name: String,
     /// The file of its server, relative to the workspace.
     pub server: PathBuf,
-    /// The challenge that it faces.
+    /// The name of its challenge.
     pub challenge: String,
     /// The flags that it adds to the challenge.
     pub flags: String,

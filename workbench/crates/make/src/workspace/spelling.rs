@@ -2,8 +2,8 @@
 
 const MAX_EDITS: usize = 2;
 
-/// How many letters and digits must be added, removed or replaced to turn `typed` into `meant`, ignoring case. None if
-/// that is more than a typo explains.
+/// The edit distance between the letters and digits of `typed` and `meant`, ignoring case. None if the distance is
+/// too large for a typo.
 pub(super) fn typos(typed: &str, meant: &str) -> Option<usize> {
     let letters = |name: &str| -> Vec<char> {
         name.to_lowercase().chars().filter(|letter| letter.is_alphanumeric()).collect()

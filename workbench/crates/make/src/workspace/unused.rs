@@ -37,7 +37,7 @@ fn describe(line: &Definition, definitions: &[Definition], root: &Path) -> Strin
     format!("{}:{number}: `{}` has no effect: {advice}", path.display(), line.name)
 }
 
-/// The lines that are neither a challenge, nor the targets of one, nor used by another definition.
+/// The lines that don't define a challenge or its targets, and that no other definition uses.
 fn unused(definitions: &[Definition]) -> impl Iterator<Item = &Definition> {
     definitions.iter().filter(|line| {
         let uses = |other: &Definition| {
