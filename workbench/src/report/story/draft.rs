@@ -2,6 +2,7 @@
 
 use std::io;
 
+use world::checker::Verdict;
 use world::compact::{CollectCompact, SortCompact};
 use world::names::NodeNames;
 use world::network::partition::describe_links;
@@ -13,8 +14,8 @@ use world::record::outages::changes;
 use world::record::partitions::PartitionRecord;
 use world::text::{counted, cut};
 use world::time::Time;
-use world::workload::WorkloadKind;
 use world::workload::explanation::FocusMessages;
+use world::workload::{Results, WorkloadKind};
 
 use super::abridge::{Part, abridge, restore};
 use super::activity::{self, kills, uses_disk};
@@ -26,6 +27,7 @@ use super::logs::LogLines;
 use super::messages::{self, MAX_MESSAGES};
 use super::period::ShownPeriod;
 use super::{claims, exchanges, operations};
+use crate::output::plan_source::PlanSource;
 use crate::output::run_info::{RunInfo, RunOutcome};
 use crate::report::message_window::{Message, MessageWindow};
 use crate::report::violation::{Symptom, Violation, crash, leading_messages};
@@ -92,13 +94,21 @@ pub fn story(message_window: &MessageWindow, history: &History) -> String {
     story
 }
 
+/// Checks an invalid run again. The rules for scenarios are more lenient, so this uses the stricter rules for
+/// seeds only if the lenient rules find no violation.
+fn failing_results(info: &RunInfo, history: &History) -> Results {
+    let input = info.input(history);
+    let results = PlanSource::Scenario.check(&input);
+    if results.verdict == Verdict::Invalid { results } else { PlanSource::Seed.check(&input) }
+}
+
 impl<'a> Source<'a> {
     fn new(message_window: &'a MessageWindow, history: &'a History) -> Source<'a> {
         let info = &message_window.info;
         let mut messages: Vec<&Message> = message_window.messages.iter().collect();
         messages.retain(|message| message.is_between_servers());
         messages.sort_compact_by_key(|message| (message.sent, message.id));
-        let results = (info.outcome == RunOutcome::Invalid).then(|| info.check(history));
+        let results = (info.outcome == RunOutcome::Invalid).then(|| failing_results(info, history));
         // Pass an empty journal: it would add causes, but the history is enough to identify the failing operations.
         let explanation = results
             .as_ref()

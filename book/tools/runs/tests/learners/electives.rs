@@ -2,7 +2,9 @@
 
 use book_runs::servers::named;
 use runner::cluster::tasks::Program;
+use workbench::options::Options;
 use workbench::sweep::judge_seed;
+use world::plan::scenario::ScenarioFile;
 
 use super::consensus::WATCHED;
 use super::design::twisted;
@@ -69,7 +71,7 @@ fn add_reads(table: &mut Table) {
         "rounds start again, short timeouts",
         with(&[FAST, ReadIndex, OldRoundsConfirmReads]),
     );
-    table.wrong(
+    table.unseen(
         "a rejection acknowledges entries",
         with(&[ReadIndex, RejectionsAcknowledge, Claims]),
     );
@@ -157,6 +159,18 @@ fn each_named_race_finds_its_bug() {
             |seed| judge_seed(&wrong.program, &options, seed).failure.as_deref() == Some(finding);
         assert!(seeds.any(fails), "{bug}");
     }
+}
+
+/// Sweeps miss this bug, because the same node has to lead twice, and lose entries in between.
+#[test]
+fn counting_a_rejection_as_an_acknowledgement_loses_a_committed_entry() {
+    let file = ScenarioFile::new("late-rejection.toml", include_str!("late-rejection.toml"));
+    let options = Options::of_scenario(file).unwrap();
+    let fails = |does| {
+        let program = server(does).program;
+        (1..=20).any(|seed| !judge_seed(&program, &options, seed).is_valid())
+    };
+    assert!(fails("a rejection acknowledges entries") && !fails("ReadIndex"));
 }
 
 #[test]
