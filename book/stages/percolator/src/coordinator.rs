@@ -19,16 +19,13 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use common::{Mutex, Node, View};
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
 use crate::lists::{Key, List, Txn, appends_by_key, execute};
 use crate::participant::{Lock, Outcome, Row, TxnId};
 use crate::record::decide;
 use crate::services::Services;
 
-/// The first and the longest delay between two reads of a locked key.
-const MIN_BACKOFF: Duration = Duration::from_millis(20);
-const MAX_BACKOFF: Duration = Duration::from_millis(200);
 /// How long to wait for a lock's holder. Any value is safe, but a short one aborts live transactions.
 const LOCK_TIMEOUT: Duration = Duration::from_millis(400);
 
@@ -45,10 +42,12 @@ impl Coordinator {
 
     /// Commits a transaction, and fills in the lists that it reads.
     pub async fn run(&self, txn: Txn) -> Txn {
+        let mut backoff = self.services.backoff();
         loop {
             if let Some(lists) = self.attempt(&txn).await {
                 return execute(txn, lists);
             }
+            backoff.wait().await;
         }
     }
 
@@ -105,7 +104,9 @@ impl Coordinator {
             let row = self.services.update(key, |row: &mut Row| row.prepare(&lock)).await;
             match row.holder() {
                 Some(holder) if holder != lock.txn => self.wait_or_resolve(key, holder).await,
-                holder => return holder.is_some(),
+                Some(_) => return true,
+                // The lock was free, but the row rejected it: a write-write conflict.
+                None => return false,
             }
         }
     }
@@ -121,13 +122,12 @@ impl Coordinator {
 
     /// Waits until `holder` has released its lock on a key.
     async fn wait_for_unlock(&self, key: Key, holder: TxnId) {
-        let mut backoff = MIN_BACKOFF;
+        let mut backoff = self.services.backoff();
         loop {
-            sleep(backoff).await;
+            backoff.wait().await;
             if self.services.read::<Row>(key).await.holder() != Some(holder) {
                 return;
             }
-            backoff = MAX_BACKOFF.min(backoff * 2);
         }
     }
 

@@ -6,11 +6,13 @@
 //! - `coordinator.rs` has the protocol. Read it first.
 //! - `participant.rs` has the rules for one key.
 //! - `record.rs` has the commit record, which decides a transaction's outcome.
-//! - `lists.rs` has the transactions, and `services.rs` calls lin-kv and lin-tso.
+//! - `lists.rs` has the transactions.
+//! - `services.rs` calls lin-kv and lin-tso, and `backoff.rs` spaces out the retries.
 //!
 //! The design is Percolator's (Peng and Dabek, OSDI 2010), except that Percolator keeps the outcome
 //! in the row of one of the transaction's keys, the *primary*.
 
+mod backoff;
 mod coordinator;
 mod lists;
 mod participant;

@@ -13,19 +13,13 @@
 //! nobody can use the keys that it has locked.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use common::{Mutex, Node, View};
-use tokio::time::sleep;
 
 use crate::lists::{Key, List, Txn, appends_by_key, execute};
 use crate::log::{Entry, Log};
 use crate::participant::{Lock, Outcome, Row, TxnId};
 use crate::services::Services;
-
-/// The first and the longest delay between two reads of a locked key.
-const MIN_BACKOFF: Duration = Duration::from_millis(20);
-const MAX_BACKOFF: Duration = Duration::from_millis(200);
 
 pub struct Coordinator {
     services: Services,
@@ -84,13 +78,12 @@ impl Coordinator {
 
     /// Waits until `holder` has released its lock on a key.
     async fn wait_for_unlock(&self, key: Key, holder: TxnId) {
-        let mut backoff = MIN_BACKOFF;
+        let mut backoff = self.services.backoff();
         loop {
-            sleep(backoff).await;
+            backoff.wait().await;
             if self.services.read::<Row>(key).await.holder() != Some(holder) {
                 return;
             }
-            backoff = MAX_BACKOFF.min(backoff * 2);
         }
     }
 

@@ -6,8 +6,10 @@
 //! - `coordinator.rs` has the protocol. Read it first.
 //! - `participant.rs` has the rules for one key.
 //! - `log.rs` has what a coordinator must remember after a crash.
-//! - `lists.rs` has the transactions, and `services.rs` calls lin-kv and lin-tso.
+//! - `lists.rs` has the transactions.
+//! - `services.rs` calls lin-kv and lin-tso, and `backoff.rs` spaces out the retries.
 
+mod backoff;
 mod coordinator;
 mod lists;
 mod log;

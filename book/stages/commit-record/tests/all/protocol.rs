@@ -65,6 +65,7 @@ fn an_aborted_coordinator_retries_with_a_new_id() {
         .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"cas_ok","in_reply_to":3}}"#)
         .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"read_ok","in_reply_to":4,"value":"aborted"}}"#)
         .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"read_ok","in_reply_to":5,"value":{"list":[],"lock":{"txn":6,"appends":[8]}}}}"#)
+        .advance(Duration::from_millis(20))
         .send(r#"{"src":"lin-tso","dest":"n1","body":{"type":"ts_ok","in_reply_to":6,"ts":9}}"#)
         .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"read_ok","in_reply_to":7,"value":{"list":[8],"lock":null}}}"#)
         .finish();

@@ -60,6 +60,7 @@ fn a_write_conflict_causes_a_retry_with_a_new_snapshot() {
         .send(r#"{"src":"lin-tso","dest":"n1","body":{"type":"ts_ok","in_reply_to":1,"ts":5}}"#)
         .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"error","in_reply_to":2,"code":20}}"#)
         .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"read_ok","in_reply_to":3,"value":{"versions":[{"commit_ts":6,"appends":[1]}],"lock":null}}}"#)
+        .advance(Duration::from_millis(20))
         .send(r#"{"src":"lin-tso","dest":"n1","body":{"type":"ts_ok","in_reply_to":4,"ts":8}}"#)
         .finish();
     insta::assert_snapshot!(transcript);

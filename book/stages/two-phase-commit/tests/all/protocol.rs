@@ -52,7 +52,7 @@ fn an_append_is_applied_once_although_the_reply_is_lost() {
         .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"error","in_reply_to":2,"code":20}}"#)
         .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"cas_ok","in_reply_to":3}}"#)
         .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"read_ok","in_reply_to":4,"value":{"list":[],"lock":{"txn":5,"appends":[7]},"revision":0}}}"#)
-        .advance(Duration::from_millis(1000))
+        .advance(Duration::from_millis(1020))
         .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"read_ok","in_reply_to":6,"value":{"list":[7],"lock":{"txn":6,"appends":[8]},"revision":1}}}"#)
         .send(r#"{"src":"lin-kv","dest":"n1","body":{"type":"cas_ok","in_reply_to":7}}"#)
         .finish();
