@@ -42,7 +42,7 @@ impl ProcessSweepArguments {
     }
 
     pub(super) fn options(&self) -> Options {
-        self.draw.apply(Goal::Sweep, self.options.clone())
+        self.draw.apply(Goal::Sweep, self.options.clone().without_clock_skew())
     }
 
     fn prepare(&self) -> Result<(Nodes, Options), Error> {

@@ -78,7 +78,7 @@ impl ProcessShrinkArguments {
     }
 
     pub(super) fn options(&self) -> Options {
-        self.draw.apply(Goal::Shrink, self.options.clone())
+        self.draw.apply(Goal::Shrink, self.options.clone().without_clock_skew())
     }
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use clap::Args;
 use serde::Serialize;
 use world::error::Error;
-use world::numbers::{give, whole};
+use world::numbers::{give, seconds, whole};
 use world::plan::Plan;
 use world::plan::liveness::{LivenessCheck, PROBE_INTERVAL};
 use world::plan::races::Race;
@@ -24,6 +24,9 @@ const LIVENESS_SECONDS: std::ops::RangeInclusive<f64> = 1.0..=600.0;
 
 /// The smallest `--max-downtime`. A leader that alone accepts requests is probed only this often.
 const MIN_DOWNTIME_MILLIS: u64 = PROBE_INTERVAL.as_millis() as u64;
+
+/// The largest `--clock-skew`: an hour.
+const MAX_SKEW_MILLIS: u64 = 3_600_000;
 
 // A scenario may set any flag that serde doesn't skip. (A doc comment would become the commands' description.)
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize)]
@@ -82,6 +85,29 @@ pub(crate) struct AddedFlags {
     /// The maximum number of bytes delivered between servers per operation (not in Maelstrom)
     #[arg(long, value_name = "N", value_parser = whole(0..=u64::MAX), help_heading = CHECKS)]
     pub max_bytes_per_op: Option<u64>,
+
+    /// The maximum share of the bytes written to the key-value services that one key takes, in percent. Not checked if
+    /// fewer than 40 operations succeed (not in Maelstrom)
+    #[arg(long, value_name = "PERCENT", value_parser = whole(1..=100_u64), help_heading = CHECKS)]
+    pub max_key_share: Option<u64>,
+
+    /// Make each node's wall clock wrong by a constant offset of up to this many milliseconds. Ignored where clocks
+    /// can't be simulated, as for real processes (not in Maelstrom)
+    #[arg(long, value_name = "MS", value_parser = whole(0..=MAX_SKEW_MILLIS), conflicts_with = "scenario",
+        help_heading = FAULTS)]
+    #[serde(skip)]
+    pub clock_skew: Option<u64>,
+
+    /// The time from the end of the faults to the final reads, in seconds (not in Maelstrom) [default: 10]
+    #[arg(long, value_name = "SECONDS", value_parser = seconds, help_heading = FAULTS)]
+    #[serde(serialize_with = "settings::in_seconds")]
+    pub recovery_time: Option<Duration>,
+
+    /// Send the reads of --final-reads only to the first node. They then don't contend with each other, but can't show
+    /// that nodes disagree. --one-final-reader=false overrides a challenge (not in Maelstrom)
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
+        default_missing_value = "true", help_heading = KEYS)]
+    pub one_final_reader: bool,
 
     /// Only read and write in lin-kv, and require that a read finds a key once it has been written. --no-cas=false
     /// overrides a challenge (not in Maelstrom)
@@ -147,8 +173,9 @@ impl Options {
         self.added().liveness.map(|limit| check(self.nodes.count(), limit, seed))
     }
 
-    /// Removes the limits on messages, bytes and latency.
+    /// Removes the limits on messages, bytes, hot keys and latency.
     pub(crate) fn remove_cost_limits(&mut self) {
+        self.added_mut().max_key_share = None;
         (self.targets.max_msgs_per_op, self.added_mut().max_bytes_per_op) = (None, None);
         (self.targets.max_median_latency, self.targets.max_latency) = (None, None);
     }
@@ -168,6 +195,9 @@ impl Options {
         plan.forbids_services = self.added().no_services;
         plan.read_fraction = self.added().read_fraction;
         plan.max_bytes_per_op = self.added().max_bytes_per_op;
+        plan.max_key_share = self.added().max_key_share;
+        plan.recovery_time = self.added().recovery_time;
+        plan.has_one_final_reader = self.has_one_final_reader();
         plan.is_without_cas = self.is_without_cas();
         plan.requires_keys = self.requires_keys();
         plan
@@ -176,6 +206,13 @@ impl Options {
     /// Whether `--consensus` makes reads find the keys that were written. `--no-cas` does that by itself.
     pub(super) fn requires_keys(&self) -> bool {
         self.added().consensus && self.workload == WorkloadKind::LinKv && !self.added().no_cas
+    }
+
+    /// Whether `--one-final-reader` has an effect.
+    pub(super) fn has_one_final_reader(&self) -> bool {
+        let has_final_reads =
+            self.workload_options.final_reads && self.workload.flags().contains(&"final-reads");
+        self.added().one_final_reader && has_final_reads
     }
 
     pub(super) fn is_without_cas(&self) -> bool {
@@ -199,6 +236,8 @@ impl Options {
             format!("--consensus is for {LIVENESS_WORKLOADS}, not for {workload}: remove the flag")
         } else if *probe_one_node && liveness.is_none() {
             "--probe-one-node has no effect without --liveness: add --liveness 5".to_owned()
+        } else if self.added().max_key_share.is_some() && self.added().no_services {
+            "--max-key-share limits the keys of services, which --no-services forbids: remove one of them".to_owned()
         } else if self.added().read_fraction.is_some() && !self.session().set_read_fraction(0.0) {
             format!(
                 "--read-fraction is for lin-kv and the txn workloads, not for {workload}: remove the flag"

@@ -32,8 +32,8 @@ impl Options {
 
     /// Chooses the seed's settings, except for flags that follow `--draw`.
     pub(super) fn draw_churn(&mut self, seed: u64) {
-        let limits_costs =
-            self.added().max_bytes_per_op.is_some() || self.targets.max_msgs_per_op.is_some();
+        let limits_costs = self.added().max_bytes_per_op.or(self.added().max_key_share).is_some()
+            || self.targets.max_msgs_per_op.is_some();
         if limits_costs && seed % SEEDS_PER_WHOLE_RUN == 5 {
             return;
         }

@@ -128,6 +128,12 @@ impl Options {
         {
             notes.push("--excuse-outages has no effect without kills or pauses".into());
         }
+        if self.added().recovery_time.is_some() && self.session().final_operations().is_none() {
+            notes.push("--recovery-time has no effect without final reads".into());
+        }
+        if self.added().one_final_reader && !self.has_one_final_reader() {
+            notes.push("--one-final-reader has no effect without --final-reads".into());
+        }
         if self.topology.is_some() && !self.workload.has_topology() {
             notes.push(format!(
                 "--topology has no effect on {workload}: only broadcast sends one to nodes"
@@ -170,6 +176,10 @@ mod tests {
             ("-w broadcast --topology line --nemesis partition --nemesis-interval 3", &[]),
             ("-w broadcast --latency 9 --latency-dist uniform --loss 0.1 --duplicate 0.1", &[]),
             ("-w echo --topology line", &["--topology"]),
+            ("-w broadcast --recovery-time 1", &[]),
+            ("-w echo --recovery-time 1", &["--recovery-time"]),
+            ("-w txn-list-append --final-reads --one-final-reader", &[]),
+            ("-w txn-list-append --one-final-reader", &["--one-final-reader"]),
             ("-w echo --nemesis-interval 3", &["--nemesis-interval"]),
             ("-w echo --latency 0 --latency-dist uniform", &["--latency-dist"]),
             ("-w echo --node-count 1 --latency 9 --loss 0.1", &["--latency", "--loss"]),

@@ -117,6 +117,19 @@ impl Options {
         self.added().has_clock_faults.then(nemesis)
     }
 
+    /// The largest offset of `--clock-skew`, if it applies. Other clock faults replace it.
+    pub(crate) fn clock_skew(&self) -> Option<u64> {
+        let is_replaced = self.added().has_clock_faults || self.scenario.is_some();
+        let max_millis = self.added().clock_skew.filter(|max| *max > 0 && !is_replaced)?;
+        runner::system::is_intercepted().then_some(max_millis)
+    }
+
+    /// The options for real processes, which all read this machine's clock.
+    pub(crate) fn without_clock_skew(mut self) -> Options {
+        self.added_mut().clock_skew = None;
+        self
+    }
+
     /// Whether wall clocks may be wrong, because of `--faults` or the scenario.
     pub(crate) fn has_clock_faults(&self) -> bool {
         let has_steps = |scenario: Scenario| !scenario.clock_steps().is_empty();
@@ -152,7 +165,11 @@ impl Options {
 
     /// `, partitions, kills, 5% loss`
     pub(super) fn describe_faults(&self) -> String {
-        let clocks = if self.added().has_clock_faults { ", clock faults" } else { "" };
+        let clocks = match self.clock_skew() {
+            Some(_) => ", clock skew",
+            None if self.added().has_clock_faults => ", clock faults",
+            None => "",
+        };
         if self.faults.contains(&FaultChoice::Any) {
             return format!(", any faults{clocks}");
         }

@@ -129,11 +129,12 @@ impl Options {
     }
 
     /// Whether anything may be randomised. Nothing may if there is a latency limit, which depends on all options, or if
-    /// a message or byte limit follows `--draw`, and so must hold in every run.
+    /// a limit on messages, bytes or hot keys follows `--draw`, and so must hold in every run.
     pub(super) fn is_drawing(&self) -> bool {
         let limits_latency = self.targets.max_latency.or(self.targets.max_median_latency).is_some();
         self.may_draw("max_msgs_per_op")
             && self.may_draw("max_bytes_per_op")
+            && self.may_draw("max_key_share")
             && !limits_latency
             && self.scenario.is_none()
     }

@@ -14,8 +14,10 @@ use world::json::file::read_list;
 use world::json::value::JsonValue;
 use world::names::NodeNames;
 use world::record::bytes::SERVER_BYTES;
+use world::record::final_reader::FINAL_READER;
 use world::record::history::{Failure, History, Kind, OperationId, Value};
 use world::record::holds::HOLD;
+use world::record::hottest_key::HottestKey;
 use world::record::liveness::LIVENESS;
 use world::record::steady_state::{
     DiskSizes, DiskWrites, DowntimeWindow, Measurement, STEADY_STATE,
@@ -27,7 +29,7 @@ use super::upgrade;
 use crate::store::Store;
 
 /// The names of the nemesis's operations.
-const NEMESIS: [&str; 14] = [
+const NEMESIS: [&str; 16] = [
     "start-partition",
     "stop-partition",
     "kill",
@@ -41,6 +43,8 @@ const NEMESIS: [&str; 14] = [
     DiskSizes::NAME,
     DiskWrites::NAME,
     DowntimeWindow::NAME,
+    HottestKey::NAME,
+    FINAL_READER,
     SERVER_BYTES,
 ];
 

@@ -73,6 +73,7 @@ pub(crate) fn real_clock_hint() -> Option<String> {
 pub fn clock_hint(program: &Program, options: &Options) -> Option<String> {
     let applies = program.has_used(Use::WallClock)
         && options.scenario.is_none()
+        && options.clock_skew().is_none()
         && !options.has_clock_faults();
     applies.then(|| {
         let flag = options.flag_for_clock_faults();

@@ -1,6 +1,8 @@
 //! What the consensus challenges add to a run: churn, races, the liveness check and those after it, and their flags.
 
 mod bytes;
+mod final_reader;
+mod hot_key;
 mod liveness;
 mod no_cas;
 mod one_node;
@@ -8,6 +10,7 @@ mod plans;
 mod races;
 mod read_fraction;
 pub mod servers;
+mod skew_and_recovery;
 mod steady_state;
 
 use common::Handler;

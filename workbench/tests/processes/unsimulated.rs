@@ -26,6 +26,7 @@ crate::tests![
     files_that_nodes_create_are_removed_and_existing_files_are_kept,
     a_sweep_discards_what_nodes_write_to_stderr,
     clock_faults_are_suggested_and_are_rejected_for_real_processes,
+    clock_skew_applies_to_simulations_and_is_ignored_for_real_processes,
 ];
 
 /// Runs as the simulation of [`UsesSystem`].
@@ -185,6 +186,17 @@ fn clock_faults_are_suggested_and_are_rejected_for_real_processes() {
     let scenario =
         "workload = 'echo'\nnode-count = 1\nsteps = [{ at = 0, clock = 'n0', offset = 1 }]";
     scenario_of("good", scenario, false).run().fails(254, &["clock faults need a simulation"]);
+}
+
+fn clock_skew_applies_to_simulations_and_is_ignored_for_real_processes() {
+    if runner::system::skip_without_interception() {
+        return;
+    }
+    let simulated = using("std", &format!("test {IDS} --clock-skew 100")).run();
+    assert!(simulated.text("scenario.toml").contains("clock = "));
+    assert!(!output(&simulated).contains("Try wrong clocks"));
+    let real = Launcher::of("good").flags("-w echo --clock-skew 100").run().ends(0, &[]);
+    assert!(!real.text("scenario.toml").contains("clock"));
 }
 
 fn an_existing_file_that_a_node_renames_is_kept() {

@@ -7,7 +7,9 @@ use serde::{Deserialize, Serialize};
 use super::{NetResults, Quantiles, StatsResults, Verdict};
 use crate::numbers::whole;
 use crate::record::bytes::server_bytes;
-use crate::record::history::History;
+use crate::record::history::{History, Kind};
+use crate::record::hottest_key::HottestKey;
+use crate::record::steady_state::Measurement;
 
 /// The limits that a run must stay within. All are off by default.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Args, Serialize, Deserialize)]
@@ -46,15 +48,23 @@ pub const MESSAGES: &str = "server-msgs-per-op";
 /// The name of the target for bytes.
 pub const BYTES: &str = "server-bytes-per-op";
 
+/// The name of the target for the hottest key of the services.
+pub(crate) const HOT_KEY: &str = "hot-key-share";
+
+/// The share of the hottest key is judged only if this many operations succeeded, besides the final ones. A few
+/// operations may all use the same key.
+const MIN_OPERATIONS_FOR_SHARE: usize = 40;
+
 /// The name of the target for operations that failed.
 pub const FAILURES: &str = "failures";
 
 /// A limit, and what was measured.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Target {
-    /// What is limited: `server-msgs-per-op`, `server-bytes-per-op`, `failures`, `median-latency` or `max-latency`.
+    /// What is limited: `server-msgs-per-op`, `server-bytes-per-op`, `hot-key-share`, `failures`, `median-latency`
+    /// or `max-latency`.
     pub name: &'static str,
-    /// The unit, with a space before it; empty for a plain number.
+    /// The unit as it follows a number, such as ` ms` or `%`; empty for a plain number.
     pub unit: &'static str,
     /// The highest value that is allowed.
     pub limit: f64,
@@ -118,6 +128,16 @@ pub(crate) fn check_bytes(history: &History) -> Option<Target> {
     let operations = history.operations().len() as u64;
     let measured = (operations > 0).then(|| bytes.div_ceil(operations) as f64);
     Some(Target { name: BYTES, unit: "", limit: limit as f64, measured })
+}
+
+/// The target for the hottest key, if the run had one and is large enough to be judged.
+pub(crate) fn check_hot_key(history: &History) -> Option<Target> {
+    let (_, hottest) = HottestKey::find(history)?;
+    let successes =
+        history.events().iter().filter(|event| event.kind == Kind::Ok && !event.is_final);
+    let (limit, measured) = (hottest.max_percent as f64, Some(hottest.percent() as f64));
+    let target = Target { name: HOT_KEY, unit: "%", limit, measured };
+    (successes.count() >= MIN_OPERATIONS_FOR_SHARE).then_some(target)
 }
 
 #[cfg(test)]

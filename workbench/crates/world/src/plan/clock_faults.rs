@@ -1,5 +1,6 @@
 //! Clock faults: whose wall clock is wrong, from when, and by how much.
 
+use std::collections::VecDeque;
 use std::time::Duration;
 
 use rand::RngExt;
@@ -9,6 +10,16 @@ use super::nemesis::gap;
 use crate::clock::{ClockError, ClockStep};
 use crate::random;
 use crate::time::Time;
+
+/// The steps that give each of the `nodes` a random offset from the start, without drift or jumps.
+pub(super) fn skew(nodes: usize, max_millis: u64, seed: u64) -> VecDeque<ClockStep> {
+    let (mut rng, max) = (random::generator(seed, "clock skew"), max_millis as i64);
+    let step = |node| {
+        let error = ClockError::new(rng.random_range(-max..=max) * 1_000_000, 0);
+        ClockStep { at: Time::ZERO, node, error }
+    };
+    (0..nodes).map(step).collect()
+}
 
 /// Random clock steps in the order of their times, without end. Every clock starts out wrong. After each gap, one
 /// clock gets a new error, so it jumps forwards or backwards, as when NTP or an administrator sets it.

@@ -72,6 +72,12 @@ pub struct Plan {
     pub read_fraction: Option<f64>,
     /// How many bytes servers may receive from each other per operation (`--max-bytes-per-op`).
     pub max_bytes_per_op: Option<u64>,
+    /// The percentage of the bytes written to the services that one key may take (`--max-key-share`).
+    pub max_key_share: Option<u64>,
+    /// How long nodes have to recover before the final operations, if not the default (`--recovery-time`).
+    pub recovery_time: Option<Duration>,
+    /// Whether only the first node gets final reads (`--one-final-reader`).
+    pub has_one_final_reader: bool,
     /// Whether the clients of `lin-kv` only read and write (`--no-cas`).
     pub is_without_cas: bool,
     /// Whether a read in `lin-kv` must find a key that has been written (`--consensus`).
@@ -132,6 +138,9 @@ impl Plan {
             forbids_services: false,
             read_fraction: None,
             max_bytes_per_op: None,
+            max_key_share: None,
+            recovery_time: None,
+            has_one_final_reader: false,
             is_without_cas: false,
             requires_keys: false,
             end,
@@ -155,6 +164,11 @@ impl Plan {
     pub fn with_clock_faults(self, mut nemesis: ClockNemesis) -> Plan {
         let clock_steps = nemesis.next().into_iter().collect();
         Plan { clock_steps, clock_nemesis: Some(Box::new(nemesis)), ..self }
+    }
+
+    /// Makes the wall clock of each of the `nodes` wrong by a constant offset, of up to `max_millis` either way.
+    pub fn with_clock_skew(self, nodes: usize, max_millis: u64) -> Plan {
+        Plan { clock_steps: clock_faults::skew(nodes, max_millis, self.seed), ..self }
     }
 
     /// The plan of a scenario. If the scenario has no order for the final operations, `seed`
@@ -283,7 +297,8 @@ impl Plan {
 
     /// When the final operations start, given that the network was healed at `healed`.
     pub fn final_time(&self, healed: Time) -> Time {
-        self.final_time.map_or(healed + RECOVERY, |time| time.max(healed))
+        let recovery = self.recovery_time.unwrap_or(RECOVERY);
+        self.final_time.map_or(healed + recovery, |time| time.max(healed))
     }
 
     /// The order in which the workers start their final operations.

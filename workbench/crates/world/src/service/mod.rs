@@ -2,6 +2,7 @@
 //! oracle. Each is a state machine that handles one request at a time and replies at once.
 
 mod key_value;
+mod key_writes;
 mod lin_kv;
 mod lin_tso;
 mod lww_kv;
@@ -14,6 +15,7 @@ use std::panic::{RefUnwindSafe, UnwindSafe};
 use serde::Serialize;
 use serde_json::value::{RawValue, to_raw_value};
 
+use self::key_writes::KeyWrites;
 use self::lin_kv::LinKv;
 use self::lin_tso::LinTso;
 use self::lww_kv::LwwKv;
@@ -103,6 +105,8 @@ struct ReplyBody<'a> {
 pub struct Services {
     states: BTreeMap<Service, Box<dyn StateMachine>>,
     keys: usize,
+    /// `None` unless writes are counted.
+    writes: Option<KeyWrites>,
     /// How many compare-and-sets failed their comparison.
     pub failed_comparisons: usize,
 }
@@ -111,7 +115,16 @@ impl Services {
     /// The services in their initial state. `seed` determines their random choices.
     pub fn new(seed: u64) -> Services {
         let states = Service::ALL.into_iter().map(|service| (service, service.start(seed)));
-        Services { states: states.collect_compact(), keys: 0, failed_comparisons: 0 }
+        Services { states: states.collect_compact(), keys: 0, writes: None, failed_comparisons: 0 }
+    }
+
+    /// Starts to count what is written to each key.
+    pub fn count_writes(&mut self) {
+        self.writes = Some(KeyWrites::default());
+    }
+
+    pub(crate) fn writes(&self) -> Option<&KeyWrites> {
+        self.writes.as_ref()
     }
 
     /// How many keys they hold.
@@ -137,6 +150,9 @@ impl Services {
         let others = self.keys - state.keys();
         let reply = state.answer(src, &request)?;
         self.keys = others + state.keys();
+        if let Some(writes) = &mut self.writes {
+            writes.count(service, &request, &reply);
+        }
         let has_failed = matches!(reply, Reply::Error { code: ErrorCode::PreconditionFailed, .. });
         self.failed_comparisons += usize::from(has_failed);
         to_raw_value(&ReplyBody { reply, in_reply_to: request.get("msg_id") }).ok()

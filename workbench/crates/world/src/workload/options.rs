@@ -39,7 +39,7 @@ pub struct WorkloadOptions {
     #[arg(long, value_name = "MS", value_parser = whole(0..=u64::MAX))]
     pub max_staleness: Option<u64>,
 
-    /// Finally read every key on every node, 10 s after the network has healed: nodes must agree, and have the last
+    /// Finally read every key on every node, after the recovery time: nodes must agree, and have the last
     /// write. --final-reads=false overrides a challenge (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true")]

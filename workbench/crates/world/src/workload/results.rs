@@ -22,9 +22,11 @@ use crate::checker::{
 use crate::edn::Edn;
 use crate::names::NodeNames;
 use crate::record::history::History;
+use crate::record::hottest_key::HottestKey;
 use crate::record::invalid_output::InvalidOutput;
 use crate::record::journal::TrafficByKind;
 use crate::record::outages::outages;
+use crate::record::steady_state::Measurement;
 
 /// The record of a run, as input for the checks.
 #[derive(Debug, Clone, Copy)]
@@ -201,6 +203,7 @@ fn check_with(workload: Arc<dyn WorkloadResults>, input: &Input) -> Results {
     let latencies = workload.values().and_then(|values| values.set_full.stable_latencies);
     let mut targets = targets::check(&input.targets, &stats, &net, latencies);
     targets.extend(targets::check_bytes(history));
+    targets.extend(targets::check_hot_key(history));
     let results = Results {
         stats,
         availability,
@@ -238,6 +241,10 @@ impl Results {
                 .iter()
                 .find(|target| target.name == name && target.verdict() == Verdict::Invalid)
         };
+        if let Some((_, hottest)) = missed(targets::HOT_KEY).and_then(|_| HottestKey::find(history))
+        {
+            explanation.reasons.push(Box::new(hottest));
+        }
         if let Some(target) = missed(targets::BYTES) {
             journal.rewind()?;
             explanation.reasons.push(Box::new(bytes::explain(target, nodes, &mut journal)?));

@@ -2,6 +2,7 @@
 //! request another round, for all workers.
 
 use rand::rngs::StdRng;
+use world::record::final_reader;
 use world::workload::{FinalOperations, Request};
 
 use super::{EventLoop, Scheduled};
@@ -27,7 +28,13 @@ impl EventLoop<'_> {
         self.begin_phase(Phase::Final);
         let Some(mut operations) = self.session.final_operations() else { return };
         self.watchdog.without_rounds(|| operations.begin(&self.history));
-        let (rng, order) = (self.plan.final_randomness(), self.plan.final_order());
+        let (rng, mut order) = (self.plan.final_randomness(), self.plan.final_order());
+        if self.plan.has_one_final_reader {
+            let (nodes, now) = (&self.settings.nodes, self.now());
+            // Workers are assigned to the nodes in turn.
+            order.retain(|worker| worker.is_multiple_of(nodes.count()));
+            final_reader::record(&mut self.history, now, &nodes[0]);
+        }
         self.final_phase = Some(FinalPhase { operations, rng, order, unfinished: 0 });
         self.begin_final_round();
     }

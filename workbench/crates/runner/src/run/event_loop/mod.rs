@@ -212,6 +212,10 @@ impl<'a> EventLoop<'a> {
         if let Some(fraction) = plan.read_fraction {
             session.set_read_fraction(fraction);
         }
+        let mut services = Services::new(seed);
+        if plan.max_key_share.is_some() {
+            services.count_writes();
+        }
         let now = Instant::now();
         let clock = cluster.is_in_real_time().then(|| RunClock::new(now));
         EventLoop {
@@ -223,7 +227,7 @@ impl<'a> EventLoop<'a> {
             console,
             ctrl_c,
             network,
-            services: Services::new(seed),
+            services,
             queue: EventQueue::new(),
             alarm: Box::pin(sleep(Duration::ZERO)),
             clients: Clients::new(),

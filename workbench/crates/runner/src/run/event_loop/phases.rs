@@ -11,8 +11,10 @@ use world::network::Envelope;
 use world::network::faults::MessagePlace;
 use world::plan::Plan;
 use world::record::bytes;
+use world::record::hottest_key::HottestKey;
 use world::record::journal::Fate;
 use world::record::recording::Recording;
+use world::record::steady_state::Measurement;
 use world::text::counted;
 use world::time::Time;
 
@@ -123,6 +125,16 @@ impl EventLoop<'_> {
     pub(super) fn plan_status(&mut self) {
         if let Some(interval) = self.console.interval() {
             self.queue.add(self.moment + interval, Scheduled::Status);
+        }
+    }
+
+    /// Records the hottest key of the services so far, if there is a limit on its share.
+    pub fn record_hottest_key(&mut self) {
+        if let Some(limit) = self.plan.max_key_share
+            && let Some(hottest) = HottestKey::of(&self.services, limit)
+        {
+            let end = self.history.events().last().map_or(Time::ZERO, |event| event.time);
+            hottest.record(&mut self.history, end);
         }
     }
 

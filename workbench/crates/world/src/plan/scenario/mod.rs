@@ -44,7 +44,7 @@ pub struct Scenario {
     pub faults: MessageFaults,
     /// When the main phase ends; none for the next whole second after the last step.
     pub time_limit: Option<Time>,
-    /// When the final operations start. The default is 10 s after the main phase.
+    /// When the final operations start. The default is after the main phase and the recovery time.
     pub final_time: Option<Time>,
     /// The order in which the workers start their final operations. By default, the seed decides.
     pub final_order: Option<Vec<usize>>,

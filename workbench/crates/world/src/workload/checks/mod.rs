@@ -11,6 +11,7 @@ pub mod downtime;
 pub mod excuses;
 pub mod failures;
 mod frequencies;
+mod hot_key;
 pub mod liveness;
 mod one_node;
 pub mod write_free_reads;

@@ -28,7 +28,7 @@ pub struct FinalState {
     pub anomalies: Vec<(Anomaly, Vec<Evidence>)>,
 }
 
-/// Checks the final reads of a cluster of size `nodes`.
+/// Checks the final reads, which were sent to that many `nodes`.
 pub fn check(
     history: &History,
     transactions: &Transactions,

@@ -58,6 +58,7 @@ use self::replication::Replication;
 use super::model::Model;
 use super::objects::Objects;
 use crate::edn::Edn;
+use crate::record::final_reader;
 use crate::workload::Input;
 
 /// How many entries of each anomaly are in `results.edn`.
@@ -89,8 +90,8 @@ pub fn check(objects: Objects, input: &Input, is_scenario: bool) -> TransactionR
     let max_staleness = input.options.max_staleness.map(Duration::from_millis);
     let Replication { anomalies, staleness, never_shown } =
         replication::check(input.history, &analysis.transactions, objects, max_staleness);
-    let endings =
-        final_state::check(input.history, &analysis.transactions, objects, input.nodes.count());
+    let readers = if final_reader::is_recorded(input.history) { 1 } else { input.nodes.count() };
+    let endings = final_state::check(input.history, &analysis.transactions, objects, readers);
     let final_reads = (endings.read + endings.unread > 0).then(|| endings.to_string());
     for (anomaly, evidence) in anomalies.into_iter().chain(endings.anomalies) {
         if !evidence.is_empty() {

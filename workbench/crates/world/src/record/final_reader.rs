@@ -1,0 +1,23 @@
+//! The only node that gets final reads (`--one-final-reader`). The history records it, so that the checker doesn't
+//! expect final reads at the other nodes.
+
+use serde_json::json;
+
+use crate::record::history::{History, Process, Value};
+use crate::time::Time;
+
+/// The name of this event in histories.
+pub const FINAL_READER: &str = "final-reader";
+
+/// Records that only this node gets final reads.
+pub fn record(history: &mut History, time: Time, node: &str) {
+    history.nemesis(time, FINAL_READER, Value::Json(json!(node)));
+}
+
+/// Whether only one node got final reads.
+pub(crate) fn is_recorded(history: &History) -> bool {
+    history
+        .events()
+        .iter()
+        .any(|event| (event.process, event.f) == (Process::Nemesis, FINAL_READER))
+}

@@ -1,0 +1,35 @@
+//! Counts what is written to each key of the key-value services, to find the hottest key.
+
+use std::collections::BTreeMap;
+
+use super::{Reply, Service};
+use crate::json::fields::Fields;
+use crate::json::value::JsonValue;
+
+/// The successful writes to one key.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Writes {
+    pub count: u64,
+    /// The total size of the values that they wrote.
+    pub bytes: u64,
+}
+
+/// The successful writes to every key of every service.
+#[derive(Debug, Default)]
+pub(crate) struct KeyWrites(pub BTreeMap<(Service, JsonValue), Writes>);
+
+impl KeyWrites {
+    /// Counts a request, if its reply shows that it wrote a value.
+    pub(super) fn count(&mut self, service: Service, request: &Fields, reply: &Reply) {
+        let value = match reply {
+            Reply::WriteOk => request.text("value"),
+            Reply::CasOk => request.text("to"),
+            Reply::ReadOk { .. } | Reply::TsOk { .. } | Reply::Error { .. } => return,
+        };
+        // A missing key or value is null, as it is for the services.
+        let key = JsonValue::of(&request.get("key"));
+        let writes = self.0.entry((service, key)).or_default();
+        writes.count += 1;
+        writes.bytes += value.unwrap_or("null").len() as u64;
+    }
+}

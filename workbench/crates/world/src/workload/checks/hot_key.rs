@@ -1,0 +1,50 @@
+//! Explains a run that exceeds `--max-key-share`: one key of a service takes most of what is written.
+//!
+//! A budget in bytes depends on how a server encodes its data, but a share doesn't: a database in a single key takes
+//! 100% in any encoding. The share is of bytes and not of writes, so that a counter, which is written often but is
+//! small, stays far below the limit.
+
+use crate::json::value::JsonValue;
+use crate::record::hottest_key::HottestKey;
+use crate::record::partitions::PartitionRecord;
+use crate::text::counted;
+use crate::time::Time;
+use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
+
+impl Reason for HottestKey {
+    fn noun(&self) -> &'static str {
+        "missed target"
+    }
+
+    fn to_json(&self) -> JsonValue {
+        JsonValue::of(self)
+    }
+
+    fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
+        let HottestKey { service, key, writes, bytes, all_keys, all_bytes, max_percent } = self;
+        let heading = format!("Why the key {key} of {service} is a hot key");
+        let mut paragraph = Paragraph::new(heading, Time::ZERO);
+        paragraph.line(format!(
+            "it took {}% of the bytes that were written to the services (the target is {max_percent}%)",
+            self.percent()
+        ));
+        paragraph.line(format!("it received {bytes} bytes in {}", counted(*writes, "write")));
+        paragraph.line(match all_keys.saturating_sub(1) {
+            0 => "no other key was written".to_owned(),
+            others => {
+                let bytes = counted(all_bytes.saturating_sub(*bytes), "byte");
+                format!("{} received {bytes}", counted(others, "other key"))
+            }
+        });
+        paragraph
+            .line("one key can't be split among shards, so spread the data over many keys".into());
+        paragraph
+    }
+
+    fn focus(&self) -> Focus {
+        Focus {
+            words: "the messages between servers".into(),
+            messages: FocusMessages::Answers(vec![]),
+        }
+    }
+}

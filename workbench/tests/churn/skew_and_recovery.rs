@@ -1,0 +1,42 @@
+//! `--clock-skew` and `--recovery-time`: what they change in a plan.
+
+use workbench::options::Options;
+use world::plan::scenario::{Scenario, TimedStep};
+use world::time::Time;
+
+fn options(flags: &str) -> Options {
+    format!("-w g-set --node-count 20 --nemesis kill {flags}").parse().unwrap()
+}
+
+#[test]
+fn skew_gives_each_clock_one_offset_within_the_limit_and_changes_nothing_else() {
+    if runner::system::skip_without_interception() {
+        return;
+    }
+    let plan = options("--clock-skew 100").whole_plan(1).unwrap();
+    let steps = plan.clock_steps();
+    assert!(steps.iter().map(|step| step.node).eq(0..20));
+    assert!(steps.iter().all(|step| step.at == Time::ZERO && step.error.drift() == 0.0));
+    let offsets = || steps.iter().map(|step| step.error.offset());
+    assert!(offsets().all(|offset| offset.abs() <= 0.1));
+    assert!(offsets().any(|offset| offset < -0.05) && offsets().any(|offset| offset > 0.05));
+
+    let actions = |plan: &Scenario| {
+        let is_clock = |step: &TimedStep| matches!(step, TimedStep::Clock(_));
+        plan.timeline().into_iter().filter(|step| !is_clock(step)).collect::<Vec<_>>()
+    };
+    assert_eq!(actions(&plan), actions(&options("").whole_plan(1).unwrap()));
+}
+
+#[test]
+fn clock_faults_replace_skew() {
+    let plan = |flags| options(flags).whole_plan(1).unwrap();
+    assert_eq!(plan("--clock-skew 100 --faults clock"), plan("--faults clock"));
+}
+
+#[test]
+fn the_final_reads_follow_the_recovery_time() {
+    let final_time = |flags| options(flags).plan(1).unwrap().final_time(Time::from_millis(3_000));
+    assert_eq!(final_time(""), Time::from_millis(13_000));
+    assert_eq!(final_time("--recovery-time 0.5"), Time::from_millis(3_500));
+}
