@@ -73,13 +73,12 @@ raft-snapshots_targets = --duplicate 0.2 --liveness 5 --churn --consensus --no-s
 # dead node waits for 5 s, so it takes many to keep up the rate.
 # Two-phase commit blocks, so its outages are short, and all of them end before the first client can time out. The
 # liveness check is short too: its probes all use the same keys, so a request can starve for as long as they keep coming.
-two-phase-commit = -w txn-list-append --node-count 5 --concurrency 140n --time-limit 4 --rate 170 --latency 5 --key-count 2 --max-writes-per-key 2 --nemesis partition,kill --nemesis-interval 0.3
-two-phase-commit_targets = --latency-dist spiky --availability total --excuse-outages --liveness 3 --max-bytes-per-op 3200
-# With pauses as well, and without a liveness check: a node that is down at the end stays down.
-commit-record = -w txn-list-append --node-count 5 --concurrency 120n --time-limit 10 --rate 60 --latency 5 --key-count 4 --max-writes-per-key 2 --nemesis partition,kill,pause --nemesis-interval 0.5
-commit-record_targets = --latency-dist spiky --availability total --excuse-outages --max-bytes-per-op 3200
-percolator   = -w txn-list-append --node-count 5 --concurrency 120n --time-limit 10 --rate 100 --latency 10 --key-count 4 --max-writes-per-key 2 --nemesis partition,kill,pause --nemesis-interval 0.5 --consistency-models strong-snapshot-isolation
-percolator_targets = --latency-dist spiky --availability total --excuse-outages --read-fraction 0.5 --max-msgs-per-op 26 --max-bytes-per-op 2000
+two-phase-commit = -w txn-list-append --node-count 5 --concurrency 80n --time-limit 3 --rate 120 --latency 5 --key-count 2 --max-writes-per-key 2 --nemesis partition,kill,pause --nemesis-interval 0.5
+two-phase-commit_targets = --latency-dist spiky --loss 0.0002 --availability total --excuse-outages --liveness 3 --final-reads --one-final-reader --recovery-time 1 --max-key-share 75
+commit-record = -w txn-list-append --node-count 5 --concurrency 80n --time-limit 6 --rate 60 --latency 5 --key-count 4 --max-writes-per-key 2 --nemesis partition,kill,pause --nemesis-interval 0.5
+commit-record_targets = --latency-dist spiky --loss 0.0005 --availability total --excuse-outages --final-reads --one-final-reader --recovery-time 1 --max-key-share 75
+percolator   = -w txn-list-append --node-count 5 --concurrency 120n --time-limit 8 --rate 100 --latency 10 --key-count 4 --max-writes-per-key 2 --nemesis partition,kill,pause --nemesis-interval 0.5 --consistency-models strong-snapshot-isolation
+percolator_targets = --latency-dist spiky --loss 0.0005 --clock-skew 100 --availability total --excuse-outages --read-fraction 0.5 --final-reads --one-final-reader --recovery-time 1 --max-key-share 75 --max-msgs-per-op 26
 # A key-value store, as in Maelstrom's Raft guide. Maelstrom needs a number of clients that it can divide among keys.
 lin-kv       = -w lin-kv --node-count 3 --concurrency 2n --time-limit 20 --rate 50 --nemesis partition
 # The same store, tested like the consensus stages. The guide's elections take 2 to 4 s, so a majority gets 15 s to answer.

@@ -1,6 +1,7 @@
 //! What the designs share: transactions, and calls to the services that retry until they are answered.
 
 use std::collections::BTreeMap;
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use common::Node;
 use serde::Serialize;
@@ -38,6 +39,28 @@ pub fn appends_by_key(txn: &Txn) -> Lists {
     appends
 }
 
+pub fn wall_clock_millis() -> u64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).expect("a time after 1970").as_millis() as u64
+}
+
+/// Runs the tasks concurrently, and returns their results in the order in which they finish.
+pub async fn concurrently<T: Send + 'static>(
+    node: &Node,
+    tasks: Vec<impl Future<Output = T> + Send + 'static>,
+) -> Vec<T> {
+    let (sender, mut receiver) = mpsc::unbounded_channel();
+    for task in tasks {
+        let sender = sender.clone();
+        node.spawn(async move { _ = sender.send(task.await) });
+    }
+    drop(sender);
+    let mut results = vec![];
+    while let Some(result) = receiver.recv().await {
+        results.push(result);
+    }
+    results
+}
+
 #[derive(Clone)]
 pub struct Services(pub Store);
 
@@ -69,17 +92,27 @@ impl Services {
     where
         T: DeserializeOwned + Default + Send + 'static,
     {
-        let (sender, mut replies) = mpsc::unbounded_channel();
-        for key in keys {
-            let (services, sender) = (self.clone(), sender.clone());
-            self.0.0.spawn(async move { _ = sender.send((key, services.read(key).await)) });
+        let read = |key| {
+            let services = self.clone();
+            async move { (key, services.read(key).await) }
+        };
+        concurrently(&self.0.0, keys.map(read).collect()).await
+    }
+
+    /// Changes a key by compare-and-set, and returns its new value. `change` may be applied twice.
+    pub async fn update<T>(&self, key: impl ToString, change: impl Fn(&mut T)) -> T
+    where
+        T: Serialize + DeserializeOwned + Default + Clone + PartialEq,
+    {
+        let key = key.to_string();
+        loop {
+            let from: T = self.read(&key).await;
+            let mut to = from.clone();
+            change(&mut to);
+            if to == from || self.cas(&key, &from, &to).await {
+                return to;
+            }
         }
-        drop(sender);
-        let mut values = vec![];
-        while let Some(value) = replies.recv().await {
-            values.push(value);
-        }
-        values
     }
 
     pub async fn write(&self, key: impl ToString, value: impl Serialize) {

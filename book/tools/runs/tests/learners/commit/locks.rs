@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 use stage_two_phase_commit::{Request, Response};
 use tokio::time::Instant;
 
-use super::lists::{Lists, Services, Txn, appends_by_key, execute, key_of};
-use crate::design::{Twists, pause};
+use super::lists::{Lists, Services, Txn, appends_by_key, execute, key_of, wall_clock_millis};
+use crate::design::{Twists, number, pause};
 use Twist::*;
 
 const LOCK_TIMEOUT_MILLIS: u64 = 200;
@@ -29,6 +29,16 @@ pub enum Twist {
     ReadsTwice,
     /// A transaction that writes also locks the keys that it reads.
     LocksReads,
+    /// A transaction that finds a key locked aborts, and retries after a backoff.
+    NoWait,
+    /// A transaction waits only for a younger holder, and otherwise aborts. It keeps its age when it retries.
+    WaitDie,
+    /// A transaction aborts a younger holder at once, and waits for an older one. It keeps its age when it retries.
+    WoundWait,
+    /// Timestamps come from a counter in lin-kv.
+    CounterInLinKv,
+    /// A lock is old after this many milliseconds.
+    LockTimeout(u64),
 
     // Mistakes in locking.
     CommitsKeyByKey,
@@ -40,6 +50,8 @@ pub enum Twist {
     FailsOnConflict,
     ReleasesAnyLock,
     BreaksOldLocks,
+    /// It takes a compare-and-set that timed out for a failure, so it doesn't recognise its own lock.
+    WaitsForOwnLock,
 
     // Mistakes in recovery.
     NoRecovery,
@@ -58,6 +70,10 @@ pub enum Twist {
     ReadOnlySkipsRecord,
     AcknowledgesAborted,
     RetriesWithSameId,
+    /// It takes a compare-and-set of the record that timed out for a failure.
+    TimeoutMeansAborted,
+    /// The coordinator deletes the record as soon as it learns that it was aborted.
+    DeletesAbortedRecord,
 
     // Mistakes with snapshots.
     ReadsIgnoreLocks,
@@ -67,6 +83,8 @@ pub enum Twist {
     CommitsAtStartTimestamp,
     ReusesTimestampForReads,
     RollsForwardAtNewTimestamp,
+    /// Timestamps come from the node's wall clock.
+    WallClock,
 }
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -85,6 +103,9 @@ struct Row {
 struct Lock {
     txn: u64,
     appends: Vec<u64>,
+    /// For wait-die and wound-wait, the ID of the transaction's first attempt.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    first_id: Option<u64>,
 }
 
 #[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
@@ -102,6 +123,7 @@ pub struct Server {
     /// The keys of each unfinished transaction, and what recovery does with them.
     log: Mutex<BTreeMap<u64, (Vec<u64>, Outcome)>>,
     last_timestamp: Mutex<Option<u64>>,
+    last_wall_clock: Mutex<u64>,
     /// The transaction that was last seen to hold each key's lock, and since when.
     holders: Mutex<BTreeMap<u64, (u64, Instant)>>,
 }
@@ -116,6 +138,7 @@ impl Handler for Server {
             services: Services::new(&node),
             log: Mutex::new(node.disk().load().ok().flatten().unwrap_or_default()),
             last_timestamp: Mutex::default(),
+            last_wall_clock: Mutex::default(),
             holders: Mutex::default(),
             node,
         }
@@ -146,10 +169,13 @@ impl Handler for Server {
             return Ok(Response::TxnOk { txn: execute(txn, &mut lists) });
         }
         let mut id = self.start_timestamp(is_read_only).await;
+        let first_id = (self.twists.has(WaitDie) || self.twists.has(WoundWait)).then_some(id);
         let mut backoff = 20;
         let mut is_optimistic = self.twists.has(Optimistic);
         loop {
-            if let Some(mut lists) = self.attempt(id, &txn, is_read_only, is_optimistic).await {
+            if let Some(mut lists) =
+                self.attempt(id, first_id, &txn, is_read_only, is_optimistic).await
+            {
                 return Ok(Response::TxnOk { txn: execute(txn, &mut lists) });
             }
             if self.twists.has(FailsOnConflict) {
@@ -159,7 +185,7 @@ impl Handler for Server {
             is_optimistic = false;
             backoff = 300.min(backoff * 2);
             if !self.twists.has(RetriesWithSameId) {
-                id = self.services.timestamp().await;
+                id = self.timestamp().await;
             }
         }
     }
@@ -167,6 +193,21 @@ impl Handler for Server {
 
 // A transaction.
 impl Server {
+    async fn timestamp(&self) -> u64 {
+        if self.twists.has(WallClock) {
+            // The timestamps of a node increase, and end in its number, so they are unique.
+            let mut last = self.last_wall_clock.lock();
+            *last = (wall_clock_millis() * 100).max(*last + 1);
+            return *last * 10 + number(&self.node) as u64;
+        }
+        while self.twists.has(CounterInLinKv) {
+            if let Ok(timestamp) = self.services.0.add("counter", 1).await {
+                return timestamp;
+            }
+        }
+        self.services.timestamp().await
+    }
+
     async fn start_timestamp(&self, is_read_only: bool) -> u64 {
         let last = *self.last_timestamp.lock();
         if let Some(last) =
@@ -174,7 +215,7 @@ impl Server {
         {
             return last;
         }
-        let timestamp = self.services.timestamp().await;
+        let timestamp = self.timestamp().await;
         *self.last_timestamp.lock() = Some(timestamp);
         timestamp
     }
@@ -183,6 +224,7 @@ impl Server {
     async fn attempt(
         &self,
         id: u64,
+        first_id: Option<u64>,
         txn: &Txn,
         is_read_only: bool,
         is_optimistic: bool,
@@ -207,13 +249,13 @@ impl Server {
         }
         let mut commit_ts = has(CommitsAtStartTimestamp).then_some(id);
         if has(CommitTimestampBeforeLocks) {
-            commit_ts = Some(self.services.timestamp().await);
+            commit_ts = Some(self.timestamp().await);
         }
         if has(DecisionLog) && !has(LogsAfterLocking) {
             self.save(id, &keys, Outcome::Aborted);
         }
         for (index, &key) in keys.iter().enumerate() {
-            let lock = Lock { txn: id, appends: appends[&key].clone() };
+            let lock = Lock { txn: id, appends: appends[&key].clone(), first_id };
             let Some(list) = self.lock(key, lock, lists.get(&key).filter(|_| is_optimistic)).await
             else {
                 self.finish(id, &keys[..index], Outcome::Aborted).await;
@@ -227,7 +269,7 @@ impl Server {
             }
         }
         if has(Snapshots) && commit_ts.is_none() {
-            commit_ts = Some(self.services.timestamp().await);
+            commit_ts = Some(self.timestamp().await);
         }
         let outcome = self.commit(id, &keys, commit_ts.unwrap_or(0), is_read_only).await;
         self.finish(id, &keys, outcome).await;
@@ -242,8 +284,16 @@ impl Server {
             }
         } else if has(CommitsWithoutCas) {
             self.services.write(record(id), committed).await;
+        } else if has(TimeoutMeansAborted) {
+            if !self.services.cas(record(id), None, Some(committed)).await {
+                return Outcome::Aborted;
+            }
         } else if !(is_read_only && has(ReadOnlySkipsRecord)) {
-            return self.services.write_once(&record(id), committed).await;
+            let outcome = self.services.write_once(&record(id), committed).await;
+            if outcome == Outcome::Aborted && has(DeletesAbortedRecord) {
+                self.services.write(record(id), None::<Outcome>).await;
+            }
+            return outcome;
         }
         committed
     }
@@ -319,8 +369,17 @@ impl Server {
                 false => read.is_some_and(|read| *read != row.list),
             };
             match &row.lock {
-                Some(held) if held.txn == lock.txn => return Some(row.list),
+                Some(held) if held.txn == lock.txn && !has(WaitsForOwnLock) => {
+                    return Some(row.list);
+                }
                 Some(_) if read.is_some() || has(FailsOnConflict) => return None,
+                Some(held) if has(NoWait) || (has(WaitDie) && held.first_id < lock.first_id) => {
+                    self.resolve_if_old(key, held.txn).await;
+                    return None;
+                }
+                Some(held) if has(WoundWait) && held.first_id > lock.first_id => {
+                    self.resolve(key, held.txn).await;
+                }
                 Some(held) => self.wait(key, held.txn).await,
                 None if is_outdated => return None,
                 None => {
@@ -361,19 +420,37 @@ impl Server {
 
     /// Waits a little for the holder of a lock, or resolves the lock if it is old.
     async fn wait(&self, key: u64, holder: u64) {
-        let has = |twist| self.twists.has(twist);
-        let waited = {
-            let mut holders = self.holders.lock();
-            let seen = holders.entry(key).or_insert((holder, Instant::now()));
-            if seen.0 != holder {
-                *seen = (holder, Instant::now());
-            }
-            seen.1.elapsed().as_millis() as u64
-        };
-        let is_old = waited > LOCK_TIMEOUT_MILLIS;
-        if !is_old || (has(DecisionLog) && !has(BreaksOldLocks)) {
-            return pause(self.node.random_range(10..=waited.clamp(40, 200))).await;
+        if !self.resolve_if_old(key, holder).await {
+            let age = self.age_millis(key, holder);
+            pause(self.node.random_range(10..=age.clamp(40, 200))).await;
         }
+    }
+
+    /// For how long this node has seen `holder` hold the lock on a key.
+    fn age_millis(&self, key: u64, holder: u64) -> u64 {
+        let mut holders = self.holders.lock();
+        let seen = holders.entry(key).or_insert((holder, Instant::now()));
+        if seen.0 != holder {
+            *seen = (holder, Instant::now());
+        }
+        seen.1.elapsed().as_millis() as u64
+    }
+
+    /// Resolves a lock if it is old and the protocol allows that. Returns whether it did.
+    async fn resolve_if_old(&self, key: u64, holder: u64) -> bool {
+        let timeout = self.twists.find(|twist| match twist {
+            LockTimeout(millis) => Some(millis),
+            _ => None,
+        });
+        let is_old = self.age_millis(key, holder) > timeout.unwrap_or(LOCK_TIMEOUT_MILLIS);
+        let resolves = is_old && (!self.twists.has(DecisionLog) || self.twists.has(BreaksOldLocks));
+        if resolves {
+            self.resolve(key, holder).await;
+        }
+        resolves
+    }
+
+    async fn resolve(&self, key: u64, holder: u64) {
         match self.outcome_of(holder).await {
             Some(outcome) => self.release(key, holder, outcome).await,
             None => pause(200).await,
@@ -396,7 +473,7 @@ impl Server {
         Some(match self.services.write_once(&record, Outcome::Aborted).await {
             _ if has(AlwaysRollsBack) => Outcome::Aborted,
             Outcome::Committed(_) if has(RollsForwardAtNewTimestamp) => {
-                Outcome::Committed(self.services.timestamp().await)
+                Outcome::Committed(self.timestamp().await)
             }
             outcome => outcome,
         })

@@ -2,13 +2,20 @@
 
 mod lists;
 mod locks;
+mod one_string;
+mod primary;
 mod serial;
 
 use book_runs::servers::named;
+use runner::cluster::tasks::Program;
+use workbench::options::Options;
 use workbench::shrink::shrink;
 use workbench::simulation::judge_run;
+use world::checker::Verdict;
+use world::plan::scenario::ScenarioFile;
 
 use self::locks::Twist::{self, *};
+use self::primary::Primary::{self, *};
 use self::serial::Serial::{self, *};
 use super::design::twisted;
 use super::{
@@ -22,7 +29,11 @@ fn add_two_phase_commit(table: &mut Table) {
     let serial = twisted::<serial::Server, Serial>;
     table.challenge("two-phase-commit");
     table.right("optimistic", locks(&[Optimistic]));
+    table.right("no-wait", locks(&[NoWait]));
+    table.right("wait-die", locks(&[WaitDie]));
+    table.right("a counter in lin-kv", locks(&[CounterInLinKv]));
     table.large("one key", named("one-key"));
+    table.large("one key, compact and batched", Program::of::<one_string::Server>());
     table.large("one lock", serial(&[GlobalLock]));
     table.wrong("one node", serial(&[OneNode]));
     table.large("Raft", named("raft-dedup"));
@@ -34,6 +45,8 @@ fn add_two_phase_commit(table: &mut Table) {
     table.wrong("fails on a conflict", locks(&[FailsOnConflict]));
     table.wrong("releases another transaction's lock", locks(&[ReleasesAnyLock]));
     table.wrong("breaks old locks", locks(&[BreaksOldLocks]));
+    table.wrong("breaks locks after 1.5 s", locks(&[BreaksOldLocks, LockTimeout(1500)]));
+    table.wrong("takes a timeout for a failure", locks(&[WaitsForOwnLock]));
     table.wrong("no recovery", locks(&[NoRecovery]));
     table.wrong("doesn't save the decision", locks(&[DecisionNotSaved]));
     table.wrong("recovery always commits", locks(&[RecoveryAlwaysCommits]));
@@ -47,8 +60,13 @@ fn add_commit_record(table: &mut Table) {
         |more: &[Twist]| twisted::<locks::Server, _>([&[CommitRecord], more].concat().leak());
     table.challenge("commit-record");
     table.right("optimistic", locks(&[Optimistic]));
+    table.right("no-wait", locks(&[NoWait]));
+    table.right("wait-die", locks(&[WaitDie]));
+    table.right("a counter in lin-kv", locks(&[CounterInLinKv]));
+    table.right("wound-wait", locks(&[WoundWait]));
     table.wrong("the previous stage", named("two-phase-commit"));
     table.large("one key", named("one-key"));
+    table.large("one key, compact and batched", Program::of::<one_string::Server>());
     table.wrong("breaks old locks", locks(&[BreaksOldLocks]));
     table.wrong("commits without compare-and-set", locks(&[CommitsWithoutCas]));
     table.wrong("aborts without compare-and-set", locks(&[AbortsWithoutCas]));
@@ -58,16 +76,22 @@ fn add_commit_record(table: &mut Table) {
     table.wrong("a read-only transaction skips the record", locks(&[ReadOnlySkipsRecord]));
     table.wrong("acknowledges an aborted transaction", locks(&[AcknowledgesAborted]));
     table.wrong("retries with the same ID", locks(&[RetriesWithSameId]));
+    table.wrong("takes a timeout for a failure", locks(&[TimeoutMeansAborted]));
+    table.unseen("deletes an aborted record", locks(&[DeletesAbortedRecord]));
     table.wrong("releases another transaction's lock", locks(&[ReleasesAnyLock]));
 }
 
 fn add_percolator(table: &mut Table) {
     let with = twisted::<locks::Server, Twist>;
+    let primary = twisted::<primary::Server, Primary>;
     table.challenge("percolator");
+    table.right("a primary lock", primary(&[]));
+    table.right("a primary lock, concurrent prewrites", primary(&[PrewritesConcurrently]));
     table.right("no timestamps, reads twice", with(&[CommitRecord, ReadsTwice]));
     table.right("serializable", with(&[Snapshots, LocksReads]));
     table.large("the previous stage", named("commit-record"));
     table.large("one key", named("one-key"));
+    table.large("one key, compact and batched", Program::of::<one_string::Server>());
     table.wrong("trusts concurrent reads", with(&[CommitRecord, TrustsConcurrentReads]));
     table.wrong("reads ignore locks", with(&[Snapshots, ReadsIgnoreLocks]));
     table.wrong("reads the latest version", with(&[Snapshots, ReadsLatestVersion]));
@@ -76,6 +100,8 @@ fn add_percolator(table: &mut Table) {
     table.wrong("commits at the start timestamp", with(&[Snapshots, CommitsAtStartTimestamp]));
     table.wrong("reuses a timestamp for reads", with(&[Snapshots, ReusesTimestampForReads]));
     table.wrong("rolls forward at a new timestamp", with(&[Snapshots, RollsForwardAtNewTimestamp]));
+    table.wrong("no rollback marker", primary(&[PrewritesConcurrently, NoRollbackMarker]));
+    table.wrong("wall clocks instead of the oracle", with(&[Snapshots, WallClock]));
 }
 
 fn table() -> Table {
@@ -127,6 +153,39 @@ fn the_explanation_of_a_deadlock_shows_that_nodes_keep_reading() {
     let printed = judge_run(wrong.program.clone(), &wrong.options(), 5).unwrap().printed();
     let calls = printed.lines().find(|line| line.contains("to services, "));
     assert!(calls.is_some_and(|line| line.contains("sent read")), "{printed}");
+}
+
+/// n0's proposal to commit is delayed beyond its timeout, and n1 aborts the transaction meanwhile. n0 learns that, and
+/// is killed before it has unlocked key 2. Then the proposal arrives.
+const LATE_COMMIT: &str = r#"
+workload = "txn-list-append"
+node-count = 2
+latency = 5
+steps = [
+  { at = 0, node = "n0", op = "txn", value = [["append", 1, 1], ["append", 2, 1]] },
+  { at = 0.1, node = "n1", op = "txn", value = [["r", 1]] },
+  { at = 1.075, kill = "n0" },
+  { at = 2, node = "n1", op = "txn", value = [["r", 1], ["r", 2]] },
+]
+messages = [{ from = "n0", to = "lin-kv", nth = 5, latency = 1500 }]
+"#;
+
+#[test]
+fn a_late_proposal_recreates_a_deleted_record_and_commits_half_a_transaction() {
+    let options = Options::of_scenario(ScenarioFile::new("late commit", LATE_COMMIT)).unwrap();
+    let run = |twists| judge_run(twisted::<locks::Server, Twist>(twists), &options, 1).unwrap();
+    assert_eq!(run(&[CommitRecord]).results.verdict, Verdict::Valid);
+    let printed = run(&[CommitRecord, DeletesAbortedRecord]).printed();
+    assert!(printed.contains("read key 1 = [], read key 2 = [1]"), "{printed}");
+}
+
+#[test]
+fn a_database_in_one_key_is_a_hot_key_in_every_challenge() {
+    for wrong in table().solutions.iter().filter(|wrong| wrong.does.starts_with("one key")) {
+        let missed = wrong.first_failing(WATCHED).expect("a failing seed").missed;
+        let is_hot = missed.iter().any(|target| target.starts_with("hot-key-share 100%"));
+        assert!(is_hot, "{}: {missed:?}", wrong.name());
+    }
 }
 
 #[test]
