@@ -131,11 +131,12 @@ impl Options {
     }
 
     /// Whether `--draw` takes effect. It doesn't if there is a latency limit, because latency depends on every option.
-    /// Nor does it if a message or byte limit comes after `--draw`, because that limit must hold in every run.
+    /// Nor does it if a limit on messages, bytes or hot keys comes after `--draw`, because it must hold in every run.
     pub(super) fn is_drawing(&self) -> bool {
         let limits_latency = self.targets.max_latency.or(self.targets.max_median_latency).is_some();
         self.may_draw("max_msgs_per_op")
             && self.may_draw("max_bytes_per_op")
+            && self.may_draw("max_key_share")
             && !limits_latency
             && self.scenario.is_none()
     }

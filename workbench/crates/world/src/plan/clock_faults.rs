@@ -1,5 +1,6 @@
 //! Generates random clock faults, which make the nodes' wall clocks jump and drift.
 
+use std::collections::VecDeque;
 use std::time::Duration;
 
 use rand::RngExt;
@@ -9,6 +10,16 @@ use super::nemesis::gap;
 use crate::clock::{ClockError, ClockStep};
 use crate::random;
 use crate::time::Time;
+
+/// The steps that give each of the `nodes` a random offset from the start, without drift or jumps.
+pub(super) fn skew(nodes: usize, max_millis: u64, seed: u64) -> VecDeque<ClockStep> {
+    let (mut rng, max) = (random::generator(seed, "clock skew"), max_millis as i64);
+    let step = |node| {
+        let error = ClockError::new(rng.random_range(-max..=max) * 1_000_000, 0);
+        ClockStep { at: Time::ZERO, node, error }
+    };
+    (0..nodes).map(step).collect()
+}
 
 /// An endless sequence of random clock steps, in time order. Every clock starts out wrong. Then, at
 /// random intervals, one clock gets a new error and jumps forwards or backwards, as when NTP or an
