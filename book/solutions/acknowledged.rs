@@ -1,4 +1,4 @@
-//! Broadcast, part 3b, as in the Go series: peers acknowledge every copy, which the sender ignores.
+//! Broadcast, part 3b, as in the Go series: peers acknowledge every copy, but the sender ignores their replies.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Broadcast, part 3b: forwards each new value to every peer, and asks peers for the rest.
+//! Broadcast, part 3b: forwards each new value to every peer, and reads from peers to recover lost values.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use common::{Handler, Mutex, Node, Result};
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
 
-/// How often a node reads from one of its peers, and how long it waits for the reply.
+/// The delay between reads from peers. It is also the timeout of each read.
 const INTERVAL: Duration = Duration::from_secs(1);
 
 pub struct Server {

@@ -1,4 +1,4 @@
-//! Kafka-style logs with a leader for each key, and copies from which every node answers polls.
+//! Kafka-style logs with a leader for each key. Every node keeps a copy of each log, and answers polls.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -13,7 +13,7 @@ pub struct Server {
     node: Node,
     /// All nodes, including this one, in the same order on every node.
     nodes: Vec<String>,
-    /// The messages of all keys, by offset. The copy of another leader's log may have gaps.
+    /// Each key's messages, by offset. If another node leads the key, this node's copy may have gaps.
     logs: Mutex<BTreeMap<String, BTreeMap<usize, u64>>>,
     committed: Mutex<BTreeMap<String, usize>>,
 }

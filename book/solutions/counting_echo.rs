@@ -1,4 +1,4 @@
-//! Sends every message back unchanged, and counts them in its log.
+//! Sends every message back unchanged, and logs a running count of the messages.
 
 use common::{Handler, Mutex, Node, Result};
 use serde::{Deserialize, Serialize};

@@ -69,7 +69,7 @@ impl Handler for Server {
     }
 }
 
-/// Sends `peer` the counts whenever they have changed since it last acknowledged them.
+/// Periodically sends `peer` the counts, unless `peer` has already acknowledged the same counts.
 async fn gossip(node: Node, peer: String, counts: Arc<Mutex<Counts>>) {
     let mut acknowledged = Counts::new();
     loop {

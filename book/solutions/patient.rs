@@ -7,13 +7,13 @@ use common::{Handler, Mutex, Node, Result};
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
 
-/// How long the first attempt waits for an acknowledgement. It doubles with each retry.
+/// How long the first attempt waits for an acknowledgement. The timeout doubles with each retry.
 const INITIAL_TIMEOUT: Duration = Duration::from_secs(1);
 /// Caps the timeout.
 const MAX_TIMEOUT: Duration = Duration::from_secs(4);
 /// The delay before the first retry. It doubles with each further retry: exponential backoff.
 const INITIAL_BACKOFF: Duration = Duration::from_millis(50);
-/// Caps the backoff, so that a retry comes at most MAX_TIMEOUT + MAX_BACKOFF after a heal.
+/// Caps the backoff, so that a retry comes at most MAX_TIMEOUT + MAX_BACKOFF after a partition heals.
 const MAX_BACKOFF: Duration = Duration::from_secs(1);
 
 pub struct Server {

@@ -1,4 +1,4 @@
-//! Kafka-style logs in lin-kv: a node caches each log, and reads it only after a conflict.
+//! Kafka-style logs in lin-kv: a node caches each log, so an append needs a read only after a conflict.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -106,7 +106,7 @@ impl Server {
         self.node.rpc(KV, &request, RPC_TIMEOUT).await
     }
 
-    /// Reads a key from the service. `None` if it does not exist.
+    /// Reads a key from the service. Returns `None` if the key does not exist.
     async fn read<T: DeserializeOwned>(&self, key: &str) -> Result<Option<T>> {
         match self.call(KvRequest::Read { key }).await {
             Ok(ReadOk { value }) => Ok(Some(value)),
@@ -122,7 +122,7 @@ impl Server {
         Ok(log)
     }
 
-    /// Appends to the cached log. If the log has changed since, reads it and retries.
+    /// Appends with compare-and-set, starting from the cached log. If the cache is stale, reads and retries.
     async fn append(&self, key: &str, msg: u64) -> Result<usize> {
         let mut from = self.logs.lock().get(key).cloned().unwrap_or_default();
         loop {

@@ -11,7 +11,7 @@ use tokio::time::sleep;
 const RPC_TIMEOUT: Duration = Duration::from_secs(1);
 /// The delay before the first retry. It doubles with each further retry: exponential backoff.
 const INITIAL_BACKOFF: Duration = Duration::from_millis(50);
-/// Caps the backoff, so that a retry comes at most RPC_TIMEOUT + MAX_BACKOFF after a heal.
+/// Caps the backoff, so that a retry comes at most RPC_TIMEOUT + MAX_BACKOFF after a partition heals.
 const MAX_BACKOFF: Duration = Duration::from_secs(1);
 
 pub struct Server {
@@ -66,7 +66,7 @@ impl Handler for Server {
 }
 
 impl Server {
-    /// Stores a value. If it is new, forwards it to every neighbour except its sender.
+    /// Stores a value. If the value is new, forwards it to every neighbour except the sender.
     fn learn(&self, message: i64, from: Option<String>) {
         if self.messages.lock().insert(message) {
             for peer in self.neighbours.lock().iter() {

@@ -19,12 +19,12 @@ pub trait Handler: Send + Sync + Sized + 'static {
     /// A response: a JSON object with a `type`. [`serve`](crate::serve) adds `in_reply_to`.
     type Response: Serialize + Send;
 
-    /// Creates the server. Called once, when the `init` message has told the node its name and its
-    /// peers. If this panics, the message gets error 13 (crash), and may be sent again.
+    /// Creates the server. Called once, when the `init` message has told the node its name and its peers. If this
+    /// method panics, the `init` message gets error 13 (crash), and the sender may retry it.
     fn init(node: Node) -> Self;
 
-    /// Starts background tasks that need the server. Called once, right after [`init`](Self::init) and before
-    /// any request; a panic in it counts as a panic in `init`. By default it does nothing.
+    /// Starts background tasks that need the server. Called once, right after [`init`](Self::init) and before any
+    /// request. A panic here is treated like a panic in `init`. By default, this method does nothing.
     ///
     /// ```
     /// # use {common::{Handler, Node}, serde_json::Value, std::sync::Arc};
@@ -87,10 +87,10 @@ pub trait Handler: Send + Sync + Sized + 'static {
     /// # }
     /// ```
     ///
-    /// The simulator calls this between messages, and when all tasks are waiting. Sweeps and real
-    /// processes never call it. It must only read the state. If it panics, locks a
-    /// [`Mutex`](crate::Mutex) twice, or uses its [`Node`] to send, log, spawn, choose at random or
-    /// access the disk, the lab or replay shows an error instead of the state.
+    /// The simulator calls this method between messages, and when all tasks are waiting. Sweeps and real processes
+    /// never call it. The method must only read the state. The lab or replay shows an error instead of the state if the
+    /// method panics, locks a [`Mutex`](crate::Mutex) twice, or causes a side effect through its [`Node`]: sending,
+    /// logging, spawning, choosing at random or accessing the disk.
     fn show(&self, view: &mut View) {
         let _ = view;
     }

@@ -6,7 +6,7 @@ use std::sync::{MutexGuard, PoisonError, TryLockError};
 
 use crate::view::check_effect;
 
-/// The standard library's mutex, except that [`lock`](Mutex::lock) returns the guard itself.
+/// The standard library's mutex, except that [`lock`](Mutex::lock) returns the guard instead of a `Result`.
 ///
 /// If a handler panics while it holds the lock, the value stays usable. The standard mutex would be
 /// poisoned and fail every later lock, so the node would look alive but answer nothing.

@@ -39,7 +39,7 @@ impl View {
     }
 
     /// Like [`View::log`], for a log whose first `compacted` entries were replaced by a snapshot.
-    /// `log` holds the remaining entries, and `committed` counts both kinds.
+    /// `log` holds the remaining entries. `committed` counts from the start, so it includes the compacted entries.
     pub fn compacted_log<'a, E, C: Serialize>(
         &mut self,
         compacted: usize,
@@ -77,7 +77,7 @@ pub(crate) fn read_only<T>(show: impl FnOnce() -> T) -> T {
     result
 }
 
-/// Call this before a side effect, described as in `"send a message"`. Panics inside [`read_only`].
+/// Call this before every side effect. It panics inside [`read_only`], with a message that ends in `effect`.
 #[inline]
 pub(crate) fn check_effect(effect: &str) {
     assert!(!IS_READ_ONLY.get(), "it must not {effect}");

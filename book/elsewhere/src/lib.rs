@@ -1,4 +1,4 @@
-//! The server: sends back what it is told.
+//! The server: sends every message back unchanged.
 
 use common::{Handler, Node, Result};
 use serde::{Deserialize, Serialize};

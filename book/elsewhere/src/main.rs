@@ -1,4 +1,4 @@
-//! The node: the server as a process.
+//! Runs the server as a process.
 
 use std::process::ExitCode;
 

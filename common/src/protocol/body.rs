@@ -1,8 +1,8 @@
-//! Presents a request's body to serde. An enum with `tag = "type"` reads the body as a map. An enum
-//! without that attribute reads it as a variant, which the `type` field names.
+//! Presents a request's body to serde. An enum with `#[serde(tag = "type")]` reads the body as a map. For an enum
+//! without that attribute, this module selects the variant that the `type` field names.
 //!
-//! With the attribute, serde buffers all fields first, which turns integers of more than 64 bits
-//! into floats. Without it, each field is read directly, so a `RawValue` keeps its exact text.
+//! With the attribute, serde buffers all fields first, which turns integers of more than 64 bits into floats. Without
+//! the attribute, each field is read directly, so a `RawValue` keeps its exact text.
 
 use std::borrow::Cow;
 use std::vec;

@@ -63,8 +63,7 @@ impl Message {
     /// Parses the fields that any body may have. The caller chooses the type of the IDs: `u64`, or
     /// [`MessageId`], which accepts any integer.
     ///
-    /// Fails with [`ErrorCode::MalformedRequest`] if `type` isn't a string, or an ID isn't an
-    /// integer.
+    /// Fails with [`ErrorCode::MalformedRequest`] if `type` isn't a string, or an ID isn't an integer.
     pub fn header<'a, Id: Deserialize<'a>>(&'a self) -> Result<Header<'a, Id>> {
         self.read_body().map_err(|why| {
             let text = format!("`type`, `msg_id` or `in_reply_to` cannot be read: {why}");
@@ -72,7 +71,7 @@ impl Message {
         })
     }
 
-    /// The `msg_id` of a body whose header cannot be read, if that field alone is valid.
+    /// Reads only the `msg_id`, so that a request with an otherwise invalid header can still get an error reply.
     pub(crate) fn usable_msg_id(&self) -> Option<MessageId> {
         let mut body: BTreeMap<String, &RawValue> = self.read_body().ok()?;
         serde_json::from_str(body.remove("msg_id")?.get()).ok()
@@ -84,7 +83,7 @@ impl Message {
     }
 }
 
-/// An outgoing body: the server's fields, then the ids.
+/// An outgoing body: the server's fields, followed by `msg_id` or `in_reply_to`.
 #[derive(Serialize)]
 pub struct Body<'a, B> {
     #[serde(flatten)]
@@ -125,8 +124,8 @@ fn text(line: &[u8]) -> Result<&str, &'static str> {
     }
 }
 
-/// Serde's error message without the position, which would be misleading for an error in a body.
-/// The message may quote untrusted input, so it is escaped and truncated.
+/// Serde's error message without the position, which may count from the start of the body rather than of the line. The
+/// message may quote untrusted input, so it is escaped and truncated.
 fn describe(error: &serde_json::Error) -> String {
     let location = format!(" at line {} column {}", error.line(), error.column());
     let description = error.to_string();

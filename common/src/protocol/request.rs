@@ -17,8 +17,8 @@ const IDS: [&str; 2] = ["msg_id", "in_reply_to"];
 
 /// Reads the body of a request whose `type` is `kind`.
 ///
-/// Fails with [`ErrorCode::NotSupported`] if `T` does not have that type, and otherwise with
-/// [`ErrorCode::MalformedRequest`], with serde's description.
+/// Fails with [`ErrorCode::NotSupported`] if `T` has no variant for `kind`. Any other failure is an
+/// [`ErrorCode::MalformedRequest`] with serde's description.
 pub fn read<T: DeserializeOwned>(message: &Message, kind: &str) -> Result<T> {
     let request = message.read_body().map(|Request(fields)| fields);
     request.map_err(|why| describe_failure(kind, &why, probe::<T>(kind)))
@@ -39,7 +39,7 @@ fn describe_failure(kind: &str, why: &str, known: Option<&[&str]>) -> Error {
     Error::new(ErrorCode::NotSupported, format!("unknown type `{kind}`; this node knows {known}"))
 }
 
-/// A `T` that is deserialised from a body without its IDs. Handlers don't need the IDs, and
+/// A `T` that is deserialised from a body without `msg_id` and `in_reply_to`. Handlers don't need these fields, and
 /// `#[serde(deny_unknown_fields)]` would reject them.
 struct Request<T>(T);
 
@@ -196,7 +196,7 @@ mod tests {
         }
     }
 
-    /// Reads a body with the type first and with the type last.
+    /// Reads a body twice, with `type` as the first field and as the last, and checks that the results are equal.
     fn read_numbers(kind: &str, n: &str) -> Numbers {
         let read = |body: String| read_body::<Numbers>(&body).expect("a request").1;
         let own = read(format!(r#"{{"type":"{kind}","n":{n},"msg_id":1}}"#));

@@ -16,7 +16,7 @@ pub struct Panic {
     location: Option<String>,
 }
 
-/// For example, `panicked at src/lib.rs:7:13: no luck`. There is no backtrace.
+/// Formats the panic without a backtrace, as in `panicked at src/lib.rs:7:13: no luck`.
 impl fmt::Display for Panic {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
         let location = self.location.as_deref().unwrap_or("an unknown place");

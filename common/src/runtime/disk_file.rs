@@ -1,4 +1,4 @@
-//! The disk of a node that runs as a process is a file.
+//! The file that serves as the disk of a node that runs as a process.
 
 use std::env;
 use std::fs::{self, DirBuilder, File};
@@ -15,10 +15,10 @@ pub struct DiskFile {
 }
 
 impl DiskFile {
-    /// The disk of the node `id`. The workbench names a folder for it, but Maelstrom doesn't.
-    /// There, we name the folder after the parent process's ID, which stays the same across
-    /// restarts. That fails with `--test-count`, whose runs share a parent, and behind a wrapper
-    /// script without `exec`, which is a new parent each time.
+    /// The disk of the node `id`. The workbench passes its folder in an environment variable. Maelstrom doesn't, so
+    /// under Maelstrom the folder is named after the parent process's ID, which stays the same across restarts. This
+    /// fallback has two limits. With `--test-count`, all runs have the same parent, so they share a disk. A wrapper
+    /// script without `exec` is a new parent at each restart, so the node loses its disk.
     pub fn of_node(id: &str) -> DiskFile {
         let unnamed = || {
             let id = id.replace('%', "%25").replace('/', "%2F");
@@ -61,10 +61,10 @@ impl Storage for DiskFile {
     }
 }
 
-/// Ignores the error if the file system can't sync, like many network shares and shared folders of
-/// virtual machines. The data then survives a node crash, but not a power failure.
+/// Ignores the error from a file system that can't sync. Many network shares and shared folders of virtual machines
+/// can't. The data then survives a node crash, but not a power failure.
 fn unless_unsupported(synced: io::Result<()>) -> io::Result<()> {
-    /// macOS returns this, and Rust has no `ErrorKind` for it.
+    /// The error number with which macOS rejects an unsupported sync. Rust has no `ErrorKind` for it.
     const ENOTSUP: i32 = 45;
     synced.or_else(|error| match error.kind() {
         ErrorKind::InvalidInput | ErrorKind::Unsupported => Ok(()),

@@ -12,9 +12,9 @@ use crate::{Error, ErrorCode, Message, MessageId, Result, excerpt};
 /// What a node writes: a message or a line of its log.
 #[derive(Clone, Debug)]
 pub enum Output {
-    /// A message for another node or a client; on stdio, a line on stdout.
+    /// A message for another node or a client. A process writes it to stdout.
     Message(Message),
-    /// A line of the log; on stdio, a line on stderr.
+    /// A line of the log. A process writes it to stderr.
     Log(String),
 }
 
@@ -42,8 +42,8 @@ impl Outbox {
 
     /// Replies to a request. Does nothing if the request has no `msg_id`.
     ///
-    /// Fails with [`ErrorCode::Crash`] if the body does not serialise to a JSON object: the request
-    /// was valid, and may have taken effect.
+    /// Fails if the body does not serialise to a JSON object. The code is [`ErrorCode::Crash`], because the request
+    /// itself was valid and may have taken effect.
     pub fn reply(&self, request: &ReplyTo, body: &impl Serialize) -> Result<()> {
         let Some(msg_id) = &request.msg_id else { return Ok(()) };
         let body = Body { fields: body, msg_id: None, in_reply_to: Some(msg_id) };

@@ -7,8 +7,8 @@ use super::disk_file::DiskFile;
 use super::host::{Host, msg_id_base_after};
 
 impl Host {
-    /// The host for this process. If the environment has no restart count and the node
-    /// `is_in_cluster`, this may be a restart, so message IDs start at a random number.
+    /// The host for this process. A restarted node must not reuse message IDs, so the first ID depends on the restart
+    /// count in the environment. If that count is missing and `is_in_cluster` is true, the first ID is random.
     pub(crate) fn of_process(is_in_cluster: bool) -> Host {
         let restarts = env::var(Host::RESTARTS_VARIABLE).ok().and_then(|text| text.parse().ok());
         let msg_id_base = match restarts {

@@ -1,6 +1,6 @@
 //! A [`Handler`] behind a trait object, so that the node's loop does not depend on its types.
 //!
-//! Only the code in this file is compiled once per server; the loop is compiled once.
+//! The code in this file is compiled again for each server type, but the loop is compiled only once.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -69,8 +69,8 @@ impl<H: Handler> Inspect for Adapter<H> {
     }
 }
 
-/// Polls a handler once, and returns its reply. `with_outbox` must return the server with its
-/// replies redirected to the given outbox.
+/// Polls a handler once, and returns its reply if it has sent one. `with_outbox` must return a server that sends its
+/// replies to the given outbox.
 fn reply_at_once(
     request: &Message,
     with_outbox: &dyn Fn(Outbox) -> Arc<dyn DynHandler>,

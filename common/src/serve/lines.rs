@@ -1,7 +1,7 @@
 //! Reads lines of any length from a stream, in bounded memory.
 //!
-//! Tokio's `lines` has no limit on the length of a line, and fails on invalid UTF-8. A node must log
-//! such a line and continue.
+//! Tokio's `lines` has no limit on the length of a line, and fails on invalid UTF-8. A node must instead log an
+//! overlong or invalid line, and continue.
 
 use std::io;
 
@@ -33,9 +33,8 @@ impl<R: AsyncRead + Unpin> Lines<R> {
         Lines { reader, line: vec![], length: 0, is_returned: false }
     }
 
-    /// Returns the next line without its newline, and its length in bytes. If it is longer than
-    /// [`LONGEST_LINE`], only that many bytes of it are returned. Returns `None` at the end of the
-    /// stream; the last line needs no newline.
+    /// Returns the next line without its newline, and the line's full length in bytes. A line longer than
+    /// [`LONGEST_LINE`] is truncated. Returns `None` at the end of the stream. The last line needs no newline.
     ///
     /// Fails if reading the stream fails. No byte is lost if the future is dropped.
     pub async fn next(&mut self) -> io::Result<Option<(&[u8], usize)>> {

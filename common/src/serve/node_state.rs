@@ -42,7 +42,7 @@ impl NodeState {
         };
         if let Some(msg_id) = header.in_reply_to {
             let is_error = header.kind == "error";
-            // No RPC can be pending before `init`.
+            // Before `init`, no RPC can be pending, so the reply is dropped.
             if let Some(running) = &self.running {
                 running.node.resolve(&msg_id, Reply { message, is_error });
             }
@@ -66,7 +66,7 @@ impl NodeState {
         self.outbox.reply(&ReplyTo::of(message, header.msg_id.clone()), &Initialised::InitOk)
     }
 
-    /// Replies with an error. Without a `msg_id`, logs the error and the body instead.
+    /// Replies with an error. If the request has no `msg_id`, logs the error and the body instead.
     fn reject(&self, message: &Message, msg_id: Option<MessageId>, mut error: Error) {
         if msg_id.is_none() {
             error.text += &format!(": {}", excerpt(message.body.get()));
@@ -121,7 +121,7 @@ impl Running {
             .map_err(|why| Error::new(ErrorCode::MalformedRequest, format!("`init`: {why}")))?;
         let node = Node::new(node_id, node_ids, outbox.clone(), seed);
         let server = catch_panic(|| init(node.clone(), outbox.clone())).map_err(|panic| {
-            // The server may have started tasks before it panicked.
+            // Stop any tasks that the server started before it panicked.
             node.close();
             panicked("server's init", panic, outbox)
         })?;

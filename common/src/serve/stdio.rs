@@ -18,18 +18,17 @@ use super::node_state::NodeState;
 use crate::runtime::outbox::{Outbox, Output};
 use crate::{Handler, Host, Message, Mutex, excerpt_of};
 
-/// How many buffered bytes are written at once: 64 KiB, the capacity of a pipe on Linux.
+/// The buffer is flushed once it reaches this size: 64 KiB, the capacity of a pipe on Linux.
 const BATCH: usize = 64 * 1024;
 
 /// Runs a node on stdin and stdout until stdin ends (Maelstrom protocol, Nodes and Networks).
 ///
-/// Returns success when stdin has ended and all output is written (see [`serve`](crate::serve)), and
-/// also when stdout is closed by its reader. Returns failure, and logs the reason to stderr, if the
-/// node cannot be started or stdout fails in any other way. See [`serve_streams`] for how lines are
-/// read and written.
+/// Returns success when stdin has ended and all output is written (see [`serve`](crate::serve)), and also when stdout
+/// is closed by its reader. Returns failure, and logs the reason to stderr, if the node cannot be started or stdout
+/// fails in any other way. See [`serve_streams`] for how lines are read and written.
 ///
-/// Return its result from `main` at once: a thread may still be reading stdin, and ends only with
-/// the process.
+/// Return this function's result from `main` at once. A thread may still be reading stdin, and that thread ends only
+/// when the process exits.
 pub fn run<H: Handler>() -> ExitCode {
     run_server(dyn_handler::init::<H>)
 }
@@ -55,15 +54,15 @@ fn run_until_end(init: Init) -> io::Result<()> {
     ended
 }
 
-/// Whether stdin may carry messages from other nodes. A terminal or a file has handwritten input.
+/// Whether this node may be part of a cluster. It is not if stdin is a terminal or a file, which a person has typed.
 fn is_in_cluster() -> bool {
     let file = io::stdin().as_fd().try_clone_to_owned().map(File::from);
     let is_file = file.and_then(|file| file.metadata()).is_ok_and(|metadata| metadata.is_file());
     !is_file && !io::stdin().is_terminal()
 }
 
-/// The process's stdin. A pipe, which is what Maelstrom provides, is polled; anything else is read
-/// in a thread.
+/// The process's stdin. Maelstrom provides a pipe, which tokio can poll directly. Any other kind of stdin is read by a
+/// separate thread.
 fn stdin() -> Box<dyn AsyncRead + Unpin> {
     let descriptor = io::stdin().as_fd().try_clone_to_owned();
     match descriptor.and_then(pipe::Receiver::from_owned_fd) {

@@ -50,12 +50,12 @@ pub struct Transcript {
 struct Written {
     text: String,
     start: Instant,
-    /// The time of the last line, from the start.
+    /// The time of the last line, measured from `start`.
     time: Duration,
 }
 
 impl Transcript {
-    /// Starts a node with a random `seed`. All methods are meant for tests, and panic on failure.
+    /// Starts a node whose random numbers come from `seed`. All methods are meant for tests, and panic on failure.
     pub fn new<H: Handler>(seed: u64) -> Transcript {
         let quiet = Arc::new(Notify::new());
         let idle = quiet.clone();
@@ -92,7 +92,7 @@ impl Transcript {
         self
     }
 
-    /// Advances virtual time, in whole milliseconds. The node works meanwhile.
+    /// Advances virtual time, in whole milliseconds. The node's timers fire and its tasks run during that time.
     pub fn advance(self, time: Duration) -> Transcript {
         self.runtime.block_on(async {
             sleep(time).await;

@@ -76,7 +76,7 @@ impl Handler for Server {
 }
 
 impl Server {
-    /// Stores a value. If it is new, queues it for every neighbour except its sender.
+    /// Stores a value. If the value is new, queues it for every neighbour except the sender.
     fn learn(&self, message: i64, from: &str) {
         if self.messages.lock().insert(message) {
             for (_, queue) in self.queues.iter().filter(|(peer, _)| *peer != from) {

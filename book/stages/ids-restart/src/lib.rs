@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 pub struct Server {
     node: Node,
-    /// How often this node has started.
+    /// How many times this node has started.
     incarnation: u64,
     count: Mutex<u64>,
 }
@@ -44,7 +44,7 @@ impl Handler for Server {
     }
 }
 
-/// Increments the number on the disk, and syncs it before any ID contains it.
+/// Increments the incarnation number, and saves it before any ID uses it.
 fn next_incarnation(node: &Node) -> Result<u64> {
     let incarnation = node.disk().load()?.unwrap_or(0) + 1;
     node.disk().save(&incarnation)?;

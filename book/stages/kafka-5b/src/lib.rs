@@ -104,7 +104,7 @@ impl Server {
         self.node.rpc(KV, &request, RPC_TIMEOUT).await
     }
 
-    /// Reads a key from the service. `None` if it does not exist.
+    /// Reads a key from the service. Returns `None` if the key does not exist.
     async fn read<T: DeserializeOwned>(&self, key: &str) -> Result<Option<T>> {
         match self.call(KvRequest::Read { key }).await {
             Ok(ReadOk { value }) => Ok(Some(value)),

@@ -14,7 +14,7 @@ const RPC_TIMEOUT: Duration = Duration::from_millis(500);
 
 pub struct Server {
     node: Node,
-    /// This node's copy of each key. Every change is saved before it is answered.
+    /// This node's copy of each key. Every change is saved before the node replies.
     registers: Mutex<BTreeMap<u64, Register>>,
     /// The highest ballot counter that a rejection has reported.
     rejected_counter: Mutex<u64>,
@@ -22,7 +22,7 @@ pub struct Server {
 
 #[derive(Default, Serialize, Deserialize)]
 struct Register {
-    /// Lower ballots are rejected.
+    /// This node has promised to reject every ballot lower than this one.
     promised: Ballot,
     /// The latest proposal that this node has stored.
     accepted: Proposal,
@@ -85,7 +85,7 @@ impl Handler for Server {
                 Ok(Response::WriteOk)
             }
             Request::Cas { key, from, to } => {
-                // A mismatch is a read, so it writes the value back too.
+                // A failed compare-and-set still reveals the value, so it writes the value back, as a read does.
                 let swap = |value| if value == Some(from) { Some(to) } else { value };
                 let value = self.propose(key, swap).await?.ok_or_else(|| missing(key))?;
                 if value != from {
@@ -127,7 +127,7 @@ impl Server {
 
     /// Gets a majority's promise, and returns the latest proposal that any node of that majority has.
     async fn phase_1(&self, key: u64, ballot: Ballot) -> Result<Proposal> {
-        // This node promises first, so it never uses a ballot twice, even after a restart.
+        // This node saves its own promise first, so it never uses a ballot twice, even after a restart.
         let Response::PrepareOk { accepted, .. } = self.prepare(key, ballot.clone()) else {
             return Err(preempted());
         };
@@ -164,7 +164,7 @@ impl Server {
         while responses.len() < cluster_size / 2 {
             let (_, Ok(response)) = replies.next().await? else { continue };
             if let Response::Rejected { promised } = response {
-                // Otherwise a node that is behind would gain only one ballot per failed request.
+                // Skip past the promised ballot. Otherwise, each failure would raise the counter by only 1.
                 let mut counter = self.rejected_counter.lock();
                 *counter = promised.counter.max(*counter);
             } else if is_granted(request, &response) {
@@ -209,7 +209,7 @@ impl Server {
     }
 }
 
-/// Whether a response is a success for this request's key and ballot, and not for one from before a restart.
+/// Whether a response grants this request. Comparing key and ballot rules out replies from before a restart.
 fn is_granted(request: &Request, response: &Response) -> bool {
     match (request, response) {
         (Request::Prepare { key, ballot }, Response::PrepareOk { key: k, ballot: b, .. }) => {

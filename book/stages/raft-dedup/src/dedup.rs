@@ -12,7 +12,7 @@ pub struct DedupLists {
 }
 
 impl DedupLists {
-    /// Executes a transaction if its ID is new, and returns the result of the first copy.
+    /// Executes a transaction if its ID is new. For a duplicate, returns the stored result instead.
     pub fn execute(&mut self, id: u64, txn: Txn) -> Txn {
         self.results.entry(id).or_insert_with(|| self.lists.execute(txn)).clone()
     }

@@ -30,7 +30,7 @@ pub struct RequestVote {
     pub last_log_term: u64,
 }
 
-/// Also the heartbeat, with no entries.
+/// Replicates log entries. With no entries, it serves as a heartbeat.
 #[derive(Serialize, Deserialize)]
 pub struct AppendEntries {
     pub term: u64,
@@ -54,6 +54,6 @@ pub struct Entry {
 pub struct Conflict {
     /// The term of the follower's entry at `prev_log_index`, or `None` if its log is too short.
     pub term: Option<u64>,
-    /// The index of its first entry of that term, or else of its first missing entry.
+    /// The index of the follower's first entry of that term. If `term` is `None`, the first missing index.
     pub index: usize,
 }

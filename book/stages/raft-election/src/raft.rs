@@ -9,7 +9,7 @@ use tokio::time::Instant;
 
 use crate::messages::{AppendEntries, RequestVote, Response};
 
-/// A node starts an election after a random time without a leader: between this and twice this.
+/// The minimum time without a leader before an election. Each timeout is random, up to twice as long.
 pub const ELECTION_TIMEOUT: Duration = Duration::from_millis(500);
 
 pub struct Raft {
@@ -23,11 +23,11 @@ pub struct Raft {
     election_deadline: Instant,
 
     // Volatile, on a candidate.
-    /// The nodes that have voted for it in this term.
+    /// The nodes that have voted for this node in this term.
     votes: BTreeSet<String>,
 
     // Volatile, on a leader.
-    /// How many IDs it has generated in this term.
+    /// How many IDs this node has generated in this term.
     count: u64,
 }
 

@@ -9,7 +9,7 @@
 //! - This file has everything that waits: for a client's result, a timer, or a peer.
 //!
 //! Names and section numbers are from the Raft paper, <https://raft.github.io/raft.pdf>.
-//! "Dissertation" refers to Diego Ongaro's, <https://github.com/ongardie/dissertation>.
+//! "Dissertation" means Diego Ongaro's PhD thesis, <https://github.com/ongardie/dissertation>.
 
 mod dedup;
 mod lists;
@@ -76,9 +76,9 @@ impl Handler for Server {
 
 // Clients' requests.
 impl Server {
-    /// Gives a client's transaction an ID, and uses it for every attempt.
+    /// Gives a client's transaction an ID, and submits it with the same ID in every attempt.
     async fn submit_with_retries(&self, txn: Txn) -> Result<Response> {
-        // Random, because a counter would start again after a restart.
+        // The ID is random, because a counter would repeat its values after a restart.
         let id = self.node.random_range(0..=u64::MAX);
         for _ in 0..MAX_ATTEMPTS {
             if let Ok(response) = self.submit(id, txn.clone()).await {
@@ -87,12 +87,12 @@ impl Server {
             // Some errors come at once, so the timeout alone does not space out the attempts.
             sleep(BACKOFF).await;
         }
-        // Even a definite error is about one copy of the request. Another copy may have succeeded.
+        // Even if every attempt definitely failed, a duplicate of the request may have succeeded.
         let text = "no attempt was acknowledged, but the transaction may still take effect";
         Err(Error::new(ErrorCode::Timeout, text))
     }
 
-    /// Answers a transaction once it is committed. That includes reads: this node may have been deposed.
+    /// Answers a transaction once it is committed. Even a read waits, because this node may have been deposed.
     async fn submit(&self, id: u64, txn: Txn) -> Result<Response> {
         let Some(result) = self.raft.lock().propose(id, txn.clone()) else {
             return self.forward(&Request::Submit { id, txn }).await;
@@ -116,7 +116,7 @@ impl Server {
 
 // Background tasks.
 impl Server {
-    /// Follows until the election timer expires, then campaigns if it could win, and leads if it does.
+    /// The main loop: waits for the election timer, campaigns if a pre-vote succeeds, and leads if elected.
     async fn run(self: Arc<Self>) {
         loop {
             let deadline = self.raft.lock().election_deadline();
@@ -143,7 +143,7 @@ impl Server {
         true
     }
 
-    /// Starts a term, and collects votes until the election is decided or the next one is due.
+    /// Starts a term, and collects votes until the election is decided or times out.
     async fn campaign(&self) {
         let request = self.raft.lock().become_candidate();
         let time_left = self.raft.lock().election_deadline() - Instant::now();
@@ -159,7 +159,7 @@ impl Server {
     /// Contacts every follower periodically, for as long as this node is the leader.
     async fn lead(self: &Arc<Self>) {
         while self.raft.lock().role() == Role::Leader {
-            // Otherwise a deposed leader would start an election at once.
+            // Keep resetting the timer, or this node would start an election as soon as it is deposed.
             self.raft.lock().reset_election_timer();
             for peer in self.node.peers() {
                 self.node.spawn(self.clone().append_entries(peer.clone()));

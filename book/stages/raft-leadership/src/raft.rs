@@ -14,7 +14,7 @@ use crate::dedup::DedupLists;
 use crate::lists::Txn;
 use crate::messages::{AppendEntries, Conflict, Entry, RequestVote, Response};
 
-/// A node starts an election after a random time without a leader: between this and twice this.
+/// The minimum time without a leader before an election. Each timeout is random, up to twice as long.
 pub const ELECTION_TIMEOUT: Duration = Duration::from_millis(500);
 /// The most entries in one request, however far behind a follower is.
 const MAX_ENTRIES: usize = 64;
@@ -35,7 +35,7 @@ pub struct Raft {
     state_machine: DedupLists,
 
     // Volatile, on a candidate or pre-candidate.
-    /// The nodes that have voted for it in this term, or would in the next.
+    /// The nodes that voted for this node in this term or, in a pre-vote, would do so in the next term.
     votes: BTreeSet<String>,
 
     // Volatile, on a leader.
@@ -86,7 +86,7 @@ impl Raft {
     fn step_down(&mut self) {
         self.role = Role::Follower;
         self.leader_id = None;
-        // The next leader may commit these transactions, or others at the same indexes.
+        // Stop waiting, because the next leader may commit other transactions at these indexes.
         self.waiting.clear();
     }
 
@@ -131,7 +131,7 @@ impl Raft {
         reply(true)
     }
 
-    /// The election restriction (§5.4.1): the later term is more up to date, then the higher index.
+    /// The election restriction (§5.4.1): compare the last entries by term first, and then by index.
     fn is_up_to_date(&self, request: &RequestVote) -> bool {
         (request.last_log_term, request.last_log_index) >= (self.last_term(), self.last_index())
     }
@@ -233,7 +233,7 @@ impl Raft {
         if changed {
             self.save();
         }
-        // Entries after the new ones may still differ from the leader's.
+        // Commit no further than the new entries, because later entries may differ from the leader's.
         self.commit(request.leader_commit.min(last_new_index));
         reply(true, None)
     }
@@ -253,7 +253,7 @@ impl Raft {
         None
     }
 
-    /// Handles the reply to a request that ended at the index `last_sent`.
+    /// Handles a follower's reply. `last_sent` is the last index that the request covered.
     pub fn on_append_entries_reply(&mut self, peer: String, last_sent: usize, reply: Response) {
         let Response::AppendEntriesOk { term, success, conflict } = reply else { return };
         self.observe_term(term);
@@ -274,14 +274,14 @@ impl Raft {
         }
     }
 
-    /// Lowers `next_index` by a term at a time, where figure 2 steps back by one entry.
+    /// Moves `next_index` back by a whole term at a time. Figure 2 moves it back by only one entry.
     fn backtrack(&mut self, peer: &str, conflict: Conflict) {
         // If this log has entries of the conflicting term too, the follower has all of them.
         let has_term = |index: &usize| Some(self.term_at(*index)) == conflict.term;
         let last_shared = (1..=self.last_index()).rfind(has_term);
         let next_index = last_shared.map_or(conflict.index, |index| index + 1);
         let progress = self.progress_mut(peer);
-        // A delayed rejection must not go back over entries that the follower has acknowledged since.
+        // A rejection may be delayed, so never go back to entries that the follower has acknowledged.
         progress.next_index = next_index.max(progress.match_index + 1);
     }
 
@@ -292,7 +292,7 @@ impl Raft {
         indexes.sort();
         let index = indexes[indexes.len() - majority(&self.node)];
         // An entry of an earlier term can be overwritten even though a majority has it (§5.4.2, figure 8).
-        // It is committed along with the first entry of this term.
+        // Such an entry is committed only along with the first entry of this term.
         if self.term_at(index) == self.current_term() {
             self.commit(index);
         }

@@ -68,7 +68,7 @@ impl Handler for Server {
 
 // Clients' requests.
 impl Server {
-    /// Answers a transaction once it is committed. That includes reads: this node may have been deposed.
+    /// Answers a transaction once it is committed. Even a read waits, because this node may have been deposed.
     async fn submit(&self, txn: Txn) -> Result<Response> {
         let Some(result) = self.raft.lock().propose(txn.clone()) else {
             return self.forward(&Request::Txn { txn }).await;
@@ -92,7 +92,7 @@ impl Server {
 
 // Background tasks.
 impl Server {
-    /// Follows until the election timer expires, then campaigns, and leads if it wins.
+    /// The main loop: waits for the election timer to expire, campaigns, and leads if this node wins.
     async fn run(self: Arc<Self>) {
         loop {
             let deadline = self.raft.lock().election_deadline();
@@ -105,7 +105,7 @@ impl Server {
         }
     }
 
-    /// Starts a term, and collects votes until the election is decided or the next one is due.
+    /// Starts a term, and collects votes until the election is decided or times out.
     async fn campaign(&self) {
         let request = self.raft.lock().become_candidate();
         let time_left = self.raft.lock().election_deadline() - Instant::now();
@@ -121,7 +121,7 @@ impl Server {
     /// Contacts every follower periodically, for as long as this node is the leader.
     async fn lead(self: &Arc<Self>) {
         while self.raft.lock().role() == Role::Leader {
-            // Otherwise a deposed leader would start an election at once.
+            // Keep resetting the timer, or this node would start an election as soon as it is deposed.
             self.raft.lock().reset_election_timer();
             for peer in self.node.peers() {
                 self.node.spawn(self.clone().append_entries(peer.clone()));

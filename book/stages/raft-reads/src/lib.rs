@@ -11,7 +11,7 @@
 //! - This file has everything that waits: for a client's result, a timer, or a peer.
 //!
 //! Names and section numbers are from the Raft paper, <https://raft.github.io/raft.pdf>.
-//! "Dissertation" refers to Diego Ongaro's, <https://github.com/ongardie/dissertation>.
+//! "Dissertation" means Diego Ongaro's PhD thesis, <https://github.com/ongardie/dissertation>.
 
 mod dedup;
 mod lists;
@@ -78,9 +78,9 @@ impl Handler for Server {
 
 // Clients' requests.
 impl Server {
-    /// Gives a client's transaction an ID, and uses it for every attempt.
+    /// Gives a client's transaction an ID, and submits it with the same ID in every attempt.
     async fn submit_with_retries(&self, txn: Txn) -> Result<Response> {
-        // Random, because a counter would start again after a restart.
+        // The ID is random, because a counter would repeat its values after a restart.
         let id = self.node.random_range(0..=u64::MAX);
         for _ in 0..MAX_ATTEMPTS {
             if let Ok(response) = self.submit(id, txn.clone()).await {
@@ -89,12 +89,12 @@ impl Server {
             // Some errors come at once, so the timeout alone does not space out the attempts.
             sleep(BACKOFF).await;
         }
-        // Even a definite error is about one copy of the request. Another copy may have succeeded.
+        // Even if every attempt definitely failed, a duplicate of the request may have succeeded.
         let text = "no attempt was acknowledged, but the transaction may still take effect";
         Err(Error::new(ErrorCode::Timeout, text))
     }
 
-    /// Answers a transaction once it is committed or, if it only reads, once this leader is confirmed.
+    /// Answers a transaction once it is committed. A read-only one waits for a majority to confirm the leader.
     async fn submit(&self, id: u64, txn: Txn) -> Result<Response> {
         let result = if is_read_only(&txn) {
             self.raft.lock().read(txn.clone())
@@ -123,7 +123,7 @@ impl Server {
 
 // Background tasks.
 impl Server {
-    /// Follows until the election timer expires, then campaigns if it could win, and leads if it does.
+    /// The main loop: waits for the election timer, campaigns if a pre-vote succeeds, and leads if elected.
     async fn run(self: Arc<Self>) {
         loop {
             let deadline = self.raft.lock().election_deadline();
@@ -150,7 +150,7 @@ impl Server {
         true
     }
 
-    /// Starts a term, and collects votes until the election is decided or the next one is due.
+    /// Starts a term, and collects votes until the election is decided or times out.
     async fn campaign(&self) {
         let request = self.raft.lock().become_candidate();
         let time_left = self.raft.lock().election_deadline() - Instant::now();
@@ -166,7 +166,7 @@ impl Server {
     /// Contacts every follower periodically, for as long as this node is the leader.
     async fn lead(self: &Arc<Self>) {
         while self.raft.lock().role() == Role::Leader {
-            // Otherwise a deposed leader would start an election at once.
+            // Keep resetting the timer, or this node would start an election as soon as it is deposed.
             self.raft.lock().reset_election_timer();
             for peer in self.node.peers() {
                 self.node.spawn(self.clone().append_entries(peer.clone()));
@@ -178,7 +178,7 @@ impl Server {
 
     /// Sends one `AppendEntries`, and handles the reply. The next heartbeat is the retry.
     async fn append_entries(self: Arc<Self>, peer: String) {
-        // Taken before sending: the reply says nothing about reads that arrive later.
+        // Note the round before sending, because the reply can't confirm reads that arrive after the send.
         let round = self.raft.lock().round();
         let Some(request) = self.raft.lock().append_entries_request(&peer) else { return };
         let last_sent = request.prev_log_index + request.entries.len();

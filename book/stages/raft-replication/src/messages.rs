@@ -29,7 +29,7 @@ pub struct RequestVote {
     pub last_log_term: u64,
 }
 
-/// Also the heartbeat. In place of entries, it has the state that they lead to.
+/// Replicates the leader's whole state instead of log entries. It also serves as a heartbeat.
 #[derive(Serialize, Deserialize)]
 pub struct AppendEntries {
     pub term: u64,

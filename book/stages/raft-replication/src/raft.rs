@@ -11,7 +11,7 @@ use tokio::time::Instant;
 use crate::lists::Txn;
 use crate::messages::{AppendEntries, RequestVote, Response, State};
 
-/// A node starts an election after a random time without a leader: between this and twice this.
+/// The minimum time without a leader before an election. Each timeout is random, up to twice as long.
 pub const ELECTION_TIMEOUT: Duration = Duration::from_millis(500);
 
 pub struct Raft {
@@ -25,7 +25,7 @@ pub struct Raft {
     election_deadline: Instant,
 
     // Volatile, on a candidate.
-    /// The nodes that have voted for it in this term.
+    /// The nodes that have voted for this node in this term.
     votes: BTreeSet<String>,
 
     // Volatile, on a leader.
@@ -65,7 +65,7 @@ impl Raft {
             self.save();
             self.role = Role::Follower;
             self.leader_id = None;
-            // The next leader may commit these transactions, or others at the same indexes.
+            // Stop waiting, because the next leader may commit other transactions at these indexes.
             self.waiting.clear();
         }
     }
@@ -102,7 +102,7 @@ impl Raft {
         if self.persistent.voted_for.as_ref().is_some_and(|id| *id != request.candidate_id) {
             return reply(false);
         }
-        // The election restriction (§5.4.1): the later term is more up to date, then the higher index.
+        // The election restriction (§5.4.1): compare the last entries by term first, and then by index.
         if (request.last_log_term, request.last_log_index) < (self.last_term(), self.last_index()) {
             return reply(false);
         }
@@ -182,7 +182,7 @@ impl Raft {
         self.leader_id = Some(request.leader_id);
         self.reset_election_timer();
         // A delayed request must not undo what this node has acknowledged since. This also keeps a deposed
-        // leader's uncommitted state, until the new leader sends one from its own term.
+        // leader's uncommitted state, until the new leader sends a state from the new term.
         if (request.state.term, request.state.index) > (self.last_term(), self.last_index()) {
             self.persistent.state = request.state;
             self.save();
@@ -190,7 +190,7 @@ impl Raft {
         reply(true)
     }
 
-    /// Handles the reply to a request that ended at the index `last_sent`.
+    /// Handles a follower's reply. `last_sent` is the last index that the request covered.
     pub fn on_append_entries_reply(&mut self, peer: String, last_sent: usize, reply: Response) {
         let Response::AppendEntriesOk { term, success } = reply else { return };
         self.observe_term(term);

@@ -1,4 +1,4 @@
-//! Deduplication. It is part of the state machine, so every node has the same table, and so does a snapshot.
+//! Deduplication. It is part of the state machine, so its table is replicated and included in snapshots.
 
 use std::collections::BTreeMap;
 
@@ -22,13 +22,13 @@ struct Client {
 }
 
 impl DedupLists {
-    /// Executes a transaction if its ID is new, and returns the result of the first copy.
-    /// Returns `None` if its client no longer waits for it.
+    /// Executes a transaction if its ID is new. For a duplicate, returns the stored result instead.
+    /// Returns `None` if the client is no longer waiting for this transaction.
     pub fn execute(&mut self, id: &Id, txn: Txn) -> Option<Txn> {
         let client = self.clients.entry(id.client.clone()).or_default();
         client.first_pending = client.first_pending.max(id.first_pending);
         client.results.retain(|(sequence, _)| *sequence >= client.first_pending);
-        // The table no longer shows whether this is a second copy, so it must not be executed.
+        // Results this old have been discarded, so this transaction may be a duplicate. Don't execute it.
         if id.sequence < client.first_pending {
             return None;
         }

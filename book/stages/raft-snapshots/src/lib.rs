@@ -13,7 +13,7 @@
 //! - This file has everything that waits: for a client's result, a timer, or a peer.
 //!
 //! Names and section numbers are from the Raft paper, <https://raft.github.io/raft.pdf>.
-//! "Dissertation" refers to Diego Ongaro's, <https://github.com/ongardie/dissertation>.
+//! "Dissertation" means Diego Ongaro's PhD thesis, <https://github.com/ongardie/dissertation>.
 
 mod dedup;
 mod lists;
@@ -103,12 +103,12 @@ impl Server {
             // Some errors come at once, so the timeout alone does not space out the attempts.
             sleep(BACKOFF).await;
         }
-        // Even a definite error is about one copy of the request. Another copy may have succeeded.
+        // Even if every attempt definitely failed, a duplicate of the request may have succeeded.
         let text = "no attempt was acknowledged, but the transaction may still take effect";
         Err(Error::new(ErrorCode::Timeout, text))
     }
 
-    /// Answers a transaction once it is committed or, if it only reads, once this leader is confirmed.
+    /// Answers a transaction once it is committed. A read-only one waits for a majority to confirm the leader.
     async fn submit(&self, id: Id, txn: Txn) -> Result<Response> {
         let result = if is_read_only(&txn) {
             self.raft.lock().read(txn.clone())
@@ -137,7 +137,7 @@ impl Server {
 
 // Background tasks.
 impl Server {
-    /// Follows until the election timer expires, then campaigns if it could win, and leads if it does.
+    /// The main loop: waits for the election timer, campaigns if a pre-vote succeeds, and leads if elected.
     async fn run(self: Arc<Self>) {
         loop {
             let deadline = self.raft.lock().election_deadline();
@@ -164,7 +164,7 @@ impl Server {
         true
     }
 
-    /// Starts a term, and collects votes until the election is decided or the next one is due.
+    /// Starts a term, and collects votes until the election is decided or times out.
     async fn campaign(&self) {
         let request = self.raft.lock().become_candidate();
         let time_left = self.raft.lock().election_deadline() - Instant::now();
@@ -180,7 +180,7 @@ impl Server {
     /// Contacts every follower periodically, for as long as this node is the leader.
     async fn lead(self: &Arc<Self>) {
         while self.raft.lock().role() == Role::Leader {
-            // Otherwise a deposed leader would start an election at once.
+            // Keep resetting the timer, or this node would start an election as soon as it is deposed.
             self.raft.lock().reset_election_timer();
             for peer in self.node.peers() {
                 self.node.spawn(self.clone().replicate(peer.clone()));
@@ -192,7 +192,7 @@ impl Server {
 
     /// Sends one `AppendEntries` or `InstallSnapshot`, and handles the reply. The next heartbeat is the retry.
     async fn replicate(self: Arc<Self>, peer: String) {
-        // Taken before sending: the reply says nothing about reads that arrive later.
+        // Note the round before sending, because the reply can't confirm reads that arrive after the send.
         let round = self.raft.lock().round();
         let Some((request, last_sent)) = self.raft.lock().next_request(&peer) else { return };
         let reply = self.node.rpc(&peer, &request, RPC_TIMEOUT).await;

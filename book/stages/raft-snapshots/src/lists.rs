@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-/// The keys are strings, as in JSON: serde can't read integer keys inside a tagged enum, such as a message.
+/// The lists, by key. Keys are strings, because serde can't read integer keys inside a tagged enum.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Lists(BTreeMap<String, Vec<u64>>);
 
@@ -37,7 +37,7 @@ pub enum Operation {
     Append(Append, u64, u64),
 }
 
-// Each of these two types matches one string.
+// Each of these two types deserialises from only one string, which tells the operations apart.
 #[derive(Clone, Serialize, Deserialize)]
 pub enum Read {
     #[serde(rename = "r")]

@@ -12,7 +12,7 @@ pub enum Request {
     Txn { txn: Txn },
     // Sent between nodes.
     Submit { id: Id, txn: Txn },
-    // Its term is the one that the sender would start.
+    // Carries the term that the sender would start, not its current term.
     PreVote(RequestVote),
     RequestVote(RequestVote),
     AppendEntries(AppendEntries),
@@ -26,7 +26,7 @@ pub enum Response {
     PreVoteOk { term: u64, vote_granted: bool },
     RequestVoteOk { term: u64, vote_granted: bool },
     AppendEntriesOk { term: u64, success: bool, conflict: Option<Conflict> },
-    // The term alone would not show a success: a request of an earlier term is rejected with the current one.
+    // `success` is needed because the rejection of an outdated request also carries the current term.
     InstallSnapshotOk { term: u64, success: bool },
 }
 
@@ -38,7 +38,7 @@ pub struct RequestVote {
     pub last_log_term: u64,
 }
 
-/// Also the heartbeat, with no entries.
+/// Replicates log entries. With no entries, it serves as a heartbeat.
 #[derive(Serialize, Deserialize)]
 pub struct AppendEntries {
     pub term: u64,
@@ -57,7 +57,7 @@ pub struct Entry {
     pub txn: Txn,
 }
 
-/// Stands in for an `AppendEntries` with every entry of the snapshot.
+/// Sent instead of `AppendEntries` when a follower needs entries that the leader has discarded.
 #[derive(Serialize, Deserialize)]
 pub struct InstallSnapshot {
     pub term: u64,
@@ -78,6 +78,6 @@ pub struct Snapshot {
 pub struct Conflict {
     /// The term of the follower's entry at `prev_log_index`, or `None` if its log is too short.
     pub term: Option<u64>,
-    /// The index of its first entry of that term, or else of its first missing entry.
+    /// The index of the follower's first entry of that term. If `term` is `None`, the first missing index.
     pub index: usize,
 }

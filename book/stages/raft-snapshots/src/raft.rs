@@ -18,7 +18,7 @@ use crate::lists::Txn;
 use crate::messages::{AppendEntries, Conflict, Entry, Request, RequestVote, Response, Snapshot};
 use crate::session::Id;
 
-/// A node starts an election after a random time without a leader: between this and twice this.
+/// The minimum time without a leader before an election. Each timeout is random, up to twice as long.
 pub const ELECTION_TIMEOUT: Duration = Duration::from_millis(500);
 /// The most entries in one request, however far behind a follower is.
 const MAX_ENTRIES: usize = 64;
@@ -39,17 +39,17 @@ pub struct Raft {
     state_machine: DedupLists,
 
     // Volatile, on a candidate or pre-candidate.
-    /// The nodes that have voted for it in this term, or would in the next.
+    /// The nodes that voted for this node in this term or, in a pre-vote, would do so in the next term.
     votes: BTreeSet<String>,
 
     // Volatile, on a leader.
     progress: BTreeMap<String, Progress>,
     /// The clients that wait for a commit, by index.
     waiting: BTreeMap<usize, oneshot::Sender<Txn>>,
-    /// The current round of heartbeats. Each read starts a new one.
+    /// The current round of heartbeats. Each read starts a new round.
     ///
-    /// An election never resets it. A follower rejects a delayed request of an earlier term with a reply
-    /// in the current term, and that request's round must be too low to confirm a read of this term.
+    /// An election must not reset this counter. A delayed request from an earlier term gets a reply in the
+    /// current term. After a reset, that request's round could be high enough to confirm a new read.
     round: u64,
     pending_reads: Vec<PendingRead>,
 }
@@ -62,7 +62,7 @@ struct Persistent {
     snapshot: Snapshot,
     /// The entries after the snapshot: the entry with index `i` is `log[self.offset(i)]`.
     log: Vec<Entry>,
-    /// How many times this node has started. Only its session needs that, but the disk holds one value.
+    /// How many times this node has started. `Session` needs it, and the disk holds only this one struct.
     incarnation: u64,
 }
 
@@ -101,7 +101,7 @@ impl Raft {
     fn step_down(&mut self) {
         self.role = Role::Follower;
         self.leader_id = None;
-        // The next leader may commit these transactions, or others at the same indexes.
+        // Stop waiting, because the next leader may commit other transactions at these indexes.
         self.waiting.clear();
         self.pending_reads.clear();
     }
@@ -154,7 +154,7 @@ impl Raft {
         reply(true)
     }
 
-    /// The election restriction (§5.4.1): the later term is more up to date, then the higher index.
+    /// The election restriction (§5.4.1): compare the last entries by term first, and then by index.
     fn is_up_to_date(&self, request: &RequestVote) -> bool {
         (request.last_log_term, request.last_log_index) >= (self.last_term(), self.last_index())
     }
@@ -212,7 +212,7 @@ impl Raft {
         Some(result)
     }
 
-    /// Returns the next request for a follower and its last index, if this node is still the leader.
+    /// If this node is still the leader, returns a follower's next request and the last index that it covers.
     pub fn next_request(&self, peer: &str) -> Option<(Request, usize)> {
         if self.role != Role::Leader {
             return None;
@@ -263,7 +263,7 @@ impl Raft {
         if changed {
             self.save();
         }
-        // Entries after the new ones may still differ from the leader's.
+        // Commit no further than the new entries, because later entries may differ from the leader's.
         self.commit(request.leader_commit.min(last_new_index));
         reply(true, None)
     }
@@ -287,7 +287,7 @@ impl Raft {
         None
     }
 
-    /// Handles the reply to a request of that `round`, which ended at the index `last_sent`.
+    /// Handles a follower's reply. The request was sent in `round`, and covered indexes up to `last_sent`.
     pub fn on_replication_reply(
         &mut self,
         peer: String,
@@ -320,14 +320,14 @@ impl Raft {
         self.answer_reads();
     }
 
-    /// Lowers `next_index` by a term at a time, where figure 2 steps back by one entry.
+    /// Moves `next_index` back by a whole term at a time. Figure 2 moves it back by only one entry.
     fn backtrack(&mut self, peer: &str, conflict: Conflict) {
         // If this log has entries of the conflicting term too, the follower has all of them.
         let has_term = |index: &usize| Some(self.term_at(*index)) == conflict.term;
         let last_shared = (self.snapshot_index()..=self.last_index()).rfind(has_term);
         let next_index = last_shared.map_or(conflict.index, |index| index + 1);
         let progress = self.progress_mut(peer);
-        // A delayed rejection must not go back over entries that the follower has acknowledged since.
+        // A rejection may be delayed, so never go back to entries that the follower has acknowledged.
         progress.next_index = next_index.max(progress.match_index + 1);
     }
 
@@ -336,10 +336,10 @@ impl Raft {
         let mut indexes: Vec<_> = self.progress.values().map(|peer| peer.match_index).collect();
         indexes.push(self.last_index());
         indexes.sort();
-        // After an election, that index can be inside the snapshot, where its term is unknown.
+        // After an election, the majority's index can be inside the snapshot, where terms are unknown.
         let index = indexes[indexes.len() - majority(&self.node)].max(self.commit_index);
         // An entry of an earlier term can be overwritten even though a majority has it (§5.4.2, figure 8).
-        // It is committed along with the first entry of this term.
+        // Such an entry is committed only along with the first entry of this term.
         if self.term_at(index) == self.current_term() {
             self.commit(index);
         }

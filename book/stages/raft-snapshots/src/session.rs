@@ -1,6 +1,6 @@
 //! Client sessions (dissertation, §6.3). Raft's client is the node that submits a transaction.
 //!
-//! A node numbers its transactions, and sends the lowest number that it still waits for with each.
+//! A node numbers its transactions. Each transaction also carries the lowest number that is still pending.
 //! The state machine can forget the results below that number.
 
 use std::collections::BTreeSet;
@@ -15,7 +15,7 @@ pub type Sequence = (u64, u64);
 pub struct Id {
     pub client: String,
     pub sequence: Sequence,
-    /// The client no longer waits for any transaction before this one.
+    /// The client's lowest pending sequence number. Results with lower numbers can be discarded.
     pub first_pending: Sequence,
 }
 

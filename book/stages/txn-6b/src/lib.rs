@@ -107,7 +107,7 @@ impl Server {
 }
 
 impl Replica {
-    /// Applies a write, unless its key has a later one: last write wins.
+    /// Applies a write, unless its key already has a later write: the last write wins.
     fn apply(&mut self, write: Write) {
         self.clock = self.clock.max(write.timestamp);
         if self.registers.get(&write.key) < Some(&write) {

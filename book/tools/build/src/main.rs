@@ -37,7 +37,7 @@ fn build(book: &Path) -> Result<(), Error> {
     Ok(())
 }
 
-/// Builds the book, serves it, and rebuilds it whenever something changes. Does not return.
+/// Builds the book, serves it, and rebuilds it whenever something changes. Returns only on an error.
 #[cfg(feature = "serve")]
 fn serve(book: &Path, port: &str, allowed_host: Option<&str>) -> Result<(), Error> {
     let Ok(port) = port.parse() else {

@@ -51,8 +51,7 @@ impl Server {
         self.address
     }
 
-    /// Rebuilds the book if a source file has changed since the last build, which makes open pages
-    /// reload. Returns whether the book was rebuilt.
+    /// Rebuilds the book if a source file has changed. Open pages then reload. Returns whether the book was rebuilt.
     ///
     /// # Errors
     /// If [`build`] fails. In that case, only some of the pages may have been updated.
@@ -91,7 +90,7 @@ fn answer(path: &str, pages: &Path, version: u64) -> HttpResponse {
     file(path, pages).unwrap_or_else(|| HttpResponse::text(404, "The book has no such page."))
 }
 
-/// A file of the book, if there is one. Names in the book need no percent-encoding.
+/// Responds with the file at `path`, if it exists. The book's file names are URL-safe, so `path` isn't decoded.
 fn file(path: &str, pages: &Path) -> Option<HttpResponse> {
     let relative = Path::new(path.trim_start_matches('/'));
     let is_inside = relative.components().all(|part| matches!(part, Component::Normal(_)));
@@ -108,7 +107,6 @@ fn file(path: &str, pages: &Path) -> Option<HttpResponse> {
     Some(HttpResponse { status: 200, kind, bytes })
 }
 
-/// The media type of a file, by its extension.
 fn kind(path: &Path) -> &'static str {
     match path.extension().and_then(|extension| extension.to_str()) {
         Some("html") => "text/html; charset=utf-8",

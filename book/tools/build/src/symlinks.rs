@@ -1,7 +1,7 @@
 //! Detects a clone without symbolic links.
 //!
-//! The theme links to the workbench's replay player and lab. With `core.symlinks=false`, git checks out each link as
-//! a plain file, and mdBook would only report "Not a directory".
+//! The theme has symbolic links to the workbench's replay player and lab. With `core.symlinks=false`, git checks out
+//! each link as a plain file, and mdBook would only report "Not a directory".
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use mdbook_driver::MDBook;
 
 use crate::Error;
 
-/// Fails if the folder of a script or style sheet is a plain file. The error says how to repair it.
+/// Fails if a script's or style sheet's folder was checked out as a plain file. The error explains the repair.
 pub fn check(book: &MDBook) -> Result<(), Error> {
     let html = book.config.html_config().unwrap_or_default();
     let assets = html.additional_css.iter().chain(&html.additional_js);

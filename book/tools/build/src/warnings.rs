@@ -16,7 +16,6 @@ pub fn collect<T>(work: impl FnOnce() -> T) -> (T, Vec<String>) {
     (result, texts)
 }
 
-/// Listens for mdBook's warnings and errors.
 #[derive(Default)]
 struct Collector {
     texts: Arc<Mutex<Vec<String>>>,

@@ -11,7 +11,7 @@ use crate::{block, check};
 
 const HOW_TO_ACCEPT: &str = "If this is intended: INSTA_UPDATE=always make test-all";
 
-/// The pages of a repository. An error lists every problem, with its page and line.
+/// The Markdown pages of a repository. When a check fails, its error lists every problem with its page and line.
 pub struct Book {
     repository: Repository,
     accepts: bool,
@@ -24,8 +24,7 @@ impl Book {
         Book::of(Path::new(env!("CARGO_WORKSPACE_DIR")), accepts)
     }
 
-    /// The book of the repository at `root`. If `accepts` is set, outdated blocks are updated
-    /// instead of being reported as errors.
+    /// The book of the repository at `root`. If `accepts` is set, outdated blocks are updated instead of reported.
     pub fn of(root: &Path, accepts: bool) -> Book {
         Book { repository: Repository { root: root.to_owned() }, accepts }
     }
@@ -63,7 +62,7 @@ impl Book {
         Ok(names)
     }
 
-    /// Compares a test's output, picture or trace with every block that shows `name`.
+    /// Compares `made`, a test's output, picture or trace, with every block that shows `name`.
     pub fn keep(&self, name: &str, made: &str) -> Result<(), String> {
         let mut problems = Vec::new();
         let (mut is_shown, mut asset) = (false, None);
@@ -105,7 +104,8 @@ impl Book {
         none_or(&check::redirects::problems(&self.repository)?)
     }
 
-    /// Checks or updates each block for which `wanted` returns a text. Returns the problems.
+    /// Compares each mark's block with the text that `wanted` returns for that mark, and returns the problems. If
+    /// `accepts` is set, updates outdated blocks instead. Skips a mark if `wanted` returns `None`.
     fn update(
         &self,
         page: &str,

@@ -1,4 +1,4 @@
-//! Callouts: numbers at the ends of lines of code, which a list below explains.
+//! Callouts are numbers such as ① at the ends of lines in a listing. A list below the listing explains each number.
 
 use crate::page::{Fault, Mark};
 
@@ -6,7 +6,7 @@ use crate::page::{Fault, Mark};
 /// example, the callout `① while node.rpc` puts `①` on the line that contains `while node.rpc`.
 ///
 /// # Errors
-/// Unless each callout matches exactly one of the lines for which `may_hold` is true.
+/// Fails if a callout is malformed, or doesn't match exactly one line. Only lines that `may_hold` accepts can match.
 pub fn place(
     mark: &Mark,
     lines: &[String],

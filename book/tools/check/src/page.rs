@@ -1,4 +1,4 @@
-//! Splits a page into handwritten lines, and marks with their generated blocks.
+//! Splits a page into handwritten lines and marks. A mark is an HTML comment with a generated block below it.
 
 use std::ops::Range;
 
@@ -46,7 +46,7 @@ pub fn marks(parts: &[Part]) -> impl DoubleEndedIterator<Item = &Mark> {
 /// A page's parts, in order.
 ///
 /// # Errors
-/// If the end of a block is unclear, because replacing the block could delete handwritten text.
+/// Fails if the end of a block is unclear. Replacing such a block could delete handwritten text.
 pub fn parts(page: &str) -> Result<Vec<Part>, Fault> {
     let lines: Vec<&str> = page.lines().collect();
     let mut parts = Vec::new();
@@ -85,7 +85,7 @@ fn mark(lines: &[&str], first: usize) -> Result<Mark, Fault> {
     let mut place = last + 1..last + 1;
     while is_filled(&place.end) {
         let (index, text) = (place.end, lines[place.end]);
-        // Only a block's first line may be something other than code: a caption, picture or trace.
+        // A block consists of fenced code, except that its first line may be a caption, a picture or a trace.
         let is_caption = lines.get(index + 1).is_some_and(|next| fence(next).is_some());
         let is_own = is_caption || text.starts_with("![") || text.starts_with("<!-- {");
         place.end = match end_of_code(lines, index)? {

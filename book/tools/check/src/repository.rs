@@ -43,7 +43,7 @@ impl Repository {
         written.map_err(|error| format!("{path} cannot be written: {error}"))
     }
 
-    /// Locks the pages against writers in other threads and processes, until the result is dropped.
+    /// Locks the pages against writers in other threads and processes. Dropping the returned file releases the lock.
     pub fn lock(&self) -> Result<File, String> {
         let locked = File::open(self.root.join(PAGES)).and_then(|folder| {
             flock(&folder, FlockOperation::LockExclusive)?;

@@ -1,8 +1,8 @@
 //! Adds the puzzles to the built book, for `make site`. The result needs no server.
 //!
-//! The pages of `make lab` go into the book's folder `play`, together with the simulator as WebAssembly. A chapter marks
-//! the position of its puzzle with a link, such as `[lose a value](puzzles.md#partition)`. A box that starts the puzzle
-//! is inserted after that link's paragraph.
+//! The pages of `make lab` go into the book's `play` folder, together with the simulator as WebAssembly. A chapter
+//! links to its puzzle, as in `[lose a value](puzzles.md#partition)`. After that link's paragraph, this module inserts
+//! a box from which the reader starts the puzzle.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -78,7 +78,7 @@ fn box_position(page: &str, Puzzle { name, chapter, .. }: &Puzzle) -> Result<usi
     )))
 }
 
-/// Adds a link to the puzzle's page next to its `make lab` command.
+/// In the table of puzzles, adds a "Play" link next to the puzzle's `make lab` command.
 fn add_link_to_table(page: String, puzzle: &Puzzle) -> String {
     let command = format!("<code>make lab PUZZLE={}</code>", puzzle.name);
     page.replace(&command, &format!("<a href=\"{}\">Play</a>, or {command}", address(puzzle)))

@@ -6,7 +6,7 @@ use workbench::lab::{Experiment, LabStep};
 use world::error::Error;
 use world::plan::scenario::ScenarioFile;
 
-/// A server with a bug, and a guarantee to break. Texts are plain, except for `code` in backticks.
+/// A server with a bug, and a guarantee to break. The text fields support no markup except `code` in backticks.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Puzzle {
@@ -16,9 +16,9 @@ pub struct Puzzle {
     pub title: String,
     /// The chapter that links to the puzzle, without `.md`.
     pub chapter: String,
-    /// The server with the bug: a mutation, a solution that is wrong on purpose, or a stage.
+    /// The name of the buggy server: an entry of `mutations.toml`, a solution that is wrong on purpose, or a stage.
     pub server: String,
-    /// The correct stage, which passes with the same steps.
+    /// The stage without the bug. It keeps the guarantee under the steps that break `server`.
     pub correct: String,
     /// What is wrong with the server.
     pub bug: String,
@@ -30,7 +30,7 @@ pub struct Puzzle {
     pub lesson: String,
     /// The scenario that the player adds steps to.
     start: String,
-    /// The time at which the lab opens, in seconds, and before which no step is allowed. By
+    /// The time in the run, in seconds, at which the lab opens. The player can't add steps before this time. By
     /// default, the lab opens just after the first request.
     pub opens_at: Option<f64>,
     /// A step is allowed if it has all the fields of one of these patterns.

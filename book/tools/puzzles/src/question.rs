@@ -6,7 +6,7 @@ use std::process::{Command, Output, Stdio};
 
 use world::error::{Error, WRONG_ARGUMENTS};
 
-/// If this variable names a server, the program behaves as that server's `simulate` example.
+/// If this environment variable names a server, the `puzzles` program simulates that server instead of serving pages.
 pub const SERVER_VARIABLE: &str = "PUZZLE_SERVER";
 
 /// Runs `program` to answer a [`Question`](workbench::lab::Question) about `server`. The question
@@ -32,7 +32,7 @@ fn run(command: &mut Command, input: &[u8]) -> io::Result<Output> {
     let mut child =
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
     if let Some(mut stdin) = child.stdin.take() {
-        // If the program exits before it has read everything, its own output explains why.
+        // Ignore a failed write. If the program exits before it has read everything, its output explains why.
         let _ = stdin.write_all(input);
     }
     child.wait_with_output()

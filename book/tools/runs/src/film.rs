@@ -1,5 +1,5 @@
-//! The README's animation of how value 0 spreads in two runs, side by side. It is an SVG animated
-//! by CSS, because GitHub runs no scripts. With reduced motion, it shows only the end of the runs.
+//! The README's animation of how the broadcast value 0 spreads in two runs, side by side. It is an SVG animated by CSS,
+//! because GitHub runs no scripts. A reader who prefers reduced motion sees only the end of the runs.
 
 use std::f64::consts::TAU;
 
@@ -9,7 +9,7 @@ use world::time::Time;
 
 use crate::shapes::COLOURS;
 
-/// The size of one run's picture.
+/// The width of one run's picture.
 const WIDTH: usize = 260;
 const HEIGHT: usize = 210;
 /// The radius of the circle that the nodes are on.
@@ -72,7 +72,8 @@ struct Film {
 }
 
 impl Film {
-    /// Draws the links, hiding the cut ones during the partition, and a caption about the network.
+    /// Draws the links, and a caption that describes the network. A link that the partition cuts is hidden until it
+    /// heals.
     fn network(&mut self, run: &MessageWindow) {
         let partition = &run.info.partitions[0];
         let heal = partition.until.expect("a heal");
@@ -106,7 +107,7 @@ impl Film {
         self.animate(r#"<circle r="4" class="value"/>"#, [(copy.sent, from), (ended, to)]);
     }
 
-    /// The nodes, which turn blue when they get the value.
+    /// Draws the nodes, which turn blue when they get the value.
     fn nodes(&mut self, run: &MessageWindow) {
         for (name, (x, y)) in places(run) {
             let circle = |class| format!(r#"<circle cx="{x}" cy="{y}" r="16" class="{class}"/>"#);

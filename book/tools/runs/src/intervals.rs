@@ -2,7 +2,7 @@
 
 use runner::cluster::tasks::Program;
 
-/// The stage with another `BATCH_INTERVAL`.
+/// Stage 3e with a different `BATCH_INTERVAL`.
 pub struct Variant {
     /// The interval, in milliseconds.
     pub millis: u64,

@@ -31,7 +31,7 @@ pub struct Make {
     seeds: Option<u64>,
 }
 
-/// Parses a command. Fails if it has another goal, or sets a variable that its goal ignores.
+/// Parses a command. Fails unless the goal is `simulate`, `sweep` or `compare`, or if the goal ignores a variable.
 impl FromStr for Make {
     type Err = String;
 
@@ -60,7 +60,7 @@ impl FromStr for Make {
 }
 
 impl Make {
-    /// Adds the flags that a stage's `Cargo.toml` adds to its challenge.
+    /// Sets the extra flags from a stage's `Cargo.toml`. They follow the challenge's flags, unless `CHALLENGE=` is set.
     pub fn with_own_flags(self, own_flags: &str) -> Make {
         Make { own_flags: own_flags.to_owned(), ..self }
     }
@@ -75,8 +75,8 @@ impl Make {
         self.seed.unwrap_or(1)
     }
 
-    /// Returns the command's stdout, or its stderr if there is no verdict. The leading empty line
-    /// and a sweep's final path are omitted.
+    /// Returns the command's stdout, or its stderr if there is no verdict. Omits the leading empty line, and the path
+    /// that a sweep prints at the end.
     ///
     /// Simulates `program` with the flags of the challenge `stage`, unless `CHALLENGE=` is set.
     ///
@@ -106,8 +106,8 @@ impl Make {
         }
     }
 
-    /// Returns the stdout of `make compare`, without the leading empty line. `from` is the name and
-    /// program of the baseline stage, and `to` is the program of the stage that `MODULE=` names.
+    /// Returns the stdout of `make compare`, without the leading empty line. `from` is the name and program of the
+    /// baseline stage, and `to` is the program of the stage that `MODULE=` names.
     ///
     /// Panics if the flags are invalid. Only tests call this.
     pub fn compares(&self, from: (&str, &Program), to: &Program) -> String {
@@ -133,7 +133,7 @@ impl Make {
         judged.unwrap_or_else(|error| panic!("{}: {error}", self.command))
     }
 
-    /// The run's messages between `from` and `to` milliseconds, for a picture. Set-up messages are
+    /// The run's messages between `from` and `to` milliseconds, for a picture. The `init` and `topology` messages are
     /// omitted. This works even if the run has no verdict.
     ///
     /// Panics as [`Make::prints`] does.
@@ -193,7 +193,7 @@ pub fn leave_out_set_up(message_window: &mut MessageWindow) {
     message_window.messages.retain(|message| !is_set_up(message));
 }
 
-/// A journal's text, written by another thread.
+/// A shared buffer into which another thread writes the run's journal.
 #[derive(Clone, Default)]
 struct Written(Arc<Mutex<Vec<u8>>>);
 

@@ -11,7 +11,7 @@ pub struct Mutation {
     pub stage: &'static str,
     /// The book's description of the change.
     pub says: &'static str,
-    /// The command that shows its effect.
+    /// The command that shows the effect of the change.
     pub run: &'static str,
     /// The changed server.
     pub program: fn() -> Program,

@@ -14,11 +14,12 @@ const SHAPES: [PartitionShape; 4] = [
     PartitionShape::MajoritiesRing,
 ];
 
-/// The size of one shape's picture.
+/// The width of one shape's picture.
 const WIDTH: f64 = 170.0;
 const HEIGHT: f64 = 190.0;
-/// The radius of the circle that the nodes are on, and the radius of a node.
+/// The radius of the circle that the nodes are on.
 const RING: f64 = 56.0;
+/// The radius of a node.
 const NODE: f64 = 13.0;
 
 /// CSS that gives a picture its own background, so that it is legible on any page.
@@ -33,7 +34,7 @@ fn partitions(nodes: usize, seed: u64) -> impl Iterator<Item = Partition> {
         .map(move |shape| Partition::of_shape(0, shape, &nodes, &mut generator(seed, "nemesis")))
 }
 
-/// Describes each shape as text: its name, and its sides or (for a ring) each node's peers.
+/// Describes each shape as text: its name, and the nodes on each side. For a ring, lists each node's peers instead.
 pub fn words(nodes: usize, seed: u64) -> String {
     let line = |partition: Partition| {
         let words = partition.to_string().replace(", ", &format!("\n{:16}", ""));

@@ -1,4 +1,4 @@
-//! The protocol of stage 3c, for any simulator: a node forwards each new value to all others, until they acknowledge it.
+//! The protocol of stage 3c, for any simulator: a node forwards each new value to every peer, with retries.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,13 +10,13 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
 
-/// The nodes are hosts 0 to 4.
+/// The number of nodes. Their host numbers are 0 to 4.
 pub const NODES: u8 = 5;
 
-/// The client's host.
+/// The client's host number.
 pub const CLIENT: u8 = NODES;
 
-/// How many values the client broadcasts, in 20 seconds.
+/// How many values the client broadcasts. It sends one every 100 ms.
 const VALUES: u64 = 200;
 
 static SENT: AtomicU64 = AtomicU64::new(0);
@@ -119,7 +119,7 @@ pub fn address(host: u8) -> SocketAddr {
     ([192, 168, 0, host + 1], 9000).into()
 }
 
-/// The shared `main` of the simulators. Its arguments are the number of seeds and the mean latency in
+/// The shared `main` of the simulators. The command line gives the number of seeds and the mean latency in
 /// milliseconds. Calls `run` with each seed and the maximum latency, and prints the total number of messages.
 pub fn sweep(run: fn(u64, Duration)) {
     let number = |index| std::env::args().nth(index)?.parse::<u64>().ok();

@@ -12,7 +12,7 @@ use crate::{Page, Result, View};
 pub struct Browser {
     chromium: Chromium,
     messages: JoinHandle<()>,
-    // Chromium writes to this folder until it exits.
+    // Dropping this field deletes the profile folder, which Chromium writes to until it exits.
     _profile: TempDir,
 }
 

@@ -2,7 +2,7 @@
 
 use crate::{Page, Result};
 
-/// The maximum number of Tab presses.
+/// How many times `focus_problems` presses Tab at most.
 const STOPS: usize = 150;
 
 impl Page {
@@ -12,8 +12,7 @@ impl Page {
         self.evaluate(include_str!("checks/overflow.js")).await
     }
 
-    /// Visible text whose contrast with its background is below WCAG 2.2 level AA: 4.5 to 1, or 3
-    /// to 1 for large text.
+    /// Visible text with less contrast than WCAG 2.2 level AA requires: a ratio of 4.5:1, or 3:1 for large text.
     pub async fn low_contrasts(&self) -> Result<Vec<String>> {
         self.evaluate(include_str!("checks/contrast.js")).await
     }

@@ -40,11 +40,11 @@ pub struct View {
 }
 
 impl View {
-    /// A phone: 390 wide, light.
+    /// A phone's window, in light mode.
     pub const PHONE: View = View { width: 390, height: 844, dark: false, reduced_motion: false };
-    /// A tablet: 820 wide, light.
+    /// A tablet's window, in light mode.
     pub const TABLET: View = View { width: 820, height: 1180, ..View::PHONE };
-    /// A desktop: 1400 wide, light.
+    /// A desktop window, in light mode.
     pub const DESK: View = View { width: 1400, height: 900, ..View::PHONE };
 
     /// This view in dark mode.
@@ -62,7 +62,7 @@ impl View {
 pub struct Page {
     page: chromiumoxide::Page,
     view: Cell<View>,
-    /// The frame that has been entered, if any.
+    /// The `iframe` that scripts run in after `enter_frame`, or `None` for the top-level document.
     frame: Cell<Option<ExecutionContextId>>,
     exceptions: EventStream<EventExceptionThrown>,
     calls: EventStream<EventConsoleApiCalled>,
@@ -88,11 +88,11 @@ impl Page {
         Ok(page)
     }
 
-    /// Changes the view of the page.
+    /// Changes the window size and media preferences.
     pub async fn look(&self, view: View) -> Result<()> {
         self.view.set(view);
         let (width, height) = (i64::from(view.width), i64::from(view.height));
-        // Without mobile emulation, a page that is too wide scrolls sideways instead of shrinking.
+        // Turn mobile emulation off, so that a page that is too wide scrolls sideways instead of shrinking.
         let metrics = SetDeviceMetricsOverrideParams::new(width, height, 1.0, false);
         self.page.execute(metrics).await?;
         let scheme = if view.dark { "dark" } else { "light" };
@@ -125,7 +125,7 @@ impl Page {
         for _ in 0..3000 {
             for frame in self.page.frames().await? {
                 self.frame.set(self.page.frame_execution_context(frame).await?);
-                // This fails if the frame's first, empty document has just been replaced.
+                // Ignore errors, which occur if the frame's initial, empty document has just been replaced.
                 if self.evaluate(&has_arrived).await.unwrap_or(false) {
                     return Ok(());
                 }
@@ -137,7 +137,7 @@ impl Page {
 
     /// Evaluates JavaScript. If the result is a `Promise`, awaits it.
     ///
-    /// Fails if it throws, or if the result is not a `T`.
+    /// Fails if the script throws, or if the result is not a `T`.
     pub async fn evaluate<T: serde::de::DeserializeOwned>(&self, script: &str) -> Result<T> {
         let result = match self.frame.get() {
             None => self.page.evaluate(script).await?,
@@ -151,7 +151,7 @@ impl Page {
 
     /// Like [`Page::evaluate`], but ignores the result.
     ///
-    /// Fails if it throws.
+    /// Fails if the script throws.
     pub async fn run(&self, script: &str) -> Result<()> {
         self.evaluate::<Json>(script).await.map(drop)
     }
@@ -162,8 +162,7 @@ impl Page {
         Ok(())
     }
 
-    /// Waits until a JavaScript expression is true. Fails after a minute, which is enough even on a
-    /// busy machine.
+    /// Waits until a JavaScript expression is true. Fails after a minute, which is enough even on a busy machine.
     pub async fn wait_for(&self, condition: &str) -> Result<()> {
         let script = format!(
             "new Promise((resolve) => {{
@@ -176,7 +175,7 @@ impl Page {
                 look();
             }})"
         );
-        // Wait in steps of ten seconds, because a single request to the browser would time out.
+        // Wait in steps of ten seconds, because a single request that lasts a minute would time out.
         for _ in 0..6 {
             if self.evaluate(&script).await? {
                 return Ok(());
@@ -185,8 +184,8 @@ impl Page {
         Err(format!("still false after a minute: {condition}").into())
     }
 
-    /// Waits up to a minute for a redirect to an address that ends with `end`. [`Page::wait_for`]
-    /// can't do that, because navigation ends its script.
+    /// Waits up to a minute for a redirect to an address that ends with `end`. [`Page::wait_for`] can't do that,
+    /// because it polls from a script in the page, and navigation stops that script.
     pub async fn wait_for_redirect(&self, end: &str) -> Result<()> {
         for _ in 0..3000 {
             if self.page.url().await?.is_some_and(|address| address.ends_with(end)) {

@@ -6,18 +6,18 @@ use std::path::{Path, PathBuf};
 
 use crate::Result;
 
-/// The names to look for in the `PATH`, best first. Ubuntu allows Google Chrome's sandbox but not
-/// every Chromium's, and its own Chromium is a snap, which can't see files outside the home folder.
+/// The names to look for in the `PATH`, best first. Google Chrome comes first because of Ubuntu, which blocks the
+/// sandbox of some Chromium builds. Ubuntu's own Chromium is a snap, which can't see files outside the home folder.
 const NAMES: [&str; 5] =
     ["google-chrome", "google-chrome-stable", "chromium", "chromium-browser", "chrome"];
 
-/// On macOS, both are applications, which are not in the `PATH`.
+/// Where macOS installs the two browsers. These folders are not in the `PATH`.
 const APPLICATIONS: [&str; 2] = [
     "/Applications/Google Chrome.app/Contents/MacOS/Google Chrome",
     "/Applications/Chromium.app/Contents/MacOS/Chromium",
 ];
 
-/// The browser to use: the one that `CHROMIUM` names, or else the best that is installed.
+/// The browser that the `CHROMIUM` environment variable names, or else the best installed browser.
 ///
 /// Fails with installation advice if there is no browser.
 pub fn program() -> Result<PathBuf> {

@@ -10,10 +10,10 @@
 //!                                     └─ otherwise ────── the C library's clock_gettime
 //! ```
 //!
-//! So a node's code is simulated without any change, while other code pays for one flag and a jump.
-//! This works on 64-bit Linux with a dynamically linked glibc. The definitions for macOS have never
-//! been run, so the runner probes them before it relies on them. Nothing is intercepted on other
-//! platforms, or in a fuzzer, whose sanitizer needs its own definition of `pthread_create`.
+//! A node's code is therefore simulated without any change. For other code, the overhead is one flag check and a jump.
+//! This works on 64-bit Linux with a dynamically linked glibc. The definitions for macOS have never been run, so the
+//! `runner` crate checks that they work before it relies on them. Nothing is intercepted on other platforms, or in a
+//! fuzzer, whose sanitizer needs its own definition of `pthread_create`.
 //!
 //! All of the workspace's `unsafe` code is in `libc_functions.rs`. The workbench tests it through
 //! simulations, in `tests/standard_library.rs` and `tests/processes/unsimulated.rs`.
@@ -38,10 +38,10 @@ use std::time::Duration;
 
 /// Handles a thread's intercepted calls. Calls that these methods make are not intercepted.
 pub trait System {
-    /// The time of `Instant::now()`.
+    /// The time that `Instant::now()` should return.
     fn monotonic_time(&self) -> Duration;
 
-    /// The time of `SystemTime::now()`, since the Unix epoch.
+    /// The time that `SystemTime::now()` should return, measured from the Unix epoch.
     fn wall_time(&self) -> Duration;
 
     /// Fills a buffer with random bytes.
@@ -50,7 +50,7 @@ pub trait System {
     /// Observes a call that goes to the real system.
     fn observe(&self, call: Call);
 
-    /// Called for each write to stderr. Returns whether it should be discarded.
+    /// Called for each write to stderr. Returns whether the written bytes should be discarded.
     fn discards_stderr(&self) -> bool;
 
     /// Called when the process is about to exit. Returns the status to use instead.

@@ -63,14 +63,14 @@ replace! {
         unsafe { fill_random(buffer, length) }.map(|()| length as isize)
     }
 
-    // The standard library calls this function.
+    // On macOS, the standard library gets its random bytes from this function.
     #[cfg(target_os = "macos")]
     fn CCRandomGenerateBytes(buffer: *mut c_void, length: usize) -> c_int {
         // SAFETY: The caller provides `length` bytes.
         unsafe { fill_random(buffer, length) }.map(|()| 0)
     }
 
-    // The `getrandom` crate calls this function.
+    // On macOS, the `getrandom` crate gets its random bytes from this function.
     #[cfg(target_os = "macos")]
     fn getentropy(buffer: *mut c_void, length: usize) -> c_int {
         // SAFETY: The caller provides `length` bytes.
@@ -102,7 +102,8 @@ replace! {
         None
     }
 
-    // In C, `mode` is a variadic argument. Linux passes it like any other, but Apple silicon doesn't.
+    // This is defined only on Linux. In C, `mode` is a variadic argument. Linux passes variadic arguments like ordinary
+    // ones, so this signature works there, but Apple silicon passes them differently.
     #[cfg(target_os = "linux")]
     fn open64(path: *const c_char, flags: c_int, _mode: mode_t) -> c_int {
         if flags & libc::O_ACCMODE != libc::O_RDONLY {
@@ -145,8 +146,8 @@ unsafe extern "C" fn exit(status: c_int) -> ! {
     unsafe { mem::transmute::<*mut c_void, Original>(original(&ORIGINAL, "exit\0"))(status) }
 }
 
-/// Looks up the C library's function called `name`, which must be zero-terminated. This takes no
-/// lock once the address is cached, because signal handlers call `write`.
+/// Looks up the C library's function called `name`, which must be zero-terminated. Once the address is cached, no lock
+/// is taken. That matters because signal handlers call `write`, and a lock could deadlock there.
 fn original(cache: &AtomicPtr<c_void>, name: &str) -> *mut c_void {
     let mut address = cache.load(Ordering::Relaxed);
     if address.is_null() {
@@ -165,7 +166,7 @@ unsafe fn fill_random(buffer: *mut c_void, length: usize) -> Option<()> {
         // An empty buffer may be a null pointer.
         if length > 0 {
             let buffer = buffer.cast::<u8>();
-            // SAFETY: See above. The bytes are initialised before they are borrowed.
+            // SAFETY: The caller provides `length` writable bytes, and they are initialised before they are borrowed.
             system.fill_random(unsafe {
                 buffer.write_bytes(0, length);
                 slice::from_raw_parts_mut(buffer, length)
@@ -177,14 +178,14 @@ unsafe fn fill_random(buffer: *mut c_void, length: usize) -> Option<()> {
 /// # Safety
 /// `path` must be a C string.
 unsafe fn observe_write(path: *const c_char) {
-    // SAFETY: See above.
+    // SAFETY: The caller provides a C string that lives long enough.
     with_system(|system| system.observe(Call::Write(unsafe { as_path(path) })));
 }
 
 /// # Safety
 /// `path` must be a C string that outlives the result.
 unsafe fn as_path<'a>(path: *const c_char) -> &'a Path {
-    // SAFETY: See above.
+    // SAFETY: The caller provides a C string that lives long enough.
     Path::new(OsStr::from_bytes(unsafe { CStr::from_ptr(path) }.to_bytes()))
 }
 
@@ -194,9 +195,9 @@ fn monotonic_time(system: &dyn System) -> std::time::Duration {
     system.monotonic_time()
 }
 
-/// mimalloc reads the clock to decide when to free memory. Every read advances the simulated clock
-/// a little, so a node's time would depend on the state of the heap. This function runs before any
-/// node does, because tokio reads the clock while it builds a runtime.
+/// Stops mimalloc from reading the clock, which it does to decide when to free memory. Every read advances the
+/// simulated clock a little, so a node's time would depend on the state of the heap. This function runs before any node
+/// does, because tokio reads the clock while it builds a runtime.
 #[cfg(feature = "mimalloc")]
 fn stop_allocator_from_reading_the_clock() {
     use mimalloc as _;

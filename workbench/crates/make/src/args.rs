@@ -1,4 +1,4 @@
-//! Reads make's variables. Typed variables take precedence over the environment.
+//! Reads make's variables. A variable that is typed on the command line takes precedence over the environment.
 
 use crate::error::{MakeError, reject};
 use crate::goal::Variable::{
@@ -13,16 +13,17 @@ use crate::shell;
 pub struct MakeArgs<'a> {
     /// The goals.
     pub goals: Vec<&'a str>,
-    /// The names of the variables.
+    /// The names of the variables that were set on the command line.
     pub names: Vec<&'a str>,
-    /// Looks up a name in the environment, to which make has added the variables that were typed.
+    /// Looks up an environment variable. Make also puts the command line's variables into the environment.
     pub environment: &'a dyn Fn(&str) -> Option<String>,
 }
 
 impl MakeArgs<'_> {
     /// The invocation of one goal, with the variables that apply to it.
     ///
-    /// Fails if a typed variable has no effect on any goal, is typed under both of its names, or has a wrong value.
+    /// Fails if a value is invalid. Also fails if the command line sets a variable that no goal uses, or sets both a
+    /// variable and its alias.
     pub fn invocation(&self, goal: Goal) -> Result<Invocation, MakeError> {
         let mut invocation = Invocation::of(goal);
         for name in &self.names {
@@ -48,7 +49,7 @@ impl MakeArgs<'_> {
         Ok(invocation)
     }
 
-    /// A note on the variables that come from the environment, where they are easy to forget.
+    /// A note for the user that lists the variables taken from the environment, because those are easy to forget.
     pub fn note(&self, goal: Goal) -> Option<String> {
         let mut names: Vec<String> = self
             .inherited(goal)
@@ -96,8 +97,9 @@ impl MakeArgs<'_> {
         taken
     }
 
-    /// Whether a variable is set and applies to the goal. If two exclude each other, the typed one
-    /// wins: with `MODULE=`, a `BIN` in the environment is meant for other programs.
+    /// Whether a variable is set and applies to the goal. If two variables exclude each other, the one on the command
+    /// line wins. For example, `MODULE=` overrules a `BIN` in the environment, which is probably meant for another
+    /// program.
     fn applies(&self, goal: Goal, variable: Variable) -> bool {
         let is_maelstrom = goal == Goal::Run && self.value(Bench.name()) == "maelstrom";
         let is_overruled = match variable {
@@ -122,7 +124,7 @@ impl MakeArgs<'_> {
 fn normalise(variable: Variable, value: &str) -> Result<String, MakeError> {
     let value = value.trim_ascii();
     Ok(match variable {
-        // The shell completes a folder's name with a slash.
+        // Remove the trailing slash that tab completion adds to a folder's name.
         Stage | Challenge | From => value.trim_end_matches('/').to_owned(),
         Bin | Scenario | Maelstrom => shell::with_home(value),
         Flags if !value.contains(['"', '\'', '\\']) => {

@@ -1,12 +1,12 @@
 //! ReadIndex (dissertation, §6.4): linearizable reads without the log.
 //!
-//! A read must see every write that was acknowledged before it arrived. A leader's state can miss one
+//! A read must see every write that was acknowledged before the read arrived. A leader can miss a write
 //! for two reasons, so a read waits for two things:
 //!
 //! - An earlier leader committed the write, and this leader doesn't know that yet. So the read waits
 //!   until the no-op entry of this term is committed.
 //! - A later leader committed it. So the read waits until a majority has replied, in this term, to
-//!   heartbeats sent after it arrived. No later leader can have been elected before those were sent.
+//!   heartbeats sent after the read arrived. That proves that no later leader existed when it arrived.
 //!
 //! The dissertation also records the commit index, as `readIndex`, and waits until it is applied. Here,
 //! entries are applied as soon as they are committed, so that step is always complete.
@@ -17,14 +17,14 @@ use super::{Raft, Role, majority};
 use crate::lists::Txn;
 
 pub struct PendingRead {
-    /// The first round of heartbeats after its arrival.
+    /// The first round of heartbeats after the read arrived.
     round: u64,
     txn: Txn,
     client: oneshot::Sender<Txn>,
 }
 
 impl Raft {
-    /// Queues a read-only transaction, if this node is the leader. The result arrives once it is safe.
+    /// Queues a read-only transaction, if this node is the leader. The result arrives once it can't be stale.
     pub fn read(&mut self, txn: Txn) -> Option<oneshot::Receiver<Txn>> {
         if self.role != Role::Leader {
             return None;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use super::{ELECTION_TIMEOUT, Progress, Raft, Role, majority};
 use crate::messages::{RequestVote, Response};
 
-/// How long a leader waits for replies: the longest election timeout, since stepping down costs an election.
+/// How long a leader waits for replies before it steps down. Generous, because an election is expensive.
 const QUORUM_TIMEOUT: Duration = ELECTION_TIMEOUT.saturating_mul(2);
 
 // CheckQuorum (dissertation, §6.2).
@@ -42,7 +42,7 @@ impl Raft {
         }
     }
 
-    /// Says whether this node would vote for the sender. It changes nothing: no term, vote or timer.
+    /// Says whether this node would vote for the sender, without changing its term, vote or timer.
     pub fn on_pre_vote(&self, request: RequestVote) -> Response {
         let vote_granted = request.term > self.current_term()
             && self.is_up_to_date(&request)
@@ -58,15 +58,15 @@ impl Raft {
 
     pub fn on_pre_vote_reply(&mut self, peer: String, reply: Response) {
         let Response::PreVoteOk { term, vote_granted } = reply else { return };
-        // Otherwise a node whose term is behind would be rejected forever, even if only it can win.
+        // Adopt a later term. Otherwise, peers would reject this node forever, even if no other node can win.
         self.observe_term(term);
-        // A grant binds nobody, so one that arrives late must not count as a vote in the election.
+        // A pre-vote is not binding, so a late reply must not count as a vote in the real election.
         if vote_granted && self.role == Role::PreCandidate {
             self.votes.insert(peer);
         }
     }
 
-    /// A heartbeat or a later term ends a pre-vote, because it makes this node a follower again.
+    /// Whether a majority would vote for this node. False once a heartbeat or later term makes it a follower.
     pub fn has_won_pre_vote(&self) -> bool {
         self.role == Role::PreCandidate && self.votes.len() >= majority(&self.node)
     }

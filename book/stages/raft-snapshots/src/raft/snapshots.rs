@@ -61,7 +61,7 @@ impl Raft {
             self.persistent.log.clear();
         }
         self.persistent.snapshot = snapshot;
-        // One save for both, so that a crash can't leave a log that doesn't fit its snapshot.
+        // Save the log and the snapshot together, so that a crash can't leave them inconsistent.
         self.save();
         self.node.claim(format!("term of entry {index}"), term);
     }

@@ -1,4 +1,4 @@
-//! `diff OLD NEW`: what changed between two Rust files.
+//! Generates the block for a `diff OLD NEW` mark: the difference between two Rust files.
 
 use similar::TextDiff;
 

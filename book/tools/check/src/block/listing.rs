@@ -1,4 +1,4 @@
-//! `listing PATH:item`: a file or one of its items, with numbered callouts.
+//! Generates the block for a `listing PATH:item` mark: a file or one of its items, with numbered callouts.
 
 use super::{fenced, item};
 use crate::callout;

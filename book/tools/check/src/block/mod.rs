@@ -18,7 +18,7 @@ pub fn is_kept(mark: &Mark) -> bool {
     ["output", "picture", "replay", "lab"].contains(&mark.kind.as_str())
 }
 
-/// The block on `page` for content that a test has produced.
+/// Generates a mark's block on `page` from `made`, the content that a test has produced.
 pub fn of_test(mark: &Mark, page: &str, made: &str) -> Result<String, Fault> {
     without_callouts(
         mark,

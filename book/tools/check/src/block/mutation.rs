@@ -1,4 +1,4 @@
-//! `mutation NAME`: a small change to a stage, and the command that shows its effect.
+//! Generates the block for a `mutation NAME` mark: a small change to a stage, and the command that shows its effect.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use crate::page::Mark;
 use crate::repository::Repository;
 use entry::Mutation;
 
-/// Shared with the `build.rs` of `book/tools/runs`.
+/// The format of an entry in `mutations.toml`. The `build.rs` of `book/tools/runs` uses the same module.
 #[path = "../../../runs/mutation.rs"]
 mod entry;
 

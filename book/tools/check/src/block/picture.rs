@@ -1,4 +1,4 @@
-//! `picture NAME`: an SVG that a test has drawn.
+//! Generates the block for a `picture NAME` mark: an SVG that a test has drawn.
 
 use crate::page::Mark;
 use crate::repository::{PAGES, PICTURES};

@@ -1,14 +1,14 @@
-//! `replay NAME at=4.06 clock=name` and `lab NAME`: runs that a test has recorded, for the book's scripts to play.
+//! Generates the blocks for `replay NAME` and `lab NAME` marks. Each embeds a trace: a run that a test has recorded.
 //!
 //! A page opened from `file://` can't fetch a file, so the trace has to be inside the built page. To keep it out of
 //! the Markdown, the block is a comment that mdBook fills in: `<!-- {{#include traces/NAME}} -->`.
 
 use crate::page::Mark;
 
-/// How the block starts. This is the only mdBook directive that a page may contain.
+/// The start of the block. This `#include` is the only mdBook directive that a page may contain.
 pub const INCLUDE_TRACE: &str = "<!-- {{#include traces/";
 
-/// The comment that includes the trace's file.
+/// Validates the mark's options, and returns the HTML comment that includes the trace's file.
 pub fn replay(mark: &Mark) -> Result<String, String> {
     for option in mark.words.iter().skip(1) {
         match option.split_once('=') {

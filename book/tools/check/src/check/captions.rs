@@ -1,4 +1,4 @@
-//! Checks the block quote below each replay. The book's script parses it for a label and captions.
+//! Checks the block quote below each replay, from which the book's script reads the replay's label and captions.
 
 use crate::page::{Fault, Part};
 

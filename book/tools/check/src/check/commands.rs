@@ -7,8 +7,8 @@ use workbench_make::{Goal, Invocation, Variable, Workspace};
 use crate::page::{Fault, Part};
 use crate::repository::Repository;
 
-/// The problems with the commands in a page's `sh` blocks. A stage also counts as existing if a
-/// `make new` command creates it, on this page or in `earlier`, the text of the preceding pages.
+/// The problems with the commands in a page's `sh` blocks. `earlier` is the text of the preceding pages. A stage that
+/// `make new` creates, on this page or in `earlier`, counts as existing.
 pub fn faults(parts: &[Part], earlier: &str, repository: &Repository) -> Vec<Fault> {
     // A line that ends in a backslash continues on the next.
     let makefile = repository.read("Makefile").unwrap_or_default().replace("\\\n", " ");

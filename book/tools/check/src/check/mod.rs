@@ -14,7 +14,7 @@ pub use rendered::ids;
 
 const SUMMARY: &str = "book/src/SUMMARY.md";
 
-/// What is wrong with a page, by line.
+/// Returns the problems with a page, sorted by line number.
 ///
 /// # Errors
 /// If a file that the checks need cannot be read.

@@ -11,14 +11,14 @@ use super::captions::caption;
 use crate::page::{Fault, Mark, Part, marks};
 use crate::repository::{PAGES, PICTURES, Repository};
 
-/// The file of exceptions. Each has a page, a number as it is written there, and a reason.
+/// The file of exceptions. Each exception has a page, a number as that page writes it, and a reason.
 const FILE: &str = "book/numbers.toml";
 
 /// Numbers with fewer digits than this are not checked.
 const DIGITS: usize = 3;
 
-/// Finds unsupported numbers, wrong arithmetic and unused exceptions. `page` is the page's file
-/// name without its extension.
+/// Finds numbers that no tested block shows, wrong arithmetic, and unused exceptions. `page` is the page's file name
+/// without its extension.
 ///
 /// # Errors
 /// If the file of exceptions is invalid.
@@ -107,7 +107,7 @@ fn typed(parts: &[Part]) -> Typed {
             Part::Mark(_) => {}
         }
     }
-    // A link's title may span lines.
+    // Remove the references from all lines at once, because a link's title may span lines.
     let texts: Vec<&str> = typed.lines.iter().map(|(_, text)| text.as_str()).collect();
     let prose = without_references(&texts.join("\n"));
     for ((_, text), line) in typed.lines.iter_mut().zip(prose.split('\n')) {
@@ -116,7 +116,7 @@ fn typed(parts: &[Part]) -> Typed {
     typed
 }
 
-/// The text without links' addresses, external links' titles, and RFC numbers. Line breaks are preserved.
+/// Removes the address of every link, the title of every external link, and RFC numbers. Preserves line breaks.
 fn without_references(text: &str) -> String {
     static REFERENCE: LazyLock<Regex> = LazyLock::new(|| {
         let patterns = [r"\[[^\[\]]*\]\(https?:\S*\)", r"\]\([^)]*\)", r"https://\S+", r"RFC\s\d+"];
@@ -189,7 +189,7 @@ fn sum(before: &str, after: &str) -> Option<Sum> {
     (words.len() > 1).then_some(Sum { terms, value: total + product, result })
 }
 
-/// Whether `value` equals `number` when it is rounded to the same number of decimals.
+/// Whether `value`, rounded to as many decimals as `number` has, equals `number`.
 fn is_about(value: f64, number: &str) -> bool {
     let decimals = number.split_once('.').map_or(0, |(_, decimals)| decimals.len());
     let unit = 10_f64.powi(-(decimals as i32));

@@ -30,7 +30,7 @@ pub fn problems(repository: &Repository) -> Result<Vec<String>, String> {
     Ok(problems)
 }
 
-/// Looks up an address of the built book, such as `echo.html#predict`.
+/// Fails unless the built book has the page and the anchor in `address`, such as `echo.html#predict`.
 fn find(address: &str, repository: &Repository) -> Result<(), String> {
     let (file, id) = address.split_once('#').unwrap_or((address, ""));
     let name = file.strip_suffix(".html").ok_or("a page's address ends in .html")?;

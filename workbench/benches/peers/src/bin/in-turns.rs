@@ -1,7 +1,7 @@
 //! Runs several programs on one core, and prints each one's throughput per CPU second.
 //!
-//! Each argument is `NAME=PATH`, for a build of `../servers`. All builds are compared with the first. `--train PATH`
-//! only runs every challenge once, to collect a profile from an instrumented build.
+//! Each argument is `NAME=PATH`, where `PATH` is a build of `../servers`. All builds are compared with the first. With
+//! `--train PATH`, this program instead runs every challenge once, to collect a profile from an instrumented build.
 
 use std::io::read_to_string;
 use std::process::{Command, Stdio};
@@ -13,8 +13,9 @@ use nix::sys::resource::{UsageWho, getrusage};
 use nix::sys::time::TimeValLike;
 use serde_json::Value as Json;
 
-/// How long the programs are repeated: for the comparison with other simulators, and for each challenge.
+/// How long to repeat the programs when comparing message rates with the other simulators.
 const MESSAGES_TIME: Duration = Duration::from_secs(15);
+/// How long to repeat the programs for each challenge.
 const VERDICTS_TIME: Duration = Duration::from_secs(4);
 
 /// The challenges, each with a number of seeds that takes about a second to run.
@@ -85,7 +86,7 @@ fn messages(names: &[&str], programs: &[&str], latency: u32) {
         command.args([seeds, latency].map(|number| number.to_string()));
         command
     };
-    // Use twice the peers' rate, because half of these operations are reads, which the peers don't perform.
+    // Use twice the rate of madsim and turmoil, because half of our operations are reads, and they perform none.
     let flags = format!(
         "-w broadcast --node-count 5 --time-limit 20 --rate 20 --latency {latency} --latency-dist uniform"
     );
@@ -103,7 +104,7 @@ fn messages(names: &[&str], programs: &[&str], latency: u32) {
 }
 
 fn verdicts(names: &[&str], programs: &[&str]) {
-    // Older commits have no `--draw`. Without it, runs are longer, so fewer seeds are enough.
+    // Builds of older commits have no `--draw` flag. Runs without that flag are longer, so they need fewer seeds.
     let can_draw = sweep(programs[0], "echo", 1, "-w echo --draw")
         .output()
         .is_ok_and(|ended| ended.status.success());
@@ -129,7 +130,7 @@ fn verdicts(names: &[&str], programs: &[&str]) {
     }
 }
 
-/// The flags of a challenge, with its targets.
+/// The flags of a challenge in `challenges.mk`, including the flags that set its performance targets.
 fn flags_of(challenge: &str) -> String {
     let lines =
         include_str!("../../../../challenges.mk").lines().filter_map(|line| line.split_once('='));
@@ -144,7 +145,8 @@ fn sweep(program: &str, challenge: &str, seeds: u32, flags: &str) -> Command {
     command
 }
 
-/// Times the commands concurrently. `None` for a command that fails, as an old commit does on a newer challenge.
+/// Repeats the commands concurrently for `time`, and times them. A command's result is `None` if it fails, as a build
+/// of an old commit does on a newer challenge.
 fn in_turns(commands: Vec<Command>, time: Duration) -> Vec<Option<Timed>> {
     let end = Instant::now() + time;
     let start = |command| thread::spawn(move || repeat(command, end));

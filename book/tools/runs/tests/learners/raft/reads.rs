@@ -12,7 +12,7 @@ use crate::machine::Txn;
 pub struct PendingRead {
     pub txn: Txn,
     pub client: Client,
-    /// The first round of heartbeats after its arrival.
+    /// The first round of heartbeats after the read arrived.
     round: usize,
     confirmed_by: BTreeSet<String>,
 }

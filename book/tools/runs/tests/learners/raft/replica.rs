@@ -61,7 +61,7 @@ pub struct Replica {
     /// By position in the log, with the ID of the command.
     clients: BTreeMap<usize, (u64, Client)>,
     rounds: Rounds,
-    /// How many IDs it has generated in this term.
+    /// How many IDs this node has generated in this term.
     ids: u64,
 }
 
