@@ -11,10 +11,10 @@ const SIMULATOR: [&str; 3] = ["workbench-world", "workbench-runner", "common"];
 /// Large crates that readers don't edit. Their first build is faster without an incremental cache.
 const RARELY_REBUILT: [&str; 2] = ["workbench", "workbench-runner"];
 
-/// Makes cargo name what it built on stdout, and show diagnostics as usual.
+/// Makes cargo report the built files as JSON on stdout, and still print its diagnostics as usual.
 const JSON_MESSAGES: [&str; 2] = ["--message-format", "json-render-diagnostics"];
 
-/// The prefix of the name of a stage's simulation.
+/// The prefix of the name of each stage's simulation executable.
 pub const SIMULATION_PREFIX: &str = "simulate-";
 
 /// The name of the example that simulates a stage. As in [`Build`], `stage` is a package name.
@@ -22,17 +22,17 @@ pub fn simulation_of(stage: &str) -> String {
     format!("{SIMULATION_PREFIX}{stage}")
 }
 
-/// A simulation's own crate is almost entirely generic code from other crates, where debug
-/// assertions only check the standard library. The stage's library keeps its assertions. Both are
-/// in one package, so a cargo profile can't treat them differently.
+/// Turns debug assertions off in a simulation's own crate. That crate is almost entirely generic code from other
+/// crates, where the assertions only check the standard library. A cargo profile can't do this: it would also turn them
+/// off in the stage's library, which is in the same package.
 const WITHOUT_ASSERTIONS: [&str; 2] = ["-Cdebug-assertions=off", "-Coverflow-checks=on"];
 
-/// How much the build of a simulation optimises.
+/// How much a simulation executable is optimised.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Profile {
     /// Cargo's profile `dev`: for tests, single runs, shrinking, `make watch` and everyday sweeps.
     Dev,
-    /// As `Dev`, but the stage is one codegen unit. It builds a few seconds slower, and runs faster.
+    /// Like `Dev`, but the stage is one codegen unit. The build takes a few seconds longer, and the result runs faster.
     Sweep,
     /// The profile `sweep`: the fastest simulation, which takes minutes to build.
     LongSweep,
@@ -41,8 +41,8 @@ pub enum Profile {
 /// One call of cargo.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Build {
-    /// The programs of these packages: the workbench, or a stage's node. The simulator's crates are not optimised,
-    /// because that is slow and a run at a low rate mostly waits. High rates need [`optimised_workbench`].
+    /// The executables of these packages: the workbench, or a stage's node. The simulator's crates aren't optimised,
+    /// because that takes long, and a run at a low `--rate` is mostly idle. High rates need [`optimised_workbench`].
     Programs(Vec<String>),
     /// The program that simulates this stage.
     Simulation(String, Profile),
@@ -88,8 +88,7 @@ impl Build {
         command
     }
 
-    /// Builds with these additional flags, and shows cargo's messages on stderr. Returns the output
-    /// folder, which depends on cargo's settings.
+    /// Builds with these extra flags, showing cargo's messages on stderr. Returns the output folder that cargo reports.
     pub fn run(&self, flags: &[&str]) -> Result<PathBuf, MakeError> {
         let packages = match self {
             Build::Programs(packages) => &packages.join(" and "),
@@ -104,7 +103,7 @@ pub fn optimised_workbench(packages: &[&str]) -> Result<PathBuf, MakeError> {
     let packages = [&["workbench"], packages].concat();
     let mut command = cargo();
     command.arg("build").args(packages.iter().flat_map(|name| ["--package", name]));
-    // Simulations have this feature too, so they share all their libraries with this build.
+    // Simulations are built with `allocator` too, so cargo can reuse the same compiled libraries for both builds.
     command.args(["--bins", "--features", "allocator"]).args(JSON_MESSAGES);
     output_folder(command, &packages.join(" and "))
 }
@@ -132,8 +131,8 @@ fn last_program(messages: &str) -> Option<&Path> {
     rest.split('"').next().map(Path::new)
 }
 
-/// The most recently built workbench or simulation, found without cargo by searching next to the running program's
-/// folder. Simulations older than the running program are skipped: they may be missing commands.
+/// Finds the most recently built workbench or simulation in cargo's target folder, without running cargo. Skips
+/// simulations that are older than the running program, because they may be missing newer subcommands.
 pub fn last_built() -> Option<PathBuf> {
     let running = std::env::current_exe().ok()?.canonicalize().ok()?;
     let mut programs = vec![];

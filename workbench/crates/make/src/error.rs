@@ -54,7 +54,7 @@ pub(crate) fn reject<T>(why: &str) -> Result<T, MakeError> {
     Err(MakeError::Asked(why.to_owned()))
 }
 
-/// Returns a variable's value if it is one of the `known` names. `noun` is the error's word for such a name.
+/// Returns `value` if it is one of the `known` names. Otherwise fails with "there is no such `noun`".
 pub(crate) fn one_of<'a>(
     variable: &str,
     value: Option<&'a str>,

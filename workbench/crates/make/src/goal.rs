@@ -47,7 +47,7 @@ named! {
 }
 
 named! {
-    /// A variable of make. Commands show them in this order.
+    /// A make variable. A displayed command lists its variables in this order.
     Variable {
         Stage = "MODULE",
         Bin = "BIN",
@@ -70,7 +70,7 @@ named! {
     }
 }
 
-/// The variable that names a puzzle for `make lab`. [`Variable`] is closed, so an `Invocation` keeps it separately.
+/// The variable that names a puzzle for `make lab`. A new variant of [`Variable`] would break the released API.
 pub(crate) const PUZZLE: &str = "PUZZLE";
 
 impl Goal {
@@ -81,8 +81,8 @@ impl Goal {
 
     /// Whether `--draw` is the default, for this goal or the workbench's command of the same name.
     ///
-    /// It is the default for goals that search for a failing seed. A scenario is one fixed run, and a seed
-    /// given to `shrink` must select the same run as it does for `test`. The lab's scenario doesn't affect its sweeps.
+    /// It is the default for goals that search for a failing seed, with two exceptions. A scenario is one fixed run, so
+    /// `sweep` and `shrink` don't randomise it. And a seed given to `shrink` must select the same run as in `test`.
     pub fn implies_draw(self, has_seed: bool, has_scenario: bool) -> bool {
         match self {
             Goal::Watch | Goal::Lab | Goal::Progress => true,
@@ -125,8 +125,8 @@ impl Goal {
 }
 
 impl Variable {
-    /// The variable's only name in the environment, where other programs may use `STAGE` or
-    /// `CHALLENGE` for their own purposes.
+    /// The name under which the variable is read from the environment. `STAGE` and `CHALLENGE` are not read there,
+    /// because other programs may set them for their own purposes.
     pub(crate) fn environment_name(self) -> &'static str {
         if self == Variable::Challenge { "WORKLOAD" } else { self.name() }
     }

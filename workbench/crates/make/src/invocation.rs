@@ -22,8 +22,7 @@ impl Invocation {
         Invocation { goal, values: Default::default(), puzzle: None, other_words: vec![] }
     }
 
-    /// Parses a displayed command, such as the value of `--reproduce-with`. None if it isn't a make
-    /// command.
+    /// Parses a displayed command, such as the value of `--reproduce-with`. None if it isn't a make command.
     pub fn read(text: &str) -> Option<Invocation> {
         let mut read = Invocation::of(Goal::Other);
         for word in shell::words(text.strip_prefix("make ")?) {
@@ -52,7 +51,8 @@ impl Invocation {
         Some(self.get_or(variable, "")).filter(|value| !value.is_empty())
     }
 
-    /// The value of a variable that has a default. An empty one stays empty: `KEEP=$unset` must not mean 20.
+    /// The variable's value, or `default` if it is unset. An empty value stays empty, so that a mistake such as
+    /// `KEEP=$unset` doesn't silently select the default.
     pub fn get_or<'a>(&'a self, variable: Variable, default: &'a str) -> &'a str {
         self.values[variable as usize].as_deref().unwrap_or(default)
     }
@@ -97,7 +97,7 @@ impl Invocation {
         kept
     }
 
-    /// Sets the challenge, or unsets it if it is the stage's own.
+    /// Sets `CHALLENGE=`, or unsets it if `challenge` has the stage's name and so is the default.
     pub fn facing(self, challenge: &str) -> Invocation {
         match self.get(Stage) == Some(challenge) {
             true => self.without(Challenge),
@@ -105,7 +105,7 @@ impl Invocation {
         }
     }
 
-    /// Whether seeds randomise the challenge: `DRAW=`, or else [`Goal::implies_draw`].
+    /// Whether seeds randomise the challenge. `DRAW=` decides if it is set, and [`Goal::implies_draw`] otherwise.
     pub fn draws(&self) -> bool {
         let implied =
             self.goal.implies_draw(self.get(Seed).is_some(), self.get(Scenario).is_some());
@@ -120,8 +120,8 @@ impl Invocation {
         if self.draws() { run.with(Draw, "yes") } else { run }
     }
 
-    /// The flags that follow the challenge's. `more` is `FLAGS=`, which comes last because it may
-    /// contain `--` and the node's arguments.
+    /// The flags to append to the challenge's flags. `more` holds the words of `FLAGS=`. They come last, because they
+    /// may include `--` and the node's arguments.
     pub fn added_flags(&self, more: &[String]) -> Vec<String> {
         let mut flags = vec![];
         for (flag, variable) in [("--seed", Seed), ("--faults", Faults)] {
@@ -158,7 +158,7 @@ impl fmt::Display for Invocation {
         for &variable in Variable::ALL {
             let Some(value) = self.get(variable) else { continue };
             let quoted = if variable == Flags { shell::in_quotes } else { shell::word };
-            // Make expands a single `$`.
+            // Double each `$`, because make would expand a single one.
             write!(f, " {}={}", variable.name(), quoted(&value.replace('$', "$$")))?;
         }
         Ok(())

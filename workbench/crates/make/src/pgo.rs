@@ -12,12 +12,12 @@ use toml::de::DeTable;
 use crate::build::{Build, Profile, modified, simulation_of};
 use crate::error::MakeError;
 
-/// How many seeds the first program runs.
+/// How many seeds are run to record the profile.
 const SEEDS: &str = "100";
 
-/// The cargo setting for our compiler flags. `build.rustflags` would be ignored if the user has
-/// flags for a target, and reusing the user's key would fail to merge. So this key is a condition
-/// that is always true, spelled in an unusual way.
+/// The cargo setting that carries our compiler flags. Cargo ignores `build.rustflags` if the user has set flags for a
+/// target, so we set flags for a target too. Our `cfg` is always true. Its unusual spelling keeps it distinct from the
+/// user's keys, because cargo may fail to merge two values of one key.
 const SETTING: &str = r#"target."cfg(not(any()))".rustflags"#;
 
 /// What profile-guided optimisation needs besides cargo.
@@ -42,7 +42,7 @@ impl Pgo {
     }
 
     /// Builds the simulation of a stage for sweeps with these flags, and returns its folder. None if no profile was
-    /// recorded, as when `RUSTFLAGS` overrides the flag that asks for one.
+    /// recorded, which happens if `RUSTFLAGS` overrides `-Cprofile-generate`.
     ///
     /// Fails if the stage does not compile, or the simulation rejects the flags.
     pub fn build(&self, stage: &str, flags: &[String]) -> Result<Option<PathBuf>, MakeError> {
@@ -51,14 +51,14 @@ impl Pgo {
         // The path must be absolute, because cargo starts the compiler in other folders.
         let profile = std::path::absolute(program.with_extension("profdata"));
         let profile = profile.map_err(MakeError::path("find", &folder))?;
-        // A new profile makes cargo build everything again.
+        // Reuse the profile if it is up to date, because a new profile makes cargo rebuild everything.
         if modified(&profile) < modified(&program) && !self.record(&program, flags, &profile)? {
             return Ok(None);
         }
         self.build_with(stage, &format!("-Cprofile-use={}", profile.display())).map(Some)
     }
 
-    /// `--target` keeps the flag from applying to macros and build scripts.
+    /// Builds with an extra compiler flag. Passing `--target` keeps that flag away from macros and build scripts.
     fn build_with(&self, stage: &str, flag: &str) -> Result<PathBuf, MakeError> {
         let mut flags = build_rustflags();
         flags.push(flag.to_owned());
@@ -70,7 +70,7 @@ impl Pgo {
         build.run(&["--target", &self.host, "--config", &setting])
     }
 
-    /// Runs the first seeds, and writes their profile. Returns whether there is one.
+    /// Runs the first seeds, and writes their profile. Returns whether a profile was written.
     fn record(&self, program: &Path, flags: &[String], profile: &Path) -> Result<bool, MakeError> {
         let raw = program.with_extension("counts");
         let mut sweep = Command::new(program);
@@ -87,7 +87,8 @@ impl Pgo {
     }
 }
 
-/// The user's `build.rustflags`, which cargo ignores if a target has flags. The nearest config file wins.
+/// Reads the user's `build.rustflags` from the environment, or else from the nearest config file. We pass these flags
+/// on ourselves, because `SETTING` makes cargo ignore them.
 fn build_rustflags() -> Vec<String> {
     let words = |text: &str| text.split_whitespace().map(str::to_owned).collect();
     let in_file = |path: PathBuf| {
@@ -107,7 +108,7 @@ fn build_rustflags() -> Vec<String> {
     in_environment.or_else(|| files.find_map(in_file)).unwrap_or_default()
 }
 
-/// The major version in `LLVM version: 22.1.2`. The colon is optional.
+/// Runs `program`, and parses the major version from output such as `LLVM version: 22.1.2` or `LLVM version 22.1.2`.
 fn llvm_version(program: impl AsRef<OsStr>, flag: &str) -> Option<u32> {
     let text = stdout_of(program, flag)?;
     let (_, version) = text.split_once("LLVM version")?;

@@ -1,6 +1,6 @@
 //! Splits and quotes words as a shell does.
 
-/// Splits a text into words, and removes their quotes. If a quote is not closed, it splits at spaces.
+/// Splits a text into words, and removes their quotes. If a quote is not closed, splits at whitespace instead.
 pub fn words(text: &str) -> Vec<String> {
     shlex::split(&text.replace("\r\n", "\n"))
         .unwrap_or_else(|| text.split_ascii_whitespace().map(str::to_owned).collect())
@@ -20,7 +20,7 @@ pub(crate) fn in_quotes(text: &str) -> String {
     }
 }
 
-/// Expands a leading `~`, which only some shells do in `BIN=~/node`.
+/// Expands a leading `~/` to the home folder, because not every shell does that in `BIN=~/node`.
 pub(crate) fn with_home(path: &str) -> String {
     match (path.strip_prefix("~/"), std::env::var("HOME")) {
         (Some(rest), Ok(home)) => format!("{home}/{rest}"),

@@ -186,8 +186,8 @@ pub(crate) fn is_printing() -> bool {
     PRINTING.load(Ordering::SeqCst) > 0
 }
 
-/// Prints to stdout, in colour if the terminal supports it. A closed pipe is not an error, because
-/// the verdict does not depend on it.
+/// Prints to stdout, in colour if the terminal supports it. A closed pipe is not an error, so that it can't change the
+/// exit status, which reports the verdict.
 pub fn print(text: &str) -> Result<(), Error> {
     print_to(anstream::stdout().lock(), text)
 }

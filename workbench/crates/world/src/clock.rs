@@ -21,7 +21,7 @@ impl ClockError {
         ClockError { offset_nanos, drift_ppm }
     }
 
-    /// Like [`ClockError::new`], in seconds and in seconds per second.
+    /// Like [`ClockError::new`], but `offset` is in seconds, and `drift` is in seconds gained per second.
     pub fn in_seconds(offset: f64, drift: f64) -> ClockError {
         let [offset, drift] = [offset * NANOS_PER_SECOND, drift * MILLION as f64];
         ClockError::new(offset.round() as i64, drift.round() as i64)
@@ -48,7 +48,7 @@ impl ClockError {
     }
 }
 
-/// `0.250 s behind, 1% fast`, or `correct`
+/// Writes the error as in `0.250 s behind, 1% fast`, or `correct` if there is no error.
 impl fmt::Display for ClockError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let direction = if self.offset_nanos < 0 { "behind" } else { "ahead" };

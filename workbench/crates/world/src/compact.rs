@@ -1,7 +1,7 @@
 //! Replacements for `sort` and `collect` that compile quickly.
 //!
-//! The standard library's sort is large, and is instantiated at every call site, including
-//! `collect` into a `BTreeMap`. It runs faster, so the largest sorts still use it.
+//! The standard library's sort is large, and is compiled again for every call site, including each `collect` into a
+//! `BTreeMap`. It does run faster than these replacements, so code that sorts many items still uses it.
 
 use std::cmp::Ordering;
 use std::mem::replace;

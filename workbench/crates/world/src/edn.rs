@@ -14,7 +14,7 @@ use serde_json::{Number, Value as Json};
 use crate::compact::CollectCompact;
 use crate::json::value::{JsonKey, JsonValue};
 
-/// Longer lines are broken up.
+/// The line width for pretty-printing. A collection that would exceed it is split over several lines.
 const WIDTH: usize = 70;
 
 /// An EDN value. `Display` writes it on one line, and [`Edn::pretty`] on several.
@@ -40,9 +40,9 @@ pub enum Edn {
     List(Vec<Edn>),
     /// `[1 2]`
     Vector(Vec<Edn>),
-    /// `#{"n1" "n2"}`, in this order
+    /// A set, such as `#{"n1" "n2"}`. Its items are printed in the order of the `Vec`.
     Set(Vec<Edn>),
-    /// `{:a 1, :b 2}`, in this order
+    /// A map, such as `{:a 1, :b 2}`. Its entries are printed in the order of the `Vec`.
     Map(Vec<(Edn, Edn)>),
     /// `#tag{:a 1}`
     Tagged(&'static str, Box<Edn>),

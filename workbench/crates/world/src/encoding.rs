@@ -5,7 +5,7 @@ pub const BYTE_ORDER_MARK: &str = "\u{feff}";
 
 /// Returns an error message with advice if `start`, the first bytes of a file, look like UTF-16.
 pub fn utf_16(start: &[u8]) -> Option<String> {
-    // Without a byte-order mark, rely on the first character being ASCII.
+    // If there is no byte-order mark, assume that the first character is ASCII. In UTF-16, one of its bytes is then 0.
     let encoding = match start {
         [0, 0, ..] => return None,
         [0xff, 0xfe, ..] | [_, 0, ..] => "UTF-16LE",

@@ -14,7 +14,7 @@ pub enum Endpoint {
 }
 
 impl Endpoint {
-    /// Whether it is a client. Nodes and services are servers.
+    /// Whether the endpoint is a client. Nodes and services both count as servers.
     pub fn is_client(self) -> bool {
         matches!(self, Endpoint::Client(_))
     }

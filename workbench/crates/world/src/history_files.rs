@@ -37,7 +37,7 @@ pub fn write_text(
     out.flush()
 }
 
-/// Streams the EDN of [`value`](crate::record::jepsen::value), since a set can be very large.
+/// Writes a set as [`value`](crate::record::jepsen::value) would, but element by element, since it can be very large.
 fn write_elements(elements: &ValueSet, out: &mut impl Write) -> io::Result<()> {
     let mut separator = "[";
     let mut element = |element: &dyn Display| {
@@ -51,10 +51,9 @@ fn write_elements(elements: &ValueSet, out: &mut impl Write) -> io::Result<()> {
     out.write_all(if elements.is_empty() { b"[]" } else { b"]" })
 }
 
-/// Writes `history.json`: an array with one event per line. `time` is in nanoseconds since the main
-/// phase started, `process` is a number or `"nemesis"`, and `node` received the request.
-/// `never-broadcast` counts the values at the end of a read that had not been broadcast yet. Fields
-/// that don't apply are omitted.
+/// Writes `history.json`: an array with one event per line. `time` is in nanoseconds since the main phase started,
+/// `process` is a number or `"nemesis"`, and `node` is the node that received the request. A read's `value` lists last
+/// any values that had not been broadcast yet, and `never-broadcast` counts them. Fields that don't apply are omitted.
 pub fn write_json(history: &History, nodes: &NodeNames, out: &mut dyn Write) -> io::Result<()> {
     let out = &mut BufWriter::new(out);
     let mut receivers: Vec<Option<&str>> = vec![None; history.events().len()];

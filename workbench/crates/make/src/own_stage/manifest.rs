@@ -28,7 +28,7 @@ impl Manifest {
         }
     }
 
-    /// Removes the benchmarks, whose sources are not copied.
+    /// Removes the `[[bench]]` targets, because their source files are not copied.
     pub fn remove_benches(&mut self) {
         while let Some(header) = self.span("bench.0") {
             if !self.0[header.clone()].starts_with("[[") {
@@ -42,7 +42,7 @@ impl Manifest {
         }
     }
 
-    /// Adds tokio to the dependencies: a server that waits for anything needs it.
+    /// Adds tokio to the dependencies, because a server needs it as soon as it waits for anything.
     pub fn add_tokio(&mut self) {
         let path = "dependencies.tokio";
         let start = self.span("dependencies").map_or(0, |header| header.end);
@@ -51,7 +51,7 @@ impl Manifest {
         self.add(path, self.0.len(), "\n[dependencies.tokio]\nworkspace = true\n");
     }
 
-    /// Sets the stage's challenge, with `more` flags. Returns false if they can't be inserted.
+    /// Sets `flags` to the challenge, followed by `more`. Returns false if the key `flags` can't be inserted.
     pub fn set_challenge(&mut self, challenge: &str, more: &str) -> bool {
         let path = format!("{STAGE_TABLE}.flags");
         let flags = format!("$({challenge}) {more}").trim_end().to_owned();
@@ -73,7 +73,7 @@ impl Manifest {
         self.span(&path).is_some()
     }
 
-    /// Sets the stage to compare with. The key goes after `flags`, in the same TOML style.
+    /// Sets `previous`, the stage to compare with. A new key goes after `flags`, in the same TOML style.
     pub fn set_previous(&mut self, stage: &str) {
         let path = format!("{STAGE_TABLE}.previous");
         self.set(&path, stage);
@@ -84,8 +84,8 @@ impl Manifest {
         self.add(&path, flags.end, &format!(",{pair}"));
     }
 
-    /// Inserts `text` if that creates the missing value at `path`. TOML has several ways to write a
-    /// table, so callers try a text for each.
+    /// Inserts `text` at byte offset `at`, but only if `path` is missing and the insertion creates it. TOML has several
+    /// syntaxes for a table, so callers try one `text` for each syntax.
     fn add(&mut self, path: &str, at: usize, text: &str) {
         if self.span(path).is_none() {
             let changed = Manifest([&self.0[..at], text, &self.0[at..]].concat());

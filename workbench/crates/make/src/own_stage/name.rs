@@ -16,7 +16,7 @@ const KEYWORDS: &str = "abstract as async await become box break const continue 
     ref return self static struct super trait true try type typeof unsafe unsized use virtual where \
     while yield";
 
-/// Why a new stage in `root` can't have that name. None if it can.
+/// The reason why a new stage in the workspace `root` can't be called `name`. None if the name is allowed.
 pub fn rejection(name: &str, root: &Path) -> Option<&'static str> {
     let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     if !name.starts_with(|c: char| c.is_ascii_lowercase()) || !name.chars().all(is_plain) {

@@ -9,7 +9,7 @@ use super::name::{crate_name, rejection};
 use crate::error::{MakeError, reject};
 use crate::workspace::{STARTER, Solution, StageCrate, Workspace, challenges_file};
 
-/// The folders that are copied. A stage's tests and benchmarks are about that stage, not about yours.
+/// The folders that are copied. Tests and benchmarks are omitted, because they are specific to the original stage.
 const COPIED_FOLDERS: [&str; 2] = ["src", "examples"];
 
 /// A stage to create.
@@ -17,17 +17,17 @@ const COPIED_FOLDERS: [&str; 2] = ["src", "examples"];
 pub struct NewStage<'a> {
     /// Its name, which is also its folder.
     pub name: &'a str,
-    /// The stage or the solution to copy. Without one, it starts from scratch.
+    /// The stage or the solution to copy. If this is `None`, the new stage starts from scratch.
     pub from: Option<&'a str>,
-    /// Its challenge. A solution's name means that solution's challenge.
+    /// Its challenge. If this equals `from` and names a solution, that solution's challenge is used.
     pub challenge: &'a str,
 }
 
 impl NewStage<'_> {
     /// Creates the stage. Returns a few lines that suggest what to do next.
     ///
-    /// If the name cannot be used, the stage to copy or the challenge does not exist, or a file cannot be
-    /// written, it fails and leaves nothing behind.
+    /// Fails, and leaves nothing behind, if the name cannot be used, if the stage to copy or the challenge does not
+    /// exist, or if a file cannot be written.
     pub fn create(&self, workspace: &Workspace) -> Result<String, MakeError> {
         let from = self.from.filter(|from| *from != STARTER);
         let solution = from.map(|name| workspace.solution(name)).transpose()?.flatten();
@@ -101,7 +101,7 @@ impl NewStage<'_> {
         )
     }
 
-    /// A solution is only a server, so the starter provides the rest of the crate.
+    /// Writes the new stage's files. A solution is only a `lib.rs`, so its other files come from the starter crate.
     fn copy(&self, workspace: &Workspace, solution: Option<&Solution>) -> Result<(), MakeError> {
         let (root, name) = (workspace.root(), self.name);
         let original = self.from.filter(|_| solution.is_none()).unwrap_or(STARTER);
@@ -172,7 +172,7 @@ pub(crate) fn files(folder: &Path) -> Result<Vec<PathBuf>, MakeError> {
     Ok(files)
 }
 
-/// Renames paths that start with the crate's name: `echo::Server`, not `workload::echo::Check`.
+/// Renames the crate in paths that start with it. For `echo`, that changes `echo::Server` but not `workload::echo::X`.
 pub(crate) fn rename(source: &str, old: &str, new: &str) -> String {
     let path = format!("{old}::");
     let is_part = |c: char| c.is_alphanumeric() || c == '_' || c == ':';

@@ -1,4 +1,4 @@
-//! A recipe's inputs: the variables, checked against the workspace, and a builder.
+//! The inputs of a goal's recipe: make's variables, which are checked against the workspace, and a builder.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -10,11 +10,11 @@ use crate::goal::Variable::{self, Bench, Bin, Challenge, From, Stage};
 use crate::invocation::Invocation;
 use crate::workspace::{STARTER, Solution, Workspace};
 
-/// From this `--rate` on, real processes get an optimised workbench. Otherwise the retries after a partition can
-/// overload it: replies miss their timeouts, which causes more retries, and a correct node gets no verdict.
+/// The lowest `--rate` at which a run with real processes uses an optimised workbench. The retries after a partition
+/// can overload an unoptimised one: late replies cause more retries, and a correct node gets no verdict.
 const HIGH_RATE: f64 = 100.0;
 
-/// Cargo, or a fake in tests.
+/// Builds programs. The real implementation calls cargo, and tests use a fake.
 pub trait Builder {
     /// Builds, and returns the folder of the programs.
     fn build(&self, build: &Build) -> Result<PathBuf, MakeError>;
@@ -30,7 +30,7 @@ pub trait Builder {
     /// The workbench or the simulation that was built last.
     fn last_built(&self) -> Option<PathBuf>;
 
-    /// Updates `Cargo.lock` for the current stages. A failure is only printed: the next build updates it.
+    /// Updates `Cargo.lock` for the current stages. Only prints errors, since the next build updates the file too.
     fn update_lock(&self);
 }
 
@@ -59,7 +59,6 @@ impl Context<'_> {
         self.stage_in(Stage)
     }
 
-    /// The stage that a variable names.
     fn stage_in(&self, variable: Variable) -> Result<&str, MakeError> {
         let (typed, name) = (variable.name(), self.asked.get(variable));
         if name == Some(STARTER) {
@@ -108,7 +107,7 @@ impl Context<'_> {
         })
     }
 
-    /// The program that `BIN=` names. A relative path is looked for where it was typed, and then in the workspace.
+    /// The program that `BIN=` names. A relative path is tried in `typed_in` first, and then in the workspace.
     pub(super) fn program(&self, path: &str) -> Result<PathBuf, MakeError> {
         if self.asked.get(Stage).is_some() {
             return reject("BIN= replaces MODULE=: set only one of them");
@@ -125,7 +124,7 @@ impl Context<'_> {
         Ok((Command::new(folder.join("workbench")), folder))
     }
 
-    /// Like [`Context::workbench`], but fast enough to run real processes with `flags`, followed by `FLAGS=`.
+    /// Like [`Context::workbench`], but builds an optimised workbench if `flags` or `FLAGS=` set a high `--rate`.
     pub(super) fn workbench_for_processes(
         &self,
         packages: &[&str],

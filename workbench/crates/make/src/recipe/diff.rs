@@ -40,7 +40,7 @@ pub(super) fn diff(make: &Context) -> Result<String, MakeError> {
 struct Sources {
     name: String,
     crate_name: String,
-    /// The path of each file, by its path within `src/`.
+    /// Maps each file's path relative to `src/` to its full path.
     files: BTreeMap<PathBuf, PathBuf>,
     is_solution: bool,
 }
@@ -56,7 +56,7 @@ impl Sources {
         Ok(Sources { name, crate_name, files: files.collect(), is_solution: false })
     }
 
-    /// A solution is only a server. As in `make new`, the starter provides the rest.
+    /// A solution is only a `lib.rs`. As in `make new`, its other files come from the starter crate.
     fn of_solution(workspace: &Workspace, solution: &Solution) -> Result<Sources, MakeError> {
         let mut starter = Sources::of_stage(workspace, STARTER)?;
         starter.files.insert("lib.rs".into(), workspace.root().join(&solution.server));
@@ -99,7 +99,7 @@ fn git_diff(files: [&Path; 2], flags: &[&str], stdout: Stdio) -> Result<String, 
     }
 }
 
-/// `2 files changed, 1 insertion(+)`, as git words it.
+/// A summary in git's wording, such as `2 files changed, 1 insertion(+)`.
 fn summary(changed: u64, insertions: u64, deletions: u64) -> String {
     let counts = [
         (changed, "file", " changed"),

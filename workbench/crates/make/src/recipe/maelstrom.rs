@@ -15,13 +15,13 @@ use crate::workspace::FlagsFor;
 /// Where `make maelstrom` installs Maelstrom.
 const DOWNLOADED: &str = "maelstrom/maelstrom";
 
-/// Characters that replace hyphens in text copied from a formatted page. The workbench has its own check.
+/// Characters that replace hyphens in text copied from a formatted page. Maelstrom doesn't reject them, so we do.
 const NOT_HYPHENS: [char; 6] = ['–', '—', '−', '‐', '‑', '“'];
 
 /// Maelstrom's flags whose values are separated by commas.
 const LISTS: [&str; 3] = ["--nemesis", "--consistency-models", "--nodes"];
 
-/// Runs a command up to `$1` times, until it fails. Then prints the note `$2`, if there is one.
+/// A shell script that runs a command `$1` times. If a run fails, the script prints the note `$2`, if any, and stops.
 const REPEAT: &str = r#"runs=$1 note=$2
 shift 2
 while [ "$runs" -gt 0 ]; do
@@ -93,7 +93,8 @@ fn print_note(note: &str) {
     let _ = writeln!(io::stderr(), "{note}");
 }
 
-/// If a list is given twice, Maelstrom uses the last one but validates both. It doesn't know the `--reset-…` flags.
+/// Removes each list flag that a later flag overrides, because Maelstrom would still validate the overridden list. Also
+/// applies and removes the `--reset-…` flags, which Maelstrom doesn't know.
 fn without_replaced_lists(words: Vec<String>) -> Vec<String> {
     let mut kept = vec![];
     for word in words {
@@ -114,8 +115,8 @@ fn without_replaced_lists(words: Vec<String>) -> Vec<String> {
     kept
 }
 
-/// Removes a valid `--test-count`, and returns how often to start Maelstrom instead. A node's disk is named after its
-/// parent process, so the tests of one Maelstrom would share their disks.
+/// Removes a `--test-count` above 1, and returns how many times to start Maelstrom instead. A node's disk is named
+/// after the node's parent process, so tests that ran in one Maelstrom process would share their disks.
 fn take_test_count(words: &mut Vec<String>) -> u32 {
     let mut others = words.clone();
     let count = take_flag(&mut others, "--test-count").and_then(|count| count.parse().ok());
@@ -124,7 +125,7 @@ fn take_test_count(words: &mut Vec<String>) -> u32 {
     count
 }
 
-/// Fails if Maelstrom would pass a word to the node that was meant for Maelstrom itself.
+/// Fails if a word looks like a mistyped flag, value or make variable, which Maelstrom would pass on to the node.
 fn check_words(words: &[String]) -> Result<(), MakeError> {
     let words: Vec<&str> =
         words.iter().map(String::as_str).take_while(|word| *word != "--").collect();

@@ -82,7 +82,7 @@ fn report(make: &Context) -> Result<Command, MakeError> {
     Ok(command)
 }
 
-/// Any workbench or simulation can prune, so this reuses one and doesn't wait for a build.
+/// Any workbench or simulation executable has the `prune` command, so this reuses the latest one to avoid a build.
 fn prune(make: &Context) -> Result<Command, MakeError> {
     if !make.workspace.root().join("store").is_dir() {
         return reject("there is no store/ folder: no run has been stored here");

@@ -1,4 +1,4 @@
-//! `make lab` without a stage: the puzzles.
+//! The recipe for `make lab` without a stage, which serves the puzzles.
 
 use std::process::Command;
 
@@ -12,7 +12,7 @@ use crate::invocation::Invocation;
 /// The package that serves the puzzles.
 const PACKAGE: &str = "book-puzzles";
 
-/// Whether `make lab` opens the puzzles: it names one, or sets no variable for a stage.
+/// Whether `make lab` opens the puzzles. It does if `PUZZLE=` is set, or if no variable for a stage is set.
 pub(super) fn are_requested(lab: &Invocation) -> bool {
     lab.puzzle().is_some() || stage_variable(lab).is_none()
 }
@@ -30,7 +30,7 @@ pub(super) fn serve(make: &Context) -> Result<Command, MakeError> {
     Ok(command)
 }
 
-/// A variable that is set, and has no meaning for puzzles.
+/// The first variable that is set but applies only to a stage's lab. `PORT=` and `ALLOWED_HOST=` apply to puzzles too.
 fn stage_variable(lab: &Invocation) -> Option<Variable> {
     let is_for_page = |variable| matches!(variable, Variable::Port | Variable::AllowedHost);
     let mut variables = Goal::Lab.takes().iter().copied();

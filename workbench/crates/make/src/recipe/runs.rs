@@ -11,8 +11,8 @@ use crate::goal::Variable::{AllowedHost, Challenge, Port, Scenario, Seeds, Stage
 use crate::invocation::Invocation;
 use crate::workspace::FlagsFor;
 
-/// The profile whose build time pays off for that many seeds. Everyday sweeps share their build
-/// with `make simulate`, `shrink` and `watch`, so that an edit is compiled once.
+/// Chooses a build profile: the more seeds, the more a slow, optimised build pays off. Small sweeps use the same
+/// profile as `make simulate`, `shrink` and `watch`, so that an edit is compiled only once.
 fn profile_for(seeds: &str) -> Profile {
     match seeds.parse().unwrap_or(0_u64) {
         0..10_000 => Profile::Dev,
@@ -64,7 +64,7 @@ fn simulation(make: &Context, stage: &str, profile: Profile) -> Result<PathBuf, 
     Ok(make.builder.build(&Build::simulation(package, profile))?.join(simulation_of(package)))
 }
 
-/// The workbench builds the stage itself, after every save.
+/// Builds only the workbench, because `workbench watch` builds the stage itself after every save.
 pub(super) fn watch(make: &Context) -> Result<Command, MakeError> {
     let (asked, stage, challenge) = (make.asked, make.stage()?, make.challenge()?);
     challenge_flags(make)?;
@@ -80,7 +80,7 @@ pub(super) fn watch(make: &Context) -> Result<Command, MakeError> {
     command
         .arg("--simulate")
         .arg(folder.join("examples").join(simulation_of(&make.package(stage))));
-    // `watch` moves on to other challenges by itself, and the scenario is only the lab's starting point.
+    // Omit the challenge and the scenario from `--reproduce-with`, because both can change while `watch` runs.
     command
         .arg("--")
         .args(last_flags(make, &asked.single_run().without(Challenge).without(Scenario)));
@@ -136,7 +136,7 @@ pub(super) fn challenge_flags(make: &Context) -> Result<Vec<String>, MakeError> 
     make.workspace.flags(make.challenge()?, FlagsFor::Workbench { draws: make.asked.draws() })
 }
 
-/// The command that reproduces one run, even after the stage has moved on to another challenge.
+/// The command that reproduces one run. It names the challenge, so it still works if the stage switches challenges.
 pub(super) fn single_run(make: &Context, command: &Invocation) -> Result<Invocation, MakeError> {
     Ok(match command.get(Scenario) {
         Some(_) => command.single_run(),

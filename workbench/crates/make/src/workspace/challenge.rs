@@ -1,4 +1,4 @@
-//! A challenge with its flags spelled out.
+//! A challenge whose references to other challenges have been expanded into flags.
 
 /// A line of `challenges.mk`, such as `broadcast-3c = -w broadcast --node-count 5 …`, or a reader's
 /// `flags = "$(broadcast-3c)"` in `[package.metadata.stage]`.
@@ -8,8 +8,8 @@ pub struct Challenge {
     pub name: String,
     /// The flags of `workbench test`, separated by spaces. The targets come last.
     pub flags: String,
-    /// Only for a reader's stage: the challenge that its flags refer to, as in `$(broadcast-3c)`,
-    /// or else the stage that it is compared with.
+    /// For a reader's stage: the challenge that its flags refer to, as in `$(broadcast-3c)`. If they refer to none,
+    /// this is the stage's `previous` stage, or else its own name. `None` for the tutorial's challenges.
     pub began_as: Option<String>,
 }
 

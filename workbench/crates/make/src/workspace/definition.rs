@@ -6,16 +6,16 @@ use crate::shell;
 #[derive(Debug, Default)]
 pub(super) struct Definition {
     pub name: String,
-    /// The number of its line in `challenges.mk`, if it is there.
+    /// Its line number in `challenges.mk`. `None` if it comes from a `Cargo.toml`.
     pub line: Option<usize>,
     /// The challenges that it refers to. Their flags come first, so `flags` override them.
     pub references: Vec<String>,
     pub flags: Vec<String>,
-    /// Whether its first line has `+=`.
+    /// Whether the first line that defines it uses `+=` instead of `=`.
     pub is_addition: bool,
-    /// The stage that it is compared with.
+    /// The stage that `make diff` and `make compare` compare this stage with.
     pub previous: Option<String>,
-    /// Why it is invalid. Only commands that need its flags fail, so other stages keep working.
+    /// Why the definition is invalid, if it is. Only commands that need its flags fail, so other stages keep working.
     pub mistake: Option<String>,
 }
 
@@ -24,7 +24,7 @@ impl Definition {
         Definition { name: name.to_owned(), line, ..Definition::default() }
     }
 
-    /// Adds the flags and references of a text.
+    /// Splits `text` into words, and adds each `$(name)` to `references` and every other word to `flags`.
     pub fn add(&mut self, text: &str) {
         for word in shell::words(text) {
             let between = |open, close| word.strip_prefix(open)?.strip_suffix(close);

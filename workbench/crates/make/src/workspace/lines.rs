@@ -21,8 +21,8 @@ pub fn challenges_file(root: &Path) -> PathBuf {
 
 /// Reads all lines. If a merge has left two lines with the same name, the last one wins.
 ///
-/// Where a reader's stage shadows a stage of the book, the tutorial's lines get the name of the
-/// package, so that both can be used.
+/// If a reader's stage has the same name as a stage of the book, the tutorial's lines for that stage are renamed to its
+/// package name, such as `stage-counter`. Both stages then remain usable.
 pub(super) fn read(root: &Path) -> Result<Vec<Definition>, MakeError> {
     let path = challenges_file(root);
     parse(&read_text(&path)?, &path, &|stage| StageCrate::is_shadowed(root, stage))

@@ -13,8 +13,7 @@ use crate::error::MakeError;
 
 pub(crate) const STAGE_TABLE: &str = "package.metadata.stage";
 
-/// Reads a crate's challenge. None if it has neither the table nor a simulation, and so isn't a
-/// stage.
+/// Reads a crate's challenge. None if the crate isn't a stage: it has neither the table nor `examples/simulate.rs`.
 pub(super) fn read(root: &Path, name: &str) -> Option<Definition> {
     let folder = root.join(StageCrate::find(root, name).folder);
     let bytes = fs::read(folder.join("Cargo.toml")).ok()?;
@@ -31,7 +30,7 @@ pub(super) fn read(root: &Path, name: &str) -> Option<Definition> {
         (Some(error), _) => {
             stage.mistake = Some(format!("{name}/Cargo.toml: {}", error.to_string().trim_end()))
         }
-        // By default, a stage that shadows a book stage uses the book stage's challenge.
+        // If a reader's stage has no flags and is named after a stage of the book, it uses that stage's challenge.
         (None, None) if StageCrate::is_shadowed(root, name) => stage.add(&format!("$({name})")),
         (None, None) => {
             stage.mistake = Some(format!(

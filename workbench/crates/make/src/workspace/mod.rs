@@ -35,7 +35,7 @@ pub struct Workspace {
 /// The program that receives a challenge's flags.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FlagsFor {
-    /// The real Maelstrom, which gets no targets.
+    /// The real Maelstrom. It doesn't know the flags for targets, such as `--max-latency`, so they are omitted.
     Maelstrom,
     /// The workbench.
     Workbench {
@@ -83,10 +83,11 @@ impl Workspace {
         unused::notes(&self.definitions, &self.root)
     }
 
-    /// Resolves the names by which definitions refer to each other.
+    /// Rewrites the names in each definition's `references` and `previous` to the names under which stages are listed.
     ///
-    /// `stage-counter` is called `counter`, unless a reader's stage shadows it. If one does,
-    /// `counter` means the reader's stage, except within that stage and within the tutorial's.
+    /// The book's `stage-counter` is normally listed as `counter`. If a reader has a stage called `counter` too, the
+    /// book's stage is listed as `stage-counter`. A reference to `counter` then means the reader's stage, unless the
+    /// reference is in that stage's own definition or in one of the tutorial's definitions.
     fn resolve_names(&mut self) {
         let in_book = |name: &str| StageCrate::in_book(name).exists(&self.root);
         let names = self.definitions.iter().map(|one| one.name.as_str());
@@ -104,8 +105,7 @@ impl Workspace {
         }
     }
 
-    /// The listed name of a stage or challenge. `typed` may also be a package's name or a folder's
-    /// path.
+    /// The name under which a stage or challenge is listed. `typed` may also be a package's name or a folder's path.
     pub fn canonical_name(&self, typed: &str) -> String {
         let typed = typed.trim_start_matches("./");
         let in_book = typed.strip_prefix(BOOK_STAGES).and_then(|name| name.strip_prefix('/'));
@@ -128,8 +128,8 @@ impl Workspace {
         solution::read_all(&self.root)
     }
 
-    /// The solution with that name or file, unless a stage has the name. Fails as
-    /// [`solutions`](Workspace::solutions) does.
+    /// Finds a solution by its name or file. None if a stage is called `name`, because stages take precedence. Fails if
+    /// [`solutions`](Workspace::solutions) fails.
     pub fn solution(&self, name: &str) -> Result<Option<Solution>, MakeError> {
         if self.stages().contains(&name) {
             return Ok(None);
@@ -159,8 +159,8 @@ impl Workspace {
         self.names(&|one| self.has_folder(one) && one.is_own())
     }
 
-    /// The name of the tutorial's last stage that must survive any message loss. It precedes the first stage with a
-    /// liveness check, which no server passes reliably while messages are lost.
+    /// The name of the tutorial's last stage before the first stage with `--liveness`. Stages up to this one must
+    /// survive any message loss. No server passes a liveness check reliably while messages are lost.
     pub fn last_stage(&self) -> Option<&str> {
         let checks_liveness = |name| {
             let flags = self.flags(name, FlagsFor::Workbench { draws: false });
@@ -215,17 +215,17 @@ impl Workspace {
         if let Some(targets) = self.find(&format!("{name}{TARGETS}")) {
             flags.append(&mut self.flags_within(&targets.name, FlagsFor::Maelstrom, depth + 1)?);
         }
-        // Only the flags before `--draw` are randomised. It follows the tutorial's flags, and precedes a reader's.
+        // `--draw` randomises only the flags before it, so put it after the tutorial's flags and before a reader's.
         if draws && definition.references.is_empty() {
             flags.insert(if definition.is_own() { 0 } else { flags.len() }, "--draw".to_owned());
         }
         Ok(flags)
     }
 
-    /// All challenges with their flags: the lines of `challenges.mk`, then the reader's stages, each after the
-    /// challenge that it refers to. If that challenge no longer exists, the stage's flags remain `$(…)`.
+    /// All challenges with their flags: first the lines of `challenges.mk`, then the reader's stages. A stage comes
+    /// after the challenge that it refers to. If that challenge no longer exists, the stage's flags remain `$(…)`.
     ///
-    /// Fails, with the line's number, if a line refers to, or adds targets to, a challenge that does not exist.
+    /// Fails if a line refers to an unknown challenge, or adds targets to one. The error gives the line's number.
     pub fn challenges(&self) -> Result<Vec<Challenge>, MakeError> {
         let mut left: Vec<&Definition> =
             self.definitions.iter().filter(|one| one.mistake.is_none()).collect();

@@ -9,7 +9,7 @@ pub(super) fn typos(typed: &str, meant: &str) -> Option<usize> {
         name.to_lowercase().chars().filter(|letter| letter.is_alphanumeric()).collect()
     };
     let (typed, meant) = (letters(typed), letters(meant));
-    // One row of Levenshtein's table at a time.
+    // Compute the Levenshtein distance, keeping only the latest row of the table.
     let mut row: Vec<usize> = (0..=meant.len()).collect();
     for letter in typed {
         let mut next = vec![row[0] + 1];

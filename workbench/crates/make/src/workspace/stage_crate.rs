@@ -10,14 +10,13 @@
 
 use std::path::{Path, PathBuf};
 
-/// The folder of the later stages.
+/// The folder that contains the book's stages: all stages after the first five.
 pub(crate) const BOOK_STAGES: &str = "book/stages";
 
-/// The prefix of their packages.
+/// The prefix of the package name of each stage in `BOOK_STAGES`.
 pub(crate) const PACKAGE_PREFIX: &str = "stage-";
 
-/// The server that answers only `init`. `make new` copies it, and it is the predecessor of the
-/// stages that start from scratch.
+/// The server that answers only `init`. A stage that starts from scratch is a copy of it, and is compared with it.
 pub(crate) const STARTER: &str = "starter";
 const STARTER_FOLDER: &str = "workbench/starter";
 

@@ -1,7 +1,7 @@
 //! Lines of `challenges.mk` that have no effect.
 //!
-//! Such a line may be a helper for `FLAGS='$(name)'`, so it gets only a note. But if it was evidently meant for a
-//! challenge, that challenge is rejected: otherwise it would pass without checks that its author asked for.
+//! An unused line may be a helper for `FLAGS='$(name)'`, so it normally causes only a note. But if its name looks like
+//! a typo for a challenge's line, that challenge is rejected. Otherwise it would pass without the line's checks.
 
 use std::path::Path;
 
@@ -72,7 +72,7 @@ fn intended_name(line: &Definition, definitions: &[Definition]) -> Option<String
         let as_targets = typos(&line.name, &targets)
             .or(typos(&line.name, &format!("{TARGETS}{name}")))
             .or(follows.then_some(usize::MAX));
-        // `+=` needs an earlier line.
+        // A `+=` line that has nothing to add to may have a misspelt challenge name.
         let as_addition = typos(&line.name, name).filter(|_| line.is_addition);
         let lines_below = lines_below.unwrap_or(usize::MAX);
         [(as_targets, targets), (as_addition, name.clone())]

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::time::SystemTime;
 
-/// A disk's size and a record of its writes. Comparing two values reveals any write in between.
+/// A disk's size, and evidence of its writes. Two samples differ if the disk was written in between.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct DiskUsage {
     pub bytes: u64,

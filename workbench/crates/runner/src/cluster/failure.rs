@@ -1,7 +1,7 @@
 //! The wording of node failures that other code has to recognise.
 //!
-//! `Error::Node` is a released type with no field for the cause, and stored runs keep only its text.
-//! So each phrase is written and parsed here, side by side, and nowhere else.
+//! `Error::Node` has no field for the cause, and can't get one because it is released. Stored runs also keep only the
+//! error's text. So the cause is parsed from the text, and this module both writes and parses each phrase.
 
 use std::time::Duration;
 
@@ -11,17 +11,17 @@ const NO_REPLY: &str = "did not answer with ";
 const KILLED: &str = "was killed by signal ";
 const INTO_THE_RUN: &str = " into the run";
 
-/// A set-up request, such as `init`, got no reply of the `expected` type in time.
+/// Describes a set-up request, such as `init`, that got no reply of the `expected` type in time.
 pub(crate) fn timed_out(expected: &str, timeout: Duration) -> String {
     format!("{NO_REPLY}{expected} within {} s", timeout.as_secs())
 }
 
-/// A set-up request got the wrong reply.
+/// Describes a set-up request that got the wrong reply.
 pub(crate) fn wrong_reply(expected: &str, why: impl std::fmt::Display) -> String {
     format!("{NO_REPLY}{expected}: {why}")
 }
 
-/// Whether a set-up request timed out. A wrong reply is not a timeout.
+/// Whether the failure text `what` says that a set-up request timed out. A wrong reply is not a timeout.
 pub fn is_timeout(what: &str) -> bool {
     let before_reason = what.split_once(':').map_or(what, |(before, _)| before);
     before_reason.starts_with(NO_REPLY) && before_reason.contains(" within ")
@@ -36,7 +36,7 @@ pub fn is_sigkill(what: &str) -> bool {
     what.starts_with(&killed_by(9))
 }
 
-/// For example, `3.200 s into the run`.
+/// Formats the time of a failure, as in `3.200 s into the run`.
 pub(crate) fn into_the_run(at: Time) -> String {
     format!("{at}{INTO_THE_RUN}")
 }

@@ -1,5 +1,4 @@
-//! Replaces `processes` on a platform without processes. The types here are uninhabited, so their
-//! methods are never called.
+//! Replaces `processes` on a platform without processes. The types here are uninhabited, so no method is ever called.
 
 #![expect(missing_docs, reason = "see `processes`")]
 

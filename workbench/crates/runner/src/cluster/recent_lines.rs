@@ -35,7 +35,7 @@ pub struct Pending {
 impl RecentLines {
     const MAX_LINES: usize = 32;
 
-    /// Enough bytes for an excerpt.
+    /// How much of an unfinished line is kept. This is enough for an excerpt.
     const MAX_PENDING_BYTES: usize = 1024;
 
     /// Adds a line that the caller has truncated. Drops the oldest line if the buffer is full.

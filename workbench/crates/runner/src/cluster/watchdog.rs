@@ -41,8 +41,8 @@ pub struct Watchdog {
 pub struct Delay {
     /// How long the delay was.
     pub time: Duration,
-    /// True if the nodes sent messages faster than the workbench could handle them. The run's clock
-    /// keeps running during such a backlog, or a node that never stops sending would stop it. False
+    /// True if the nodes sent messages faster than the workbench could handle them. The run's clock keeps running
+    /// during such a backlog, because otherwise a node that never stops sending would keep the run from ending. False
     /// if the workbench or a node was starved of CPU, in which case the clock skips the delay.
     pub is_backlog: bool,
 }
@@ -104,7 +104,7 @@ impl Watchdog {
         done
     }
 
-    /// The node that is running now. `None` for the workbench itself, or a task that a node spawned.
+    /// The node that is running now. `None` while the workbench itself runs, or a task from `tokio::spawn` does.
     pub fn current_node(&self) -> Option<usize> {
         self.current_node.load(Ordering::Relaxed).checked_sub(1)
     }
@@ -133,7 +133,7 @@ impl Watchdog {
         self.ticks() + self.turns.load(Ordering::SeqCst)
     }
 
-    /// How the run was delayed, if that was long enough to matter.
+    /// The run's delay, if it was long enough to be reported.
     pub fn delay(&self) -> Option<Delay> {
         *self.delay.lock()
     }

@@ -16,11 +16,11 @@
 //!
 //! - The event loop reads the clock at least once per [`HEARTBEAT`]. A much longer gap between two readings means
 //!   that the workbench was stopped, starved or blocked, and counts only as [`MAX_STEP`].
-//! - Once per [`WINDOW`], the event loop reports how long the most starved thread (in the workbench
-//!   or a node) had no CPU. The window then counts for at most twice the remaining time.
+//! - Once per [`WINDOW`], the event loop reports how long the most starved thread (in the workbench or a node) had no
+//!   CPU. The window then counts for at most twice the time in which that thread was not starved.
 //!
-//! The nodes' own clocks don't stop, so a long delay can still trigger their timeouts and retries. The total is
-//! therefore reported, and considered when the run is judged.
+//! The nodes' own clocks don't stop, so a long delay can still trigger their timeouts and retries. The total discounted
+//! time is therefore reported, and considered when the run is judged.
 
 use std::time::Duration;
 
@@ -47,7 +47,7 @@ pub struct RunClock {
     read_at: Instant,
     /// How far run time is behind wall time.
     offset: Duration,
-    /// The part of `offset` that is reported as a delay. Skipped time is not included.
+    /// The part of `offset` that is reported as a delay. It excludes the first `WINDOW` of each call to `skip`.
     delay: Duration,
     /// The wall time and the offset at the start of the current window.
     window: (Instant, Duration),
@@ -106,7 +106,7 @@ impl RunClock {
         self.window = (self.read_at, self.offset);
     }
 
-    /// The total discounted time, excluding skipped time.
+    /// The total delay: all discounted time, plus the part of each `skip` that exceeded one window.
     pub fn delay(&self) -> Duration {
         self.delay
     }

@@ -10,9 +10,8 @@ use crate::cluster::max_messages_at_once;
 /// Counts messages, and reports when there are too many: in the whole run, or at one instant. In
 /// virtual time, an endless exchange would otherwise stop the clock forever.
 ///
-/// Heavy but useful work can look like an endless exchange. However, useful work is bounded: at
-/// worst, a node fetches every key for each client request. So the limits grow with the number of
-/// requests, and with the number of keys that the services hold.
+/// Heavy but useful work can look like an endless exchange. However, useful work is bounded: at worst, a node fetches
+/// every key for each client request. So the limits grow with the number of requests and of stored keys.
 #[derive(Debug)]
 pub struct MessageLimits {
     nodes: NodeNames,
@@ -38,12 +37,11 @@ impl MessageLimits {
     const MAX_EXAMPLES: usize = 8;
     /// Requests make better examples of a storm, so up to this many replies are skipped.
     const MAX_SKIPPED_REPLIES: u64 = 1000;
-    /// Fetching a key from a service via another node takes two requests and two replies.
+    /// The messages needed to fetch a key from a service via another node: two requests and two replies.
     const FETCH: u64 = 4;
     const MAX_BYTES_IN_FLIGHT: usize = 1024 * 1024 * 1024;
 
-    /// Creates limits that let every node send each value of the run to every other node forty
-    /// times.
+    /// Creates the limits. The total allows each node to send each other node forty messages per operation.
     pub fn new(nodes: &NodeNames, workers: u64, operations: u64) -> MessageLimits {
         let pairs = (nodes.count() * nodes.count()) as u64;
         MessageLimits {

@@ -9,7 +9,7 @@ use tokio::time::Instant;
 #[derive(Debug)]
 pub struct EventQueue<T> {
     entries: BinaryHeap<Entry<T>>,
-    /// Timeouts are added in order and mostly cancelled, so a queue is cheaper than the heap.
+    /// Timeouts are added in time order, and most are cancelled, so a `VecDeque` is cheaper than the heap.
     timeouts: VecDeque<Entry<T>>,
     next_sequence: u64,
 }

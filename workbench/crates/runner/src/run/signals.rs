@@ -42,7 +42,7 @@ impl CtrlC {
     }
 }
 
-/// Whether `SIGHUP` is ignored. Children inherit the setting, so we try the signal on a child.
+/// Whether this process ignores `SIGHUP`. A child inherits that setting, so we test whether a child survives `SIGHUP`.
 fn ignores_hangup() -> bool {
     let child = Command::new("/bin/sh").args(["-c", "kill -HUP $$"]).status();
     child.is_ok_and(|status| status.success())

@@ -80,7 +80,7 @@ impl Workers {
         self.queue.clear();
     }
 
-    /// Takes the next queued operation and picks a free worker for it. `None` if either is missing.
+    /// Takes the next queued operation, with a free worker for it. `None` if there is no operation or no free worker.
     pub fn take_turn(&mut self) -> Option<(usize, Request)> {
         let (turn, _) = self.queue.front()?;
         let count = self.workers.len();
@@ -104,7 +104,7 @@ impl Workers {
         })
     }
 
-    /// Starts an operation on a free worker. Returns its node and process.
+    /// Marks a free worker as busy. Returns the index of its node, and its process number in the history.
     pub fn start(&mut self, worker: usize) -> (usize, u64) {
         let worker = &mut self.workers[worker];
         worker.busy = true;

@@ -12,8 +12,7 @@ use world::clock::ClockError;
 /// What the wall clock shows when a simulation starts: 2030-01-01T00:00:00Z.
 const EPOCH: Duration = Duration::from_secs(1_893_456_000);
 
-/// What the monotonic clock shows when a simulation starts. A blocking wait such as `recv_timeout`
-/// polls this clock, and each reading adds only a nanosecond, so the wait tends to look stalled.
+/// What the monotonic clock shows when a simulation starts.
 const UPTIME: Duration = Duration::from_secs(1);
 
 /// The least difference between two readings of the wall clock.
@@ -24,7 +23,9 @@ const WALL_TICK: Duration = Duration::from_micros(1);
 pub struct Clocks {
     /// Virtual time since the simulation started.
     elapsed: Duration,
-    /// Each reading permanently adds a nanosecond, so that a sleep never seems shorter than it was.
+    /// How often the monotonic clock has been read. Each reading permanently adds a nanosecond to that clock, so that a
+    /// sleep never seems shorter than it was. A blocking wait such as `recv_timeout` polls the clock, and advances it
+    /// so slowly that the wait tends to be reported as a stall.
     monotonic_readings: u64,
     /// The last wall clock reading, before adding a node's error. It may be ahead of `elapsed`.
     last_wall: Duration,
@@ -65,7 +66,7 @@ impl Clocks {
         UPTIME + self.elapsed + Duration::from_nanos(self.monotonic_readings)
     }
 
-    /// Reads a node's wall clock, or the true time if `node` is `None`, since the Unix epoch.
+    /// Reads a node's wall clock, as the time since the Unix epoch. If `node` is `None`, returns the true time.
     pub fn read_wall(&mut self, node: Option<usize>) -> Duration {
         self.last_wall = self.elapsed.max(self.last_wall + WALL_TICK);
         let (time, offset) =
@@ -79,13 +80,13 @@ impl Clocks {
         ClockState { elapsed, last_wall, offset_nanos: self.offset_nanos(node) }
     }
 
-    /// In a node's own process: adopts the simulation's clocks. There, the node's index is 0.
+    /// Adopts the simulation's clocks. This is called in a node's own process, where the node's index is always 0.
     pub fn resume_from(&mut self, state: ClockState) {
         (self.elapsed, self.last_wall) = (state.elapsed, state.last_wall);
         self.set_error(0, ClockError::new(state.offset_nanos, 0));
     }
 
-    /// In the simulation: accounts for the clock readings that a node's own process has made.
+    /// Advances the simulation's wall clock past the readings that a node's own process has made.
     pub fn catch_up_with(&mut self, state: ClockState) {
         self.last_wall = self.last_wall.max(state.last_wall);
     }

@@ -37,14 +37,14 @@ impl Drop for InUse {
     }
 }
 
-/// Notes a path that a node is about to write to.
+/// Call this before a node writes to `path`. Records the path for removal if it is relative and doesn't exist yet.
 pub fn note_if_new(path: &Path) {
     if path.is_relative() && fs::symlink_metadata(path).is_err() {
         note_created([normalised(path)]);
     }
 }
 
-/// Notes that a node is about to rename a file. Files from before the run are never removed.
+/// Call this before a node renames a file. If the file existed before the run, it is kept under its new name too.
 pub fn note_rename(from: &Path, to: &Path) {
     let is_created = CREATED.lock().paths.contains(&normalised(from));
     if is_created {

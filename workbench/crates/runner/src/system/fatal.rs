@@ -1,8 +1,8 @@
 //! Explains why the whole program ends when a simulated node aborts or exits.
 //!
-//! Rust reports a stack overflow or a failed allocation on stderr and aborts without a panic. A
-//! sweep discards the nodes' stderr, so this module keeps the last part to print it. The code may
-//! run in a signal handler or without free memory, so it neither allocates nor takes a lock.
+//! Rust reports a stack overflow or a failed allocation on stderr, and aborts without a panic. A sweep discards the
+//! nodes' stderr, so this module keeps the last bytes, and prints them when the program ends. This code may run in a
+//! signal handler or without free memory, so it neither allocates nor takes a lock.
 
 use std::fmt::Arguments;
 use std::io::Write;
@@ -23,7 +23,7 @@ pub struct DiscardedStderr {
     bytes: [u8; KEPT_BYTES],
     length: usize,
     is_cut: bool,
-    /// A backtrace is not kept, because it would push the error message out of the buffer.
+    /// Whether a backtrace has started. It is not kept, because it would push the error message out of the buffer.
     is_in_backtrace: bool,
 }
 

@@ -7,8 +7,8 @@ use super::thread_time::is_hardly_any;
 /// How long a simulation may loop or sleep without progress, excluding waits for a processor.
 pub const PATIENCE: Duration = Duration::from_secs(5);
 
-/// If the system can't distinguish sleeping from waiting for a processor, idle time without
-/// progress is divided by this factor, so that a busy machine isn't mistaken for a stall.
+/// Some systems can't tell a sleeping thread from one that waits for a processor. There, idle time without progress is
+/// divided by this factor, so that a busy machine isn't mistaken for a stall.
 const UNSURE: u32 = 10;
 
 /// One sample of a simulation's progress.
@@ -20,7 +20,7 @@ pub struct Look {
     pub worked: Duration,
     /// Whether the thread is asleep, if the system reports that.
     pub is_asleep: Option<bool>,
-    /// Whether the thread is waiting for a node's process, which the other fields then describe.
+    /// Whether the thread is waiting for a node's process. If so, `worked` and `is_asleep` describe that process.
     pub is_in_process: bool,
     /// Whether stall detection is off, for example because the run is over.
     pub is_over: bool,
@@ -41,14 +41,14 @@ impl StallDetector {
     /// Adds a sample, and returns whether the simulation has stalled.
     pub fn finds_a_stall(&mut self, look: Look) -> bool {
         let is_still = look.rounds == self.rounds;
-        // The process may have been stopped meanwhile, so a sample counts for at most one interval.
+        // Sampling may have been suspended, as by Ctrl-Z, so count at most one interval of CPU time per sample.
         let worked = look.worked.saturating_sub(self.worked).min(Self::INTERVAL);
         (self.rounds, self.worked) = (look.rounds, look.worked);
         let has_slept = look.is_asleep == Some(true) && is_hardly_any(worked, Self::INTERVAL);
         let counts = match look.is_asleep {
             Some(true) => Self::INTERVAL,
             Some(false) => worked,
-            // Without `/proc`, we can't read another process's CPU time, so count it all.
+            // Without `/proc`, we can't read another process's CPU time, so count the whole interval.
             None if look.is_in_process => Self::INTERVAL,
             None => worked.max(Self::INTERVAL / UNSURE),
         };
@@ -68,7 +68,7 @@ mod tests {
         (1..=100).find(|&number| detector.finds_a_stall(look(number)))
     }
 
-    /// Samples of a thread that does one iteration, in `millis` of CPU time, per sample.
+    /// Samples of a thread that completes one iteration and uses `millis` of CPU time between samples.
     fn works(millis: u64) -> impl Fn(u64) -> Look {
         move |number| Look {
             rounds: number,

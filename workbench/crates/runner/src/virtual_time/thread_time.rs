@@ -24,7 +24,8 @@ pub fn tells_sleep_from_waiting() -> bool {
 /// How often [`time_stopped`] must be called while a simulation runs.
 pub const HEARTBEAT: Duration = Duration::from_millis(50);
 
-/// How long this process has been suspended in total, as by Ctrl-Z. Long gaps between calls count.
+/// How long this process has been suspended in total, for example by Ctrl-Z. A gap of more than four heartbeats between
+/// two calls counts as a suspension.
 pub fn time_stopped() -> Duration {
     static LAST_CALL_AND_SUM: Mutex<(Duration, Duration)> =
         Mutex::new((Duration::ZERO, Duration::ZERO));
@@ -96,7 +97,7 @@ impl ThreadFiles {
     /// Whether the thread is asleep, as opposed to running or waiting for a processor or a disk.
     pub fn is_asleep(&self) -> Option<bool> {
         let stat = self.text("stat")?;
-        // `id (name) state …`. A name may contain anything, including parentheses.
+        // The format is `id (name) state …`. The name may contain parentheses, so split at the last one.
         let (_, state) = stat.rsplit_once(") ")?;
         Some(state.starts_with('S'))
     }
@@ -137,7 +138,7 @@ mod tests {
             sleep(Duration::from_millis(50));
             meter.slept()
         };
-        // On a busy machine, a single attempt can look as if the process was stopped.
+        // Retry, because on a busy machine a long sleep can be mistaken for a suspension.
         assert!((0..100).any(|_| sleeps() >= Duration::from_millis(49)));
 
         let meter = SleepMeter::start();

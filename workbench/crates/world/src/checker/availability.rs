@@ -69,7 +69,7 @@ impl From<Availability> for String {
 pub struct AvailabilityResults {
     /// Invalid if `ok_fraction` is below the required availability.
     pub verdict: Verdict,
-    /// The fraction of operations that succeeded, ignoring excused failures. 1 if there were none.
+    /// The fraction of operations that succeeded, ignoring excused failures. It is 1 if no operation was counted.
     pub ok_fraction: f64,
     /// The required availability, if any.
     pub demanded: Option<Availability>,

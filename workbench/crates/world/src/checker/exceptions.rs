@@ -14,7 +14,7 @@ pub struct Exception {
     pub count: usize,
     /// A description of the mistake that they share.
     pub message: String,
-    /// The operation that got the first such reply.
+    /// The name of the operation, such as `read`, that got these replies.
     pub f: &'static str,
     /// The node that sent the first such reply.
     pub node: String,

@@ -12,11 +12,11 @@ impl Finding {
     pub const INCOMPLETE: Finding = Finding("incomplete");
     /// Reads that returned a duplicate, a value of the wrong type, or a value that no client sent.
     pub const ODD_READS: Finding = Finding("odd-reads");
-    /// Two claims that give the same key different values.
+    /// Two claims (facts that nodes log for the workbench to compare) that give the same key different values.
     pub const CONFLICTING_CLAIMS: Finding = Finding("conflicting-claims");
     /// Targets that were not met.
     pub const MISSED_TARGETS: Finding = Finding("missed-targets");
-    /// Operations of a kind that never once succeeded.
+    /// Some kind of operation, such as `cas`, never succeeded.
     pub const NEVER_OK: Finding = Finding("never-ok");
     /// After the faults ended, the probed nodes did not answer in time (`--liveness`).
     pub const NO_PROGRESS: Finding = Finding("no-progress");

@@ -18,8 +18,7 @@ pub fn at_points<T: Copy, const N: usize>(sorted: &[T], points: [f64; N]) -> Opt
     Some(points.map(|point| quantile(sorted, point).copied().unwrap_or(first)))
 }
 
-/// Jepsen's quantile: the item at index `min(n - 1, floor(n * point))`, or `None` if `sorted` is
-/// empty.
+/// Jepsen's quantile: the item at index `min(n - 1, floor(n * point))`, or `None` if `sorted` is empty.
 pub fn quantile<T>(sorted: &[T], point: f64) -> Option<&T> {
     let index = (sorted.len() as f64 * point).floor() as usize;
     sorted.get(index.min(sorted.len().checked_sub(1)?))

@@ -40,7 +40,7 @@ impl Counts {
 /// Operations by outcome, in total and by name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StatsResults {
-    /// Invalid if an operation that must succeed was never ok.
+    /// Invalid if some kind of operation must succeed at least once, but never did.
     pub verdict: Verdict,
     /// The names of the operations that must succeed but never did.
     pub never_ok: Vec<&'static str>,
@@ -55,8 +55,8 @@ pub struct StatsResults {
 }
 
 impl StatsResults {
-    /// Adds the `unreachable` operations. If all attempts at the operations in `never_ok` are
-    /// excused, the verdict becomes unknown instead of invalid.
+    /// Sets `unreachable`. The verdict becomes unknown instead of invalid if every attempt at the operations in
+    /// `never_ok` failed during an outage, and such failures are excused.
     pub fn with_unreachable(mut self, unreachable: Unreachable) -> StatsResults {
         let had_no_chance = |f: &&str| unreachable.by_f.get(f) == Some(&self.by_f[f].count());
         if unreachable.is_excused

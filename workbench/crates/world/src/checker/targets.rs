@@ -40,10 +40,10 @@ fn limit(text: &str) -> Result<f64, String> {
     limit.ok_or_else(|| "expected a non-negative number, such as 30".into())
 }
 
-/// The name of the target for messages.
+/// The name of the target that limits messages between servers.
 pub const MESSAGES: &str = "server-msgs-per-op";
 
-/// The name of the target for bytes.
+/// The name of the target that limits the bytes sent between servers.
 pub const BYTES: &str = "server-bytes-per-op";
 
 /// The name of the target for operations that failed.
@@ -58,7 +58,7 @@ pub struct Target {
     pub unit: &'static str,
     /// The highest value that is allowed.
     pub limit: f64,
-    /// The measurement, or `None` if there was nothing to measure, such as no stable value.
+    /// The measurement, or `None` if there was nothing to measure. For example, a latency needs a stable value.
     pub measured: Option<f64>,
 }
 
@@ -87,8 +87,8 @@ pub fn rounded(measured: f64, limit: f64) -> f64 {
     if (rounded <= limit) == (measured <= limit) { rounded } else { measured }
 }
 
-/// Compares the cost of a run with each target that is set. `latencies` are the stable latencies,
-/// which only the broadcast and set workloads measure.
+/// Compares the cost of a run with each target that is set. `latencies` are the stable latencies: how long values took
+/// to appear in all later reads. Only the broadcast and set workloads measure them.
 pub fn check(
     targets: &Targets,
     stats: &StatsResults,

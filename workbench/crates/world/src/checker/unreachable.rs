@@ -22,7 +22,7 @@ pub struct Unreachable {
 }
 
 impl Unreachable {
-    /// Finds these operations in `history`.
+    /// Finds the operations in `history` that failed during an outage of their node, or shortly afterwards.
     pub fn find(history: &History, nodes: &NodeNames, is_excused: bool) -> Unreachable {
         let mut by_f = BTreeMap::new();
         for failed in failed_operations(history, nodes).filter(|failed| failed.is_unreachable) {

@@ -18,11 +18,11 @@ const MAX_ELEMENTS: usize = 8;
 
 const MAX_KEYS: usize = 8;
 
-/// The most digits of an integer that JavaScript always represents exactly.
+/// JavaScript represents every integer with up to this many digits exactly.
 const MAX_DIGITS: usize = 15;
 
-/// Returns `json` unchanged if it is short and JavaScript reads it exactly. Otherwise, abridges a
-/// flat array by element, and turns any other value into a truncated string.
+/// Returns `json` unchanged if it is short and JavaScript reads it exactly. Otherwise, an array without nested arrays
+/// keeps its first elements, each abridged, and any other value becomes a truncated string.
 pub(crate) fn abridge(json: &str) -> String {
     if json.len() <= MAX_CHARS && is_exact(json) {
         return json.to_owned();

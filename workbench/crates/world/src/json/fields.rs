@@ -11,8 +11,7 @@ use super::tokens::{token_length, value_length};
 use crate::excerpt::excerpt;
 use crate::json::value::{Text, plain_string};
 
-/// The fields of a JSON object, in order. If a name appears twice, the last value wins, as in
-/// Maelstrom.
+/// The fields of a JSON object, in order. If a name appears twice, the last value wins, as in Maelstrom.
 #[derive(Debug, Clone, Default)]
 pub struct Fields<'a> {
     /// Names, and the JSON texts of their values.
@@ -31,7 +30,7 @@ impl<'a> Fields<'a> {
         Fields::of_plain(object.get()).map_or_else(|| Fields::read(object.get()), Ok)
     }
 
-    /// The fast path. Returns `None` if there are spaces between fields or escapes in their names.
+    /// The fast path of `of`. Returns `None` if there are spaces between fields, or escapes in their names.
     fn of_plain(object: &'a str) -> Option<Fields<'a>> {
         let mut found = Fields::preallocated();
         let mut rest = object.strip_prefix('{').filter(|rest| rest.starts_with('"'))?;
@@ -125,7 +124,7 @@ pub fn in_words(error: &serde_json::Error) -> String {
 /// Describes a parse error in a fragment of a larger text, where a column would mislead.
 pub fn value_in_words(error: &serde_json::Error) -> String {
     match without_place(error) {
-        // The array is longer than the tuple that was read from it.
+        // Serde reports "trailing characters" if an array is longer than the tuple that is read from it.
         words if words == "trailing characters" => "an array has too many values".to_owned(),
         words => words,
     }
@@ -146,8 +145,7 @@ pub fn without_place(error: &serde_json::Error) -> String {
     }
 }
 
-/// Rewrites serde's `invalid type: map, expected a tuple of size 3` as
-/// `expected an array of 3, found an object`.
+/// Rewrites serde's `invalid type: map, expected a tuple of size 3` as `expected an array of 3, found an object`.
 fn describe_malformed(text: &str) -> Option<String> {
     let (problem, expected) = text.rsplit_once(", expected ")?;
     let (kind, found) = problem.split_once(": ").or_else(|| problem.rsplit_once(' '))?;

@@ -29,8 +29,7 @@ pub fn parse<T: DeserializeOwned>(text: &str) -> io::Result<T> {
     serde_json::from_str(text).map_err(|error| parse_error(&error, text, 0))
 }
 
-/// Calls `take` with the text of each item of a JSON array. `take` rejects an item by returning the
-/// reason.
+/// Calls `take` with the text of each item of a JSON array. `take` rejects an item by returning the reason.
 pub fn read_list(
     file: impl BufRead,
     mut take: impl FnMut(&str) -> Result<(), String>,
@@ -182,7 +181,7 @@ fn invalid(what: String) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, what)
 }
 
-/// Calls `F` with the text of each item of an array, until it fails.
+/// A visitor that calls `F` with the text of each item of an array, and stops at the first error.
 struct Items<F>(F);
 
 impl<'de, F: FnMut(&str) -> Result<(), ()>> Visitor<'de> for Items<F> {

@@ -29,8 +29,8 @@ pub fn value_length(text: &[u8]) -> usize {
     }
 }
 
-/// Parses a leading integer and comma, and returns the integer and the rest. Returns `None` if
-/// there is no comma, or if the number has a sign or more than nine digits.
+/// Parses a leading integer and comma, and returns the integer and the text after the comma. Returns `None` if there is
+/// no comma, or if the number has a sign or more than nine digits.
 #[inline]
 pub fn number_and_comma(text: &[u8]) -> Option<(usize, &[u8])> {
     let mut number: usize = 0;

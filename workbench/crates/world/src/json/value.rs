@@ -26,7 +26,7 @@ impl JsonValue {
     pub fn read(text: &RawValue) -> serde_json::Result<JsonValue> {
         let bytes = text.get().as_bytes();
         let brackets = bytes.iter().filter(|byte| matches!(byte, b'[' | b'{')).count();
-        // Neither error is possible without many brackets or an escape.
+        // Skip the slow check if it can't fail: deep nesting needs many brackets, and a malformed string an escape.
         if brackets > MAX_DEPTH || bytes.contains(&b'\\') {
             JsonKey::read(text, MAX_DEPTH)?;
         }
@@ -53,8 +53,7 @@ impl JsonValue {
         json_written_as(self.0.get())
     }
 
-    /// Whether the text has only digits, commas and brackets. Two such values are equal only if
-    /// their texts are.
+    /// Whether the text has only digits, commas and brackets. Two such values are equal only if their texts are equal.
     fn is_only_digits(&self) -> bool {
         self.0.get().bytes().all(|byte| matches!(byte, b'0'..=b'9' | b',' | b'[' | b']'))
     }
@@ -71,8 +70,7 @@ pub(crate) fn json_written_as(text: &str) -> Option<Json> {
     (written == text.as_bytes()).then_some(json)
 }
 
-/// Whether there is only one way to write the value, apart from spaces and escapes. That is not
-/// true of floats and objects.
+/// Whether there is only one way to write the value, apart from spaces and escapes. Floats and objects have several.
 fn has_one_spelling(json: &Json) -> bool {
     match json {
         Json::Null | Json::Bool(_) | Json::String(_) => true,
@@ -134,8 +132,7 @@ impl PartialEq for JsonValue {
 
 impl Eq for JsonValue {}
 
-/// A parsed JSON value, used for comparisons. `null` sorts first, then booleans, numbers, strings,
-/// arrays and objects.
+/// A parsed JSON value, for comparisons. `null` sorts first, then booleans, numbers, strings, arrays and objects.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum JsonKey<'a> {
     Null,
@@ -146,8 +143,8 @@ pub(crate) enum JsonKey<'a> {
     Object(BTreeMap<Cow<'a, str>, JsonKey<'a>>),
 }
 
-/// Integers compare exactly, at any size. Other numbers compare as floats, so `1.0`, `1.00` and
-/// `1e0` are equal. An integer sorts before the float that it rounds to.
+/// A number, for comparisons. Integers compare exactly, at any size. Other numbers compare as floats, so `1.0`, `1.00`
+/// and `1e0` are equal. If an integer and a float have the same `f64` value, the integer sorts first.
 #[derive(Debug, Clone)]
 pub(crate) struct NumberKey<'a> {
     /// The number as it was written.

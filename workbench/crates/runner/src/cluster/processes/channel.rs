@@ -35,8 +35,7 @@ pub struct Sender {
 }
 
 impl Sender {
-    /// Waits for `bytes` of capacity, and sends the event. Returns whether the receiver is still
-    /// open.
+    /// Waits for `bytes` of capacity, and sends the event. Returns whether the receiver is still open.
     pub async fn send(&self, event: NodeEvent, bytes: usize) -> bool {
         let bytes =
             u32::try_from((bytes + OVERHEAD_BYTES).min(MAX_BUFFERED_BYTES)).unwrap_or(u32::MAX);
@@ -48,7 +47,7 @@ impl Sender {
 
     /// Sends a small event without waiting for capacity.
     pub fn send_now(&self, event: NodeEvent) {
-        // The receiver is closed when the run is over.
+        // Ignore the error: sending fails only once the run is over.
         let _ = self.events.send((event, Instant::now(), None));
     }
 }

@@ -1,9 +1,9 @@
 //! Signals a node's child processes, even if they have left the node's process group. Finding them
 //! requires `/proc`. Without `/proc`, as on macOS, only the process groups are signalled.
 //!
-//! Children are recognised by two inherited *marks*: an environment variable, and a unique file
-//! lock limit. A program may clear its environment, but has no reason to change the limit, which
-//! Linux has ignored since 2.4.
+//! Children are recognised by two inherited *marks*: an environment variable, and a unique value of the file lock limit
+//! (`RLIMIT_LOCKS`). A program may clear its environment, but it has no reason to change that limit, because Linux
+//! hasn't enforced it since version 2.4.
 
 use std::ffi::OsString;
 use std::ops::RangeInclusive;
@@ -28,7 +28,7 @@ pub struct Marks {
 pub fn limits_of_run(mark: &str) -> RangeInclusive<u64> {
     const NODES: u64 = (1 << 16) - 1;
     let digits = mark.rsplit('-').next().unwrap_or(mark);
-    // Far above any limit that a person would set, and below "unlimited".
+    // Set bit 62 and clear bit 63: the limit is then far above any that a person would set, but below "unlimited".
     let number = u64::from_str_radix(digits, 16).unwrap_or(0) >> 2 | 1 << 62;
     number & !NODES..=number | NODES
 }
@@ -37,13 +37,13 @@ pub fn limits_of_run(mark: &str) -> RangeInclusive<u64> {
 /// lock, a process of another run could inherit the wrong mark and be killed by mistake.
 static STARTING: Mutex<()> = Mutex::new(());
 
-/// Calls `start`, so that the processes it starts inherit no node's mark.
+/// Calls `start` while no node's file lock limit is set, so that the processes it starts inherit no mark.
 pub fn without_limit<T>(start: impl FnOnce() -> T) -> T {
     let _alone = STARTING.lock();
     start()
 }
 
-/// Calls `start`, so that the processes it starts inherit this file lock limit, if the system allows.
+/// Calls `start` with the file lock limit set to `limit`, if possible, so that new processes inherit that limit.
 #[cfg(target_os = "linux")]
 pub fn with_limit<T>(limit: u64, start: impl FnOnce() -> T) -> T {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
@@ -77,7 +77,7 @@ impl Marks {
         for _ in 0..MAX_POLLS {
             dying.retain(|&process| living(process).is_some());
             if dying.is_empty() {
-                // A process may have forked just before it was killed.
+                // Scan again, because a process may have forked just before it was killed.
                 dying = self.signal_each(Signal::KILL);
             }
             if dying.is_empty() && !self.has_living_group() {
@@ -112,8 +112,8 @@ impl Marks {
             .collect()
     }
 
-    /// On macOS, signalling a group succeeds until all its processes have exited. The test is
-    /// useless on Linux, where it also succeeds for zombies.
+    /// Whether any of the groups still has a process, tested with a null signal. Only macOS uses the test: on Linux,
+    /// the signal also succeeds for zombies.
     fn has_living_group(&self) -> bool {
         cfg!(target_vendor = "apple")
             && self.groups.iter().any(|&group| test_kill_process_group(group).is_ok())

@@ -60,7 +60,7 @@ pub struct Processes {
     folders: Folders,
     /// The nodes' working directory, unless each runs in its own folder.
     shared_folder: PathBuf,
-    /// The nodes' `TMPDIR`, if other runs may be in progress.
+    /// The nodes' `TMPDIR`. It is set if other runs may be in progress, so that runs don't share temporary files.
     temporary_folder: Option<PathBuf>,
     console: Option<Arc<Console>>,
     nodes: Vec<NodeProcess>,
@@ -292,7 +292,7 @@ impl Processes {
         }
     }
 
-    /// The longest CPU starvation of the workbench or of a running node since the last call.
+    /// The longest time since the last call in which the workbench, or a node that `should_run`, was starved of CPU.
     pub(crate) fn starved(&mut self, should_run: impl Fn(usize) -> bool) -> Duration {
         let nodes = self.nodes.iter_mut().map(NodeProcess::starved).enumerate();
         let running = nodes.filter_map(|(node, starved)| should_run(node).then_some(starved));
@@ -321,7 +321,7 @@ impl Processes {
     pub async fn next(&mut self) -> NodeEvent {
         match self.events.recv().await {
             Some(event) => event,
-            // The run is over.
+            // The channel is closed, so the run is over and no event will come.
             None => std::future::pending().await,
         }
     }
@@ -400,7 +400,7 @@ impl Processes {
     /// Kills every node and every process that they have started, and waits until they have ended.
     pub async fn stop(mut self) {
         self.kill_all();
-        // Output that still waits to be sent is dropped.
+        // Close the channel, so that reader tasks don't wait for capacity. Their remaining output is dropped.
         self.events.close();
         for node in &mut self.nodes {
             let _ = within(2 * LAST_OUTPUT_LIMIT, node.ended()).await;

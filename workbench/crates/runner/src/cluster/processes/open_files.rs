@@ -1,4 +1,4 @@
-//! The limit on open files, whose default is too low for a large cluster: 256 on macOS, 1,024 on Linux.
+//! Raises the limit on open files. The default (256 on macOS, 1,024 on Linux) is too low for a large cluster.
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
@@ -14,6 +14,6 @@ pub fn raise_limit(needed: u64) {
 
 /// Raises the limit as far as possible. Use this when the number of nodes is unknown.
 pub fn maximise_limit() {
-    // macOS may reject more than 10,240, even if there is no hard limit.
+    // Raise the limit in two steps, because macOS may reject more than 10,240 even if there is no hard limit.
     [10_240, 1 << 20].into_iter().for_each(raise_limit);
 }

@@ -22,7 +22,7 @@ impl Stat {
     }
 
     fn parse(text: &str) -> Option<Stat> {
-        // `id (name) state …`. A name may contain anything, including parentheses.
+        // The format is `id (name) state …`. The name may contain parentheses, so split at the last one.
         let fields: Vec<&str> = text.rsplit_once(") ")?.1.split(' ').collect();
         Some(Stat {
             state: fields.first()?.parse().ok()?,

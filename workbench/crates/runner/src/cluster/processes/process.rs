@@ -136,7 +136,7 @@ impl NodeProcess {
     }
 }
 
-/// Like [`timeout`], but waits in short steps, so that Ctrl-Z uses up only one step.
+/// Like [`timeout`], but divides the wait into steps. A suspension by Ctrl-Z then uses up one step, not all of `limit`.
 pub async fn within<T>(limit: Duration, future: impl Future<Output = T>) -> Option<T> {
     const STEPS: u32 = 20;
     let mut future = pin!(future);

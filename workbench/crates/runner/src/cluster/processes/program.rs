@@ -58,8 +58,8 @@ pub struct Executable<'a> {
 }
 
 impl Executable<'_> {
-    /// Starts the program with `start`. A script without a shebang runs under `/bin/sh`, as it does
-    /// under Maelstrom. Not every operating system has this fallback built in.
+    /// Calls `start` to spawn the program. A script without a shebang is retried under `/bin/sh`, to match Maelstrom.
+    /// Not every operating system has this fallback built in.
     pub fn start(&self, start: impl Fn(&mut Command) -> io::Result<Child>) -> io::Result<Child> {
         let Executable { command: NodeCommand { arguments, .. }, file, .. } = self;
         match start(Command::new(file).args(arguments)) {
@@ -70,7 +70,7 @@ impl Executable<'_> {
         }
     }
 
-    /// A suffix for the description of an exit, which names the file if it was found on the PATH.
+    /// Text to append to the description of an exit: the file's path if it was found on the PATH, or else nothing.
     pub fn note(&self) -> String {
         match self.is_on_the_path {
             true => format!(" (it ran {}, found on the PATH)", self.file.display()),
@@ -163,7 +163,7 @@ fn hint_about(file: &Path, failure: &io::Error) -> &'static str {
 mod tests {
     use super::*;
 
-    /// The test doesn't run the foreign binary, because the result depends on the system.
+    /// This test doesn't start the other system's binary, because the result would depend on the host.
     #[test]
     fn a_program_for_another_system_is_not_mistaken_for_a_script() {
         let folder = tempfile::tempdir().unwrap();

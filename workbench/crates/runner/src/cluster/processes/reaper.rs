@@ -60,14 +60,14 @@ impl Reaper {
 
     /// Removes a killed group, because the system may reuse its ID.
     pub(super) fn forget(&mut self, group: i32) {
-        // This fails only if the reaper has exited, and then it can't kill the wrong group.
+        // Ignore the error: writing fails only if the reaper has exited, and then it can't kill the wrong group.
         let _ = writeln!(self.groups, "-{group}");
     }
 
     /// Kills all nodes, and waits until that is done.
     pub fn reap(mut self) {
         drop(self.groups);
-        // This fails only if the process was waited for before.
+        // Ignore the error: waiting fails only if the reaper's exit has already been collected.
         let _ = self.process.wait();
     }
 }

@@ -32,7 +32,7 @@ impl Line {
 }
 
 impl RecentInput {
-    /// The last line alone isn't enough: more lines may be sent before an exit is noticed.
+    /// How many lines are kept. One isn't enough, because more lines may be sent before an exit is noticed.
     const MAX_LINES: usize = 3;
 
     /// A long line isn't blamed for an exit once this many further lines have been sent.

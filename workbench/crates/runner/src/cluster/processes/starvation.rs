@@ -16,7 +16,7 @@ use super::usage::resident_memory;
 /// Samples a set of threads, and compares each sample with the previous one.
 #[derive(Debug, Default)]
 pub struct StarvationMeter {
-    /// The previous sample, by the thread's folder in `/proc`.
+    /// The latest sample of each thread, keyed by the thread's folder in `/proc`.
     threads: BTreeMap<PathBuf, Sample>,
     /// The threads' total CPU time between the last two samples.
     pub ran: Duration,
@@ -38,8 +38,8 @@ impl StarvationMeter {
         self.of_threads(vec!["/proc/thread-self".into()])
     }
 
-    /// Samples all threads of a process and of its descendants. Returns the longest time that one of them could not
-    /// run since the previous sample, or [`Duration::MAX`] if one could not run at all.
+    /// Samples all threads of a process and of its descendants. Returns the longest time that any thread could not run
+    /// since the previous sample. Returns [`Duration::MAX`] if a thread is stopped, or was starved throughout.
     pub fn of_process(&mut self, process: Pid) -> Duration {
         let (mut processes, mut threads) = (vec![process.to_string()], vec![]);
         self.memory = 0;
@@ -92,7 +92,7 @@ impl Sample {
     fn starved_since(self, previous: Sample) -> Duration {
         match self.state {
             'T' => Duration::MAX,
-            // Still waiting for a processor. Linux adds a wait to `waited` only when it ends.
+            // The thread has waited since the previous sample. `waited` omits that, since Linux adds only ended waits.
             'R' if previous.state == 'R' && self.ran == previous.ran => Duration::MAX,
             _ => self.waited.saturating_sub(previous.waited),
         }

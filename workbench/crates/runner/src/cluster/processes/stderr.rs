@@ -16,7 +16,7 @@ use crate::cluster::NodeEvent;
 use crate::cluster::recent_lines::RecentLines;
 use crate::console::Console;
 
-/// How much is logged after the run ends. Some programs print errors forever once stdin closes.
+/// How many bytes are logged after the run ends. Without a limit, some programs print errors forever once stdin closes.
 const MAX_BYTES_AFTER_RUN: usize = 64 * 1024;
 
 /// Where a node's stderr goes.
@@ -60,7 +60,7 @@ impl StderrLog {
                     let detail = activity.detail();
                     activity.add_to_incarnation(index, incarnation, || detail.logged(line));
                 }
-                // A kill may cut a line short.
+                // A kill may cut a line short, so a malformed claim is not the node's fault.
                 Err(_) if is_killed.load(Ordering::Relaxed) => {}
                 Err(reason) => {
                     let bytes = reason.len() + excerpt.len();
@@ -73,7 +73,7 @@ impl StderrLog {
     }
 }
 
-/// Returns a function that appends to a log. Output after the run gets an `END_OF_RUN` line first.
+/// Returns a function that appends to a log. It writes an `END_OF_RUN` line before any output that follows the run.
 fn copy_to(mut file: File, is_run_over: Arc<AtomicBool>) -> impl FnMut(&[u8]) {
     let (mut remaining, mut is_mid_line) = (None, false);
     move |mut bytes| {

@@ -32,9 +32,9 @@ pub struct Limits {
     pub processors: u64,
     /// Available memory, in bytes.
     pub memory: u64,
-    /// Processes and threads.
+    /// How many more processes and threads can be started.
     pub threads: u64,
-    /// Open files of this process.
+    /// How many files this process may have open.
     pub files: u64,
 }
 
@@ -42,7 +42,7 @@ impl Limits {
     /// Reads the limits, after raising the limit on open files.
     pub fn of_machine() -> Limits {
         const GUESSED_MEMORY: u64 = 4 << 30;
-        // Nodes inherit the limit, and some programs start slowly if it is huge.
+        // Don't raise the limit further: nodes inherit it, and some programs start slowly if it is huge.
         open_files::raise_limit(10_240);
         let limit = |resource| getrlimit(resource).current.unwrap_or(u64::MAX);
         let memory = available_memory().or_else(macos_memory).unwrap_or(GUESSED_MEMORY);
@@ -87,7 +87,8 @@ fn left_in_cgroups(controller: &str, limit: &str, used: &str) -> u64 {
     let is_memory = limit.starts_with("memory");
     let left = |group: &Path| {
         let [limit, used] = [limit, used].map(|file| number_after("", &group.join(file)));
-        // Cached files count as used memory, but are freed on demand. In version 1, only the total includes child cgroups.
+        // Don't count cached files as used, because they are freed on demand. In cgroups v1, only the key
+        // `total_inactive_file` includes the cache of child cgroups.
         let stat = |key| number_after(key, &group.join("memory.stat"));
         let cache =
             is_memory.then(|| stat("total_inactive_file").or_else(|| stat("inactive_file")));

@@ -12,8 +12,8 @@ pub fn shared_folder(disks: &Path) -> PathBuf {
     disks.join("_shared")
 }
 
-/// Whether an argument is a path relative to the system's temporary folder. Maelstrom runs nodes in
-/// that folder, so the workbench must do the same for such a command to work.
+/// Whether an argument looks like a path relative to the system's temporary folder. Maelstrom runs nodes in that
+/// folder, so the workbench must do the same for such a command to work.
 pub fn needs_temporary_folder(program: &NodeCommand) -> bool {
     let temporary = env::temp_dir();
     let is_started_there = env::current_dir().ok() == temporary.canonicalize().ok();
@@ -40,7 +40,7 @@ pub fn hint(program: &NodeCommand, folder: &Path, stderr: &[String]) -> Option<S
         let absolute = quoted(std::path::absolute(file).ok()?.display());
         return Some(format!("Nodes run in another folder, so pass an absolute path: {absolute}"));
     }
-    // A module or a class is named without its extension.
+    // An argument may name a Python module or a Java class, so also compare file names without their extensions.
     let entries = fs::read_dir(&here).ok()?.flatten().map(|entry| PathBuf::from(entry.file_name()));
     let stems: Vec<PathBuf> = entries.map(|entry| entry.with_extension("")).collect();
     let is_missing = |word: &str| match word.contains(['.', '/']) {

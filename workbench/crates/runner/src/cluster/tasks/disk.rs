@@ -13,14 +13,17 @@ use crate::cluster::disk_usage::DiskUsage;
 /// How long a sync takes.
 const SYNC: Duration = Duration::from_millis(5);
 
-/// How long it takes until the system syncs a write by itself.
+/// How long the simulated operating system takes to sync a write if the node doesn't ask for a sync.
 const WRITE_BACK: Duration = Duration::from_secs(1);
 
-/// How many writes at one instant a disk keeps apart with `--separate-saves`. Without a limit, a loop could exhaust memory.
+/// With `--separate-saves`, the most writes of one instant that are stored individually. A further write replaces the
+/// last one, so that a node that writes in a loop can't exhaust memory.
 const MAX_SEPARATE_WRITES: usize = 16;
 
-/// How many bytes a replay shows from each end of a long value: in detail, and otherwise.
+/// How many bytes a detailed replay shows from each end of a long value.
 const DETAILED_BYTES: usize = 2_000;
+
+/// How many bytes any other replay shows from each end of a long value.
 const EXCERPT_BYTES: usize = 20;
 
 /// A disk's durable contents, and the writes that have not been synced yet.
@@ -29,7 +32,7 @@ pub struct SimulatedDisk {
     synced: Option<Vec<u8>>,
     /// Oldest first.
     unsynced: VecDeque<Unsynced>,
-    /// Whether `synced` is the remainder of a torn write.
+    /// Whether `synced` holds a write that a crash has cut short (a torn write).
     is_synced_torn: bool,
     /// Whether a torn write has been loaded since the last crash.
     has_served_torn_write: bool,
@@ -118,7 +121,7 @@ impl SimulatedDisk {
         damage
     }
 
-    /// The disk's state `now` and after its sync, as JSON for a replay.
+    /// The disk's state as JSON for a replay: the state `now` and, if a write is unsynced, the state after its sync.
     pub fn states(&self, now: Instant, is_detailed: bool) -> Vec<(Instant, String)> {
         let kept = if is_detailed { DETAILED_BYTES } else { EXCERPT_BYTES };
         let state = |bytes, is_synced: bool, is_torn: bool| {
@@ -155,7 +158,7 @@ impl SimulatedDisk {
     }
 }
 
-/// The bytes as text, omitting the middle of a long value. New entries are usually at the end.
+/// The bytes as text. A long value keeps `kept` bytes from each end, because new entries are usually at the end.
 fn both_ends(bytes: &[u8], kept: usize) -> String {
     if bytes.len() <= 2 * kept {
         return String::from_utf8_lossy(bytes).into_owned();
@@ -172,7 +175,7 @@ mod tests {
 
     use super::*;
 
-    /// All possible contents of a disk that held `old`, if it crashes `after` a `change`.
+    /// All possible contents of a disk that holds `old`, gets a `change`, and then crashes. `after` is the delay.
     fn after_crash(change: fn(&mut SimulatedDisk, Instant), after: Duration) -> Vec<String> {
         let contents = (0..100).map(|seed| {
             let mut disk = SimulatedDisk::default();

@@ -26,13 +26,13 @@ pub fn channel() -> (Deliver, Inbox) {
     let (sender, inbox) = mpsc::channel(MAX_INBOX_MESSAGES);
     let deliver = move |message| match sender.try_send(message) {
         Err(TrySendError::Full(_)) => Err(backlogged()),
-        // A separate event reports that the node has exited.
+        // A closed inbox is not an error here, because a separate event reports that the node has exited.
         Ok(()) | Err(TrySendError::Closed(_)) => Ok(()),
     };
     (Box::new(deliver), inbox)
 }
 
-/// An inbox for [`common::serve_polling`], which needs no channel.
+/// Like `channel`, but for [`common::serve_polling`]: the inbox is a poll function over a cheaper queue.
 pub fn queue() -> (Deliver, impl FnMut(&mut Context) -> Poll<Option<Message>>) {
     let mut reader = Reader::new(MAX_INBOX_MESSAGES);
     let (unread, in_hand) = (reader.unread.clone(), Arc::new(AtomicUsize::new(0)));

@@ -30,7 +30,7 @@ use crate::system::{self, Use, Uses};
 const STRAY_TASK: &str =
     "--- a simulated pause can't stop a task started with tokio::spawn: use node.spawn ---";
 
-/// How many claims of one node may wait for its disk. Further claims are dropped.
+/// How many of a node's claims may be held back during a pause or a disk sync. Further claims are dropped.
 const MAX_HELD_CLAIMS: usize = 100_000;
 
 /// Where a node sends its output.
@@ -50,7 +50,7 @@ pub struct NodeEnv {
     pub restarts: u32,
 }
 
-/// The connections that all incarnations of a node share.
+/// The queue, logs, disk and other handles that all incarnations of a node share.
 #[derive(Clone)]
 pub struct Wiring {
     /// The node's index.
@@ -103,7 +103,7 @@ struct Ports {
 struct Held {
     /// Each message is paired with the end time of the disk sync that it waits for.
     messages: VecDeque<(Option<Instant>, Message)>,
-    /// Claims that wait for the disk. They have a separate queue, so they don't crowd out messages.
+    /// Held-back claims, paired in the same way. They have their own queue, so that they don't crowd out messages.
     claims: VecDeque<(Option<Instant>, Claim)>,
     /// When the sync in progress completes, if there is one. A real node would block until then.
     sync_end: Option<Instant>,
@@ -201,7 +201,7 @@ impl Ports {
     }
 
     fn put(&self, output: Output) {
-        // The host doesn't see tasks from `tokio::spawn` run, so output also counts as running.
+        // `Host` can't observe tasks started with `tokio::spawn`, so treat any output as a sign that the node has run.
         self.has_run.store(true, Ordering::Relaxed);
         match output {
             _ if self.is_killed() => {}

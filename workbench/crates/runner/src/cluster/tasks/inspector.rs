@@ -29,7 +29,7 @@ const MAX_SHOWN_BYTES: usize = 512 * 1024 * 1024;
 /// A probe's fixed cost, expressed as an equivalent number of request or reply bytes.
 const PROBE_OVERHEAD: usize = 50;
 
-/// Until probes have cost this many bytes, each new reply is confirmed by a second probe.
+/// Until probes have cost this many bytes, a probe that gets a new reply is repeated, to detect side effects.
 const CONFIRMED_BYTES: usize = 16 * 1024;
 
 /// A client name that no run uses.
@@ -92,7 +92,7 @@ impl Inspector {
 
     /// Notes that a message has been added to a node's inbox.
     pub fn delivered(&mut self, node: usize, message: MessageCopy) {
-        // A probe in the middle of a node's turn could change the order of tasks.
+        // Only `Show` inspects a node between messages. A probe at that point could change the order of tasks.
         if let (Inspection::Show, Some(subject)) = (&self.inspection, &mut self.subjects[node]) {
             subject.unread.push_back(message);
         }
@@ -141,7 +141,7 @@ impl Inspector {
 
     /// Records the state that a server shows. Returns the cost in bytes.
     fn show(&self, node: usize, subject: &Subject) -> usize {
-        // Reading a simulated clock would advance it.
+        // Suspend interception: if `show` read a simulated clock, the clock would advance and change the run.
         let Some(json) = intercept::suspended(|| subject.host.show()) else { return 0 };
         self.record(node, StateKind::Shown, &json);
         json.len()

@@ -56,7 +56,7 @@ pub struct Tasks {
     events: Reader<NodeEvent>,
     recorder: Recorder<ActivityLog>,
     states: Recorder<StateLog>,
-    /// Set once states are recorded.
+    /// Set when the recording of node states starts.
     inspector: OnceLock<Arc<Mutex<Inspector>>>,
     pub(super) claims: Arc<Mutex<ClaimLog>>,
     /// The `src` and `dest` strings of sent messages, reused for deliveries to avoid allocation.

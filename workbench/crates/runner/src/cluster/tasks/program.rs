@@ -14,12 +14,11 @@ use super::own_process;
 use super::server_type::ServerType;
 use crate::system::{self, Use, Uses};
 
-/// The code of a simulated node. It turns an inbox, an outbox and a seed into a future that runs
-/// the node.
+/// The code of a simulated node. It turns an inbox, an outbox and a seed into a future that runs the node.
 #[derive(Clone)]
 pub struct Program {
     start: Arc<StartNode>,
-    /// `None` if the node is a closure. Such nodes are allowed to share state.
+    /// The server's type, which is checked for state leaks. `None` for a closure, whose nodes may share state.
     pub(crate) server: Option<Arc<ServerType>>,
     /// Whether this executable can be started again to run a single node. A test binary can't.
     is_main: bool,
@@ -107,8 +106,8 @@ impl Program {
         self.server.as_ref()?.own_static()
     }
 
-    /// A copy that counts its work in `turns`, if nodes run in separate processes. Each turn adds
-    /// one, and starting a process adds a fixed cost.
+    /// A copy that adds its cost to `turns`, if nodes run in separate processes. Each turn of a process adds one, and
+    /// starting a process adds a fixed number of turns.
     pub fn counting_turns(&self, turns: Arc<AtomicU64>) -> Program {
         Program { turns, ..self.clone() }
     }

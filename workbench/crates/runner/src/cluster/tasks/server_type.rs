@@ -1,4 +1,4 @@
-//! State that all simulations of one server type in this process share, just as they share statics.
+//! Data about a server type that all its simulations in this process share, because they also share its statics.
 
 use std::any::{TypeId, type_name};
 use std::collections::BTreeMap;
@@ -16,9 +16,9 @@ pub struct ServerType {
     /// The system features that its nodes have used in any run.
     pub uses: Uses,
     own_static: OnceLock<Option<String>>,
-    /// Runs take the read lock, and a state leak probe takes the write lock.
+    /// Runs take the read lock. The test for state leaks takes the write lock, so that no run disturbs it.
     in_use: RwLock<()>,
-    /// The results of state leak probes, by workload and by whether nodes were processes.
+    /// The cached results of the state leak test, keyed by the workload's name and by whether nodes were processes.
     findings: Mutex<BTreeMap<(&'static str, bool), Option<String>>>,
 }
 
@@ -40,7 +40,7 @@ impl ServerType {
         self.own_static.get_or_init(|| changeable_static(self.of_crate)).as_deref()
     }
 
-    /// Keeps state leak probes waiting until the guard is dropped.
+    /// Marks a run as in progress. The state leak test waits until the returned guard is dropped.
     pub fn begin_run(&self) -> RwLockReadGuard<'_, ()> {
         self.in_use.read().unwrap_or_else(PoisonError::into_inner)
     }

@@ -24,13 +24,13 @@ pub fn changeable_static(of_crate: &str) -> Option<String> {
     own.map(|path| name(&path).to_owned()).min()
 }
 
-/// The first upper-case segment of a path. `thread_local!` generates further segments after it.
+/// The variable's name in a symbol path: the first upper-case segment. `thread_local!` adds more segments after it.
 fn name(path: &str) -> &str {
     let is_name = |part: &&str| part.chars().all(|c| matches!(c, 'A'..='Z' | '0'..='9' | '_'));
     path.split([':', '.']).filter(|part| !part.is_empty()).find(is_name).unwrap_or(path)
 }
 
-/// Excludes `.data.rel.ro`, which holds constants with pointers. Only the loader writes to it.
+/// Whether the program can write to a section. `.data.rel.ro` doesn't count, because only the loader writes to it.
 fn is_writable<'a>(section: &impl ObjectSection<'a>) -> bool {
     use SectionKind::{Common, Data, Tls, TlsVariables, UninitializedData, UninitializedTls};
     matches!(

@@ -8,7 +8,7 @@ use super::EventLoop;
 use crate::cluster::Cluster;
 use crate::cluster::watchdog::Delay;
 
-/// A shorter delay is not reported. Most timeouts in nodes are at least this long.
+/// The shortest delay that is reported. A shorter delay rarely matters, because most nodes' timeouts are no shorter.
 const SIGNIFICANT: Duration = Duration::from_secs(1);
 
 impl EventLoop<'_> {
@@ -18,7 +18,7 @@ impl EventLoop<'_> {
         let (previous, moment) =
             (self.moment, self.clock.as_mut().map_or(now, |clock| clock.read(now)));
         self.moment = moment;
-        // Clamp, so that activity during a discounted gap isn't dated before the previous reading.
+        // Convert each activity's wall time to run time. Clamp it, so that it can't precede the previous reading.
         self.cluster.convert_activity_times(|wall| moment - (now - wall).min(moment - previous));
     }
 

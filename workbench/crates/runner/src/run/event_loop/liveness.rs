@@ -1,5 +1,5 @@
-//! The liveness check: ends the faults, isolates all nodes outside a bare majority, and probes that
-//! majority. The variant that probes a single node doesn't isolate any node.
+//! The liveness check: ends the faults, isolates all nodes outside a bare majority, and sends operations (probes) to
+//! that majority. A variant of the check sends its probes to a single node, and isolates no node.
 
 use world::plan::nemesis::NemesisAction;
 use world::record::liveness::{record, record_one_node};

@@ -117,7 +117,7 @@ impl EventLoop<'_> {
         let written = envelope.body.get();
         let reply = match Fields::of(&envelope.body) {
             Ok(reply) => reply,
-            // Unparsed JSON can still be invalid: a field name may hold an unpaired surrogate, for example.
+            // A `RawValue` can still fail to parse, for example if a field name holds an unpaired surrogate.
             Err(why) => {
                 return self
                     .record_unexpected_reply(envelope, &format!("it cannot be read: {why}"));

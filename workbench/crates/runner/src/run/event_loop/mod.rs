@@ -181,7 +181,7 @@ pub(crate) struct EventLoop<'a> {
     origin: Instant,
     /// How many nodes have yet to answer during set-up, or after a restart.
     unready: usize,
-    /// When the phase ended. This is later than planned if an operation was still open.
+    /// When the current phase ended, if it has. Each operation that completes afterwards moves this time forward.
     phase_end: Option<Time>,
     /// Why the run cannot continue.
     failure: Option<Error>,
@@ -190,7 +190,7 @@ pub(crate) struct EventLoop<'a> {
 impl<'a> EventLoop<'a> {
     pub fn new(settings: &'a RunSettings, inputs: RunInputs<'a>) -> EventLoop<'a> {
         let RunInputs { seed, mut plan, cluster, journal, console, ctrl_c, watchdog } = inputs;
-        // Nodes also send messages when idle, so even a small scenario needs a normal run's limits.
+        // Use a normal run's message limits even for a scenario with few operations, because idle nodes send too.
         let operations = settings.operations.max(plan.written_operations() as u64);
         let plan_size = Some(plan.written_operations())
             .filter(|written| *written > 0)
@@ -257,15 +257,15 @@ impl<'a> EventLoop<'a> {
 
     /// Waits for the next event and handles it. Fails if the run cannot continue, or is interrupted.
     ///
-    /// Each iteration must use exactly two units of tokio's task budget. Simulated nodes run when
-    /// the budget is spent, so any other number would change the run that each seed produces.
+    /// Each call must use exactly two units of tokio's cooperative task budget. The event loop yields to simulated
+    /// nodes when the budget is spent, so any other number would change the run that each seed produces.
     pub async fn advance(&mut self) -> Result<(), Error> {
         self.watchdog.tick();
         // Check for Ctrl-C here too, because a run that lags behind never reaches `wait`.
         if self.ctrl_c.is_pressed() {
             return Err(Error::Interrupted);
         }
-        // A simulation skips this, because virtual time passes only in `wait`.
+        // A simulation needn't read the clock here, because virtual time passes only in `wait`.
         if self.cluster.is_in_real_time() {
             self.read_clock();
             self.measure_delay();
@@ -342,7 +342,7 @@ impl<'a> EventLoop<'a> {
                 self.inject_node_faults(planned.time);
                 self.set_clocks(planned.time);
                 self.start_holds(planned.time);
-                // An operation after the plan's end is a probe, and has no successor to schedule.
+                // An operation after the plan's end is a check's probe, so there is no next operation to plan.
                 self.may_plan = planned.time < self.plan.end();
                 match planned.assignment {
                     Assignment::Turn(worker) => self.workers.enqueue(worker, planned.request),

@@ -52,7 +52,8 @@ impl EventLoop<'_> {
         self.fail(node, what + &input);
     }
 
-    /// A likely cause of a missing reply: an unexpected reply, a missing newline, an invalid line or no flush.
+    /// Explains why a reply may be missing: the node sent an unexpected reply, omitted a newline, printed an invalid
+    /// line, or didn't flush its output. Returns an empty string if there is no sign of any of these.
     pub(super) fn why_no_reply(&self, node: usize) -> String {
         if let Some(reply) = &self.nodes[node].unexpected_reply {
             return format!("\n\nIt sent a client an unexpected reply {reply}");
@@ -93,7 +94,6 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Looks up a node, client or service by name.
     fn endpoint(&self, name: &str) -> Option<Endpoint> {
         match self.settings.nodes.endpoint(name)? {
             Endpoint::Client(number) if !self.clients.exists(number) => None,
@@ -101,7 +101,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Records a line that is not a valid message, and shows the first one of each node.
+    /// Records a line that is not a valid message. Each node's first such line is also printed to the console.
     fn record_invalid_line(&mut self, node: usize, mut reason: String, line: String) {
         let restarted = self.reacts_to_early_message_since(node);
         if restarted.is_some() {

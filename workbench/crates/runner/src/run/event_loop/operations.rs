@@ -15,7 +15,7 @@ pub(super) struct OpenOperation {
     worker: usize,
     id: OperationId,
     request: Request,
-    /// If the latest request reached a restarted node before `init`: the time of that restart.
+    /// If the operation's latest request was sent to a restarted node before `init`, the time of that restart.
     before_init: Option<Time>,
 }
 
@@ -24,8 +24,8 @@ impl EventLoop<'_> {
         self.workers.any_busy()
     }
 
-    /// Plans the next operation, unless too many are queued. Otherwise a workbench that lags behind
-    /// would keep planning, and never handle a reply.
+    /// Schedules the plan's next operation, unless too many are queued. Without that limit, a workbench that lags
+    /// behind would keep scheduling operations, and never handle a reply.
     pub(super) fn plan_operation(&mut self) {
         if !self.may_plan || !self.workers.has_room() {
             return;

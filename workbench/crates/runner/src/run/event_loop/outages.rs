@@ -1,4 +1,4 @@
-//! Outages: kills, restarts, pauses and resumes nodes, and buffers the messages to paused nodes.
+//! Kills, restarts, pauses and resumes nodes, and buffers the messages that are sent to paused nodes.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -18,8 +18,8 @@ use crate::cluster::Backlogged;
 /// The delay between a restart and `init`. As under Maelstrom, other messages can arrive first.
 const INIT_DELAY: Duration = Duration::from_millis(10);
 
-/// How many buffered messages a resumed node gets per millisecond. After a long pause, delivering
-/// them all at once would look like a storm, or like a node that has stopped reading.
+/// How many buffered messages a resumed node gets per millisecond. After a long pause, delivering them all at once
+/// could be mistaken for a message storm, or for a node that has stopped reading.
 const CATCH_UP: usize = 100;
 
 /// The event loop's record of a node's faults and restarts.
@@ -33,10 +33,9 @@ pub(super) struct NodeState {
     init_client: Option<u64>,
     /// Whether this incarnation has answered `init`.
     pub has_answered_init: bool,
-    /// The first unexpected reply since the node started or passed a set-up step. It may explain a
-    /// timeout during set-up.
+    /// The first unexpected reply since the node started or last answered a set-up request. It may explain a timeout.
     pub unexpected_reply: Option<String>,
-    /// The first invalid line in the same period.
+    /// The first invalid line since the node started or last answered a set-up request.
     pub invalid_line: Option<String>,
     /// When the node was last resumed.
     pub resumed: Option<Instant>,
@@ -160,7 +159,7 @@ impl EventLoop<'_> {
         (init_due.is_some() || init_client.is_some()) && !has_answered_init
     }
 
-    /// Whether this client's `init` went to a node that was paused for part of the timeout.
+    /// Whether this client sent `init` to a node that was paused while it waited. Its timeout is then extended.
     pub(super) fn is_init_held_up(&self, client: u64) -> bool {
         self.unready > 0
             && self.nodes.iter().any(|node| {

@@ -9,8 +9,8 @@ use world::time::Time;
 use super::{EventLoop, Scheduled};
 
 impl EventLoop<'_> {
-    /// Starts or heals a partition, and records it at the planned `time`. A real timer may fire a
-    /// millisecond late, but no message is handled in between.
+    /// Starts or heals a partition. The history gets the planned `time`, even if a real timer fires a millisecond late.
+    /// That is safe, because no message is handled between the planned time and the action.
     pub fn act(&mut self, time: Time, act: NemesisAction) {
         match act {
             NemesisAction::Start(partition) => {

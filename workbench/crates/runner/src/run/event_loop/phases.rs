@@ -104,7 +104,7 @@ impl EventLoop<'_> {
         self.phase_end.is_some()
     }
 
-    /// When the phase ended. This is later than planned if an operation was still open.
+    /// When the phase ended. That is after its planned end if an operation completed later.
     pub fn phase_end(&self) -> Time {
         self.phase_end.unwrap_or_else(|| self.now())
     }
@@ -164,7 +164,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Stops the nodes and closes the journal. Returns the record, and an error after Ctrl-C or a failed write.
+    /// Stops the nodes and closes the journal. Returns the recording, with an error after Ctrl-C or a failed write.
     pub async fn tear_down(mut self, is_interrupted: bool) -> (Recording, Result<(), Error>) {
         self.console.clear();
         self.report_faults_left();

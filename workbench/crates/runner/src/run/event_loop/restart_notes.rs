@@ -1,8 +1,8 @@
 //! Explains how restarts work when a node seems to have mishandled one.
 //!
-//! If the node crashes, the note is added to the error. Other notes are printed, once per run, if a
-//! process mishandles a message that came before `init`, or is slow to answer `init`. Simulated
-//! nodes never need these other notes, because `common` answers `init` for them.
+//! If the node crashes, the explanation is added to the error. Two other notes are printed, each at most once per run:
+//! when a process mishandles a message that came before `init`, and when it is slow to answer `init`. Simulated nodes
+//! never need these two notes, because `common` handles `init` for them.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use world::time::Time;
 
 use super::EventLoop;
 
-/// How long a node has to recover. `--excuse-outages` excuses operations that fail in this time.
+/// How long a node may take to recover after a restart. `--excuse-outages` excuses operations that fail in this time.
 const GRACE: Duration = Duration::from_secs(1);
 
 /// The latest restart of a process.
@@ -41,7 +41,7 @@ pub(super) struct RestartNotes {
 }
 
 impl EventLoop<'_> {
-    /// Records that a message has arrived at a node.
+    /// Call this for each message to a node. Records whether a restarted node got a message before `init`.
     pub(super) fn note_arrival(&mut self, node: usize) {
         let state = &mut self.nodes[node];
         if let (Some(restart), Some(_)) = (&mut state.restart, state.init_due) {
@@ -49,7 +49,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Records that a node has sent a message.
+    /// Call this for each message from a node. Records whether the node has sent a peer anything but a reply.
     pub(super) fn note_departure(&mut self, node: usize, dest: Endpoint, body: &RawValue) {
         if !self.nodes[node].has_contacted_peer && self.has_topology() {
             self.nodes[node].has_contacted_peer =
@@ -86,7 +86,8 @@ impl EventLoop<'_> {
         state.init_due.and(state.restart).map(|restart| restart.at)
     }
 
-    /// The node's restart time, if it may now be reacting to a message that came before `init`.
+    /// The time of the node's restart, if the node then got a message before `init` and may still be handling it. That
+    /// is assumed until `GRACE` after the node has answered `init`.
     pub(super) fn reacts_to_early_message_since(&self, node: usize) -> Option<Time> {
         let Restart { at, has_early_message, answered } = self.nodes[node].restart?;
         let is_recent = answered.is_none_or(|answered| self.now() < answered + GRACE);

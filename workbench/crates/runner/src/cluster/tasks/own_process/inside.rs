@@ -33,7 +33,8 @@ pub fn live(start: &StartNode) -> io::Result<()> {
     system::set_current_node(Some(0));
     set_clocks(clocks);
 
-    // When all tasks are idle, tokio would advance the clock to the next timer. Waking the loop below prevents that.
+    // When all tasks are idle, tokio would advance the clock to the next timer, but only the parent may advance it. So
+    // `on_thread_park` wakes the loop below, which then blocks until the next turn.
     let all_wait = Arc::new(Notify::new());
     let on_park = all_wait.clone();
     let runtime = Builder::new_current_thread()
@@ -108,7 +109,7 @@ impl Port {
     }
 
     fn put(&self, output: Output) {
-        // If the simulation is gone, the write at the end of the turn reports that.
+        // Ignore the error: if the simulation is gone, the write at the end of the turn fails too, and ends the node.
         let _ = self.send(&match output {
             Output::Message(message) => NodeAction::Sent(packed(message)),
             Output::Log(line) => NodeAction::Logged(line),

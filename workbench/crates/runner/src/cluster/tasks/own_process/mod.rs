@@ -1,7 +1,8 @@
 //! Runs a simulated node in a separate process, still in virtual time, so that its statics are
 //! private and a kill clears them.
 //!
-//! The process is another instance of this program. In the simulation, a proxy task schedules its turns.
+//! The process is another instance of this program. It runs only when a proxy task in the simulation gives it a *turn*,
+//! which lasts until the node is idle again.
 
 mod inside;
 mod turns;
@@ -36,7 +37,7 @@ use crate::system;
 /// command-line argument, because `main` may use the arguments to choose its server.
 const VARIABLE: &str = "WORKBENCH_SIMULATED_NODE";
 
-/// Tokio doesn't expose a node's next deadline, so the node gets a turn whenever a timer may be due.
+/// How often a node with tasks gets a turn. Tokio doesn't expose the node's next timer deadline, so we have to poll.
 const TICK: Duration = Duration::from_millis(1);
 
 /// Whether this process has been started as a node of a simulation.
@@ -79,7 +80,7 @@ struct OwnProcess {
 impl OwnProcess {
     /// Starts the process in its own process group, so that Ctrl-C reaches only the simulation.
     fn start(watchdog: &Watchdog) -> io::Result<OwnProcess> {
-        // Each node takes two files, and a sweep runs one cluster per core.
+        // Each node needs two file descriptors, and a sweep runs one cluster per core, so the default limit is too low.
         static RAISE_LIMIT: Once = Once::new();
         RAISE_LIMIT.call_once(open_files::maximise_limit);
         let (ours, theirs) = UnixStream::pair()?;
@@ -93,7 +94,7 @@ impl OwnProcess {
         Ok(OwnProcess { child, turns, actions, has_ended: false, watchdog: watchdog.clone() })
     }
 
-    /// Gives the process a turn for each message and possible timer. Fails if the process exits.
+    /// Gives the process a turn whenever messages arrive, and every `TICK` while it has tasks. Fails if it exits.
     async fn take_turns(
         &mut self,
         node: usize,
@@ -162,7 +163,7 @@ impl OwnProcess {
     }
 }
 
-/// Copies the changes that a node made to its own process's simulated system into this process.
+/// Applies the `SystemEffects` that a node's process has reported to the simulated system of this process.
 fn apply(SystemEffects { clocks, uses, created_files }: SystemEffects) {
     system::with(|system| {
         system.clocks.borrow_mut().catch_up_with(clocks);
