@@ -24,15 +24,16 @@ pub mod text;
 pub mod time;
 pub mod workload;
 
-// A dependency only to unify features (see the workspace's manifest). Newer versions of cargo warn about unused ones.
+// The crate depends on `unicode_ident` only to unify features (see the workspace's manifest). This import stops newer
+// versions of cargo from warning that the dependency is unused.
 use unicode_ident as _;
 
 #[doc(hidden)]
 pub use compat::{arrange, fields, json_file, json_key};
 
-// These two files are copied from `common`. With a dependency, every change to `common` would
-// rebuild this crate, which is the slowest to optimise. A package can't include files from outside
-// its folder, so `.ci/packages` checks that the copies match.
+// These two files are copied from `common`. If this crate depended on `common`, every change there would rebuild this
+// crate, which is the slowest to optimise. A package can't include files from outside its folder, hence the copies.
+// `.ci/packages` checks that they match the originals.
 #[path = "../from-common/error_code.rs"]
 mod error_code;
 #[path = "../from-common/excerpt.rs"]

@@ -166,7 +166,6 @@ fn number_after(letter: char, name: &str) -> Option<u64> {
     }
 }
 
-/// The flags that say which nodes there are.
 #[derive(Args, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[group(skip)]

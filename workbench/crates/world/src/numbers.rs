@@ -13,7 +13,8 @@ const MAX_RATE: f64 = 1e6;
 /// The longest mean latency, in milliseconds.
 const MAX_MILLIS: u64 = 1_000_000;
 
-/// The nemesis counts whole milliseconds, so a shorter interval would never advance its time.
+/// The shortest interval, in seconds. Faults are timed in whole milliseconds, so with a shorter interval, every gap
+/// between faults could round down to zero.
 const MIN_INTERVAL: f64 = 0.001;
 
 /// Returns a parser for an integer in `range`.
@@ -30,7 +31,7 @@ where
     }
 }
 
-/// Formats the error "expected `numbers`", with a hint if `text` looks like `20s` or `1,000`.
+/// Formats the error "expected `numbers`". Adds a hint if `text` has a unit or a comma, as in `20s` or `1,000`.
 pub fn give(numbers: &str, text: &str) -> String {
     let begins_as_number = text.starts_with(|first: char| first.is_ascii_digit());
     let has_more = begins_as_number && text.parse::<f64>().is_err();

@@ -5,7 +5,7 @@ use rand::SeedableRng;
 use rand::rngs::StdRng;
 
 /// The deterministic generator for a `seed` and a `purpose`, such as `"nemesis"` or `"node n3"`.
-/// Only the first 24 bytes of `purpose` count.
+/// Only the first 24 bytes of `purpose` are used, so purposes must differ within those bytes.
 pub fn generator(seed: u64, purpose: &str) -> StdRng {
     let mut bytes = [0; 32];
     bytes[..8].copy_from_slice(&seed.to_le_bytes());

@@ -60,7 +60,7 @@ impl Time {
     }
 }
 
-/// Parses a moment in seconds, such as `4.06`, up to 30 years.
+/// Parses a time in seconds, such as `4.06`. Rejects times beyond about 30 years.
 impl FromStr for Time {
     type Err = String;
 
@@ -88,7 +88,7 @@ impl Sub<Duration> for Time {
     }
 }
 
-/// Seconds with three decimals: `4.062 s`. Zero has no sign.
+/// Formats the time in seconds with three decimals: `4.062 s`. A time that rounds to zero gets no minus sign.
 impl fmt::Display for Time {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let rounds_to_zero = self.0.unsigned_abs() < 500_000;

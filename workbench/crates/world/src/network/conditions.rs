@@ -48,7 +48,7 @@ impl Conditions {
     pub(super) fn latency(&self, random: f64) -> Duration {
         let mean = self.latency.as_secs_f64() * 1000.0;
         let millis = match self.distribution {
-            // Skip the conversion to a float, which would turn 1001 ms into 1000 ms.
+            // Return the duration itself: a round trip through a float would turn 1001 ms into 1000 ms.
             Distribution::Constant => return self.latency,
             Distribution::Uniform => random * 2.0 * mean,
             Distribution::Spiky => return self.latency * if random < 0.1 { 10 } else { 0 },

@@ -1,7 +1,7 @@
 //! The latencies of individual messages, identified by their send times.
 //!
-//! A scenario identifies a message by its position on its link, but removing an earlier operation
-//! changes that position. The send time stays the same, so the shrinker uses the send time instead.
+//! A scenario identifies a message by its position on its link, but that position changes when the shrinker removes an
+//! earlier operation. The send time stays the same, so the shrinker identifies messages by send time.
 
 use std::time::Duration;
 

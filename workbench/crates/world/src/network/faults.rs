@@ -34,7 +34,8 @@ pub struct MessageFault {
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 pub struct MessageFaults {
     messages: BTreeMap<MessagePlace, MessageFault>,
-    // Stored here because `Scenario` can't gain fields. See `plan::scenario::timeline`.
+    // Clock steps and holds are stored here because adding a field to the public struct `Scenario` would be a breaking
+    // change. See `plan::scenario::timeline`.
     pub(crate) clock_steps: Vec<ClockStep>,
     pub(crate) holds: Vec<Hold>,
 }

@@ -2,9 +2,9 @@
 
 use crate::time::Time;
 
-/// A period in which one node's messages to another are held. A message that is sent from `at` on, and before
-/// `sent_before`, arrives no earlier than `until`. Unlike a partition, a hold loses nothing, so it produces messages
-/// that are long out of date.
+/// A period in which one node's messages to another are held back. A message that is sent between `at` and the cutoff
+/// (`sent_before` if set, otherwise `until`) arrives no earlier than `until`. Unlike a partition, a hold loses no
+/// messages, so the receiver gets messages that are long out of date.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Hold {
@@ -36,7 +36,7 @@ impl Hold {
         self.sent_before.map_or(self.until, |time| time.min(self.until))
     }
 
-    /// Maps the hold's times. Returns `None` if it then holds nothing.
+    /// Applies the function `time` to each of the hold's times. Returns `None` if the resulting hold is empty.
     pub fn retimed(self, time: impl Fn(Time) -> Time) -> Option<Hold> {
         let hold = Hold { at: time(self.at), until: time(self.until), ..self };
         let hold = hold.only_sent_before(time(self.cutoff()));

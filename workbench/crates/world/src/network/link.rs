@@ -1,9 +1,8 @@
 //! A link from one server to another. It counts its messages and samples their random faults.
 //!
-//! Each link has its own generator, derived from the run's seed, and every message consumes the
-//! same amount of randomness. So the third message from n0 to n1 gets the same random numbers
-//! whatever the other links carry. Shrinking relies on this: removing an operation does not
-//! reshuffle the faults on unrelated links.
+//! Each link has its own random generator, derived from the run's seed, and every message consumes the same amount of
+//! randomness. So the third message from n0 to n1 gets the same random numbers whatever the other links carry.
+//! Shrinking relies on this: removing an operation does not reshuffle the faults on unrelated links.
 
 use std::time::Duration;
 

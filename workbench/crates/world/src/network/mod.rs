@@ -1,10 +1,9 @@
 //! The network between nodes, clients and services: latency, loss, duplication, partitions and holds.
 //!
-//! The network holds no messages; it only decides what happens to them. [`Network::send`] sets a
-//! message's arrival time, and decides whether the message is lost or duplicated. The event loop
-//! keeps the message until that time, and then asks [`Network::blocks`] whether a partition drops
-//! it. So only the partition at the time of arrival matters. With a latency of 100 ms, and n0 cut
-//! off from n1 between 150 ms and 300 ms:
+//! The network stores no messages; it only decides what happens to them. [`Network::send`] sets a message's arrival
+//! time, and decides whether the message is lost or duplicated. The event loop keeps the message until that time, and
+//! then asks [`Network::blocks`] whether a partition drops it. So only the partition at the time of arrival matters.
+//! For example, with a latency of 100 ms, and n0 cut off from n1 between 150 ms and 300 ms:
 //!
 //! ```text
 //! sent     due      outcome
@@ -17,15 +16,15 @@
 //! once, and exactly once. Messages to or from a service can be delayed, lost and duplicated, but
 //! partitions only separate nodes from other nodes.
 //!
-//! A [hold](hold::Hold) only postpones the arrival of the messages that are sent during it. They
-//! arrive in the order of sending, unless a partition drops them then. A hold can stop taking new
-//! messages before it releases the old ones, which lets the new messages overtake them.
+//! A [hold](hold::Hold) delays the messages that are sent on a link during some period, and then releases them
+//! together. They arrive in the order of sending, unless a partition drops them on arrival. A hold can stop taking new
+//! messages before it releases the old messages, so that the new messages overtake the old.
 //!
 //! Random faults are sampled per link (see `link`). A scenario can also give a single message a
 //! fault, by its position on its link.
 //!
-//! The model follows Maelstrom's `maelstrom.net`. One difference is that Maelstrom checks for a
-//! partition when the receiver takes a message from its queue, which can be before it is due.
+//! The model follows Maelstrom's `maelstrom.net`. One difference is that Maelstrom checks for a partition when the
+//! receiver takes a message from its queue, which can happen before the message is due.
 
 mod conditions;
 pub mod delays;
@@ -66,7 +65,6 @@ pub struct Network {
     /// The latencies of messages that have yet to be sent. `None` unless latencies are tracked.
     planned_delays: Option<BTreeMap<Departure, Duration>>,
     delays: Vec<Delay>,
-    /// When the first message was sent.
     start: Option<Instant>,
     latency_end: Option<Instant>,
     next_id: u64,
@@ -83,7 +81,7 @@ struct ActiveHold {
 }
 
 impl Network {
-    /// Creates a connected network. `faults` add to the random faults that `seed` produces.
+    /// Creates a network with no partition. `faults` apply in addition to the random faults that `seed` produces.
     pub fn new(conditions: Conditions, faults: MessageFaults, seed: u64) -> Network {
         Network {
             conditions,
@@ -101,7 +99,8 @@ impl Network {
         }
     }
 
-    /// Starts to record latencies. A message whose departure is in `planned` gets that latency.
+    /// Starts to record latencies. If a message's departure matches a `Delay` in `planned`, the message gets the
+    /// latency of that `Delay`.
     pub fn track_delays(&mut self, planned: &[Delay]) {
         let planned = planned.iter().map(|delay| (delay.departure, delay.latency));
         self.planned_delays = Some(planned.collect_compact());
@@ -130,9 +129,8 @@ impl Network {
         holds.iter().map(|hold| hold.release).fold(now, Instant::max)
     }
 
-    /// Numbers a message and decides when it is due. Also returns its second copy, if it is
-    /// duplicated. As in Maelstrom, a message from or to a client is due at once, and is never
-    /// lost.
+    /// Numbers a message and decides when it is due. If the message is duplicated, also returns the second copy. As in
+    /// Maelstrom, a message from or to a client is due at once, and is never lost.
     pub fn send(
         &mut self,
         src: Endpoint,
@@ -198,8 +196,8 @@ impl Network {
         self.faults.places()
     }
 
-    /// How many messages `src` has sent to `dest`. Counted only if there are message faults or
-    /// random conditions.
+    /// How many messages `src` has sent to `dest`. Messages are counted only while the network has pending message
+    /// faults, has random conditions, or tracks latencies.
     pub fn sent(&self, src: Endpoint, dest: Endpoint) -> u64 {
         self.links.get(&(src, dest)).map_or(0, |link| link.sent)
     }

@@ -121,7 +121,7 @@ fn the_second_copy_of_a_message_has_a_latency_of_its_own() {
     assert!(earlier > 400 && later > 400, "{earlier} earlier, {later} later");
 }
 
-/// Because of this independence, removing one operation doesn't reshuffle the rest of a run.
+/// Shrinking relies on this: removing one operation must not change the latencies in the rest of a run.
 #[test]
 fn latencies_do_not_depend_on_other_links_or_on_loss() {
     let (latency, distribution) = (Duration::from_millis(100), Distribution::Uniform);

@@ -1,7 +1,7 @@
 //! Churn: a plan in which nodes are cut off or restarted in quick succession.
 //!
 //! The deep bugs of a consensus protocol need several changes of leader in a row, each with a request in progress.
-//! Churn makes those likely without knowing who leads. After each gap it strikes a random node:
+//! Churn makes such sequences likely without knowing which node leads. At random intervals, it strikes a random node:
 //!
 //! ```text
 //! 0.21 s  partition n1 | n0 n2   n1 is cut off with a minority,
@@ -32,18 +32,17 @@ use crate::record::outages::{OutageKind, Verb};
 use crate::time::Time;
 use crate::workload::{Request, Session};
 
-/// From a kill to the restart.
+/// How long a killed node stays down before it restarts.
 pub(super) const DOWNTIME: Duration = Duration::from_millis(1);
 
-/// What happens to the node that is struck.
 #[derive(Debug, Clone, Copy)]
 enum Strike {
     CutOff,
     Outage(OutageKind),
 }
 
-/// The churn plan for `seed`, with a mean of `gap` between faults. It has the given kinds of `outages`, and partitions
-/// if `draw` has a nemesis interval. A partition is twice as likely as each kind of outage.
+/// Generates the churn plan for `seed`. `gap` is the mean time between faults. The faults are the given kinds of
+/// `outages`. If `draw` has a nemesis interval, partitions occur too, twice as often as each kind of outage.
 pub fn churn(
     draw: &Draw,
     gap: Duration,
@@ -58,7 +57,7 @@ pub fn churn(
     let (mut steps, mut requests) = faults(&draw.nodes, &strikes, gap, end, seed);
 
     let rng = &mut random::generator(seed, "churn operations");
-    // With a rate of zero, the first gap never ends.
+    // With a rate of zero, the first gap is infinite, so the loop adds no requests.
     let next_gap = |rng: &mut StdRng| rng.random::<f64>() * 2.0 / draw.rate;
     let mut seconds = next_gap(rng);
     while seconds < end.seconds() {
@@ -71,12 +70,12 @@ pub fn churn(
         let Request { f, value } = session.next(at, rng);
         Step { at, action: Action::Operation { assignment: Assignment::Node(node), f, value } }
     }));
-    // At the same moment, the partition comes before the operation.
+    // The sort is stable, so a partition stays ahead of an operation that has the same time.
     steps.sort_compact_by_key(|step| step.at);
     Scenario { steps, time_limit: Some(end), ..Scenario::default() }
 }
 
-/// The faults before `end`, and the time and node of the request that goes with each partition.
+/// Returns the faults before `end`. Also returns, for each partition, the time and node of a request to the minority.
 fn faults(
     nodes: &NodeNames,
     strikes: &[Strike],
@@ -115,7 +114,7 @@ fn faults(
     (steps, requests)
 }
 
-/// The partition with that `number`, in which `node` is in a minority of random size.
+/// Creates a partition that puts `node` in a minority of random size. `number` is the partition's position in the run.
 fn cut_off(node: usize, number: usize, nodes: &NodeNames, rng: &mut StdRng) -> Partition {
     let mut order: Vec<usize> = (0..nodes.count()).filter(|other| *other != node).collect();
     order.shuffle(rng);

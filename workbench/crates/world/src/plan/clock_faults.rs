@@ -10,15 +10,15 @@ use crate::clock::{ClockError, ClockStep};
 use crate::random;
 use crate::time::Time;
 
-/// An endless sequence of random clock steps, in time order. Every clock starts out wrong. Then, at
-/// random intervals, one clock gets a new error and jumps forwards or backwards, as when NTP or an
-/// administrator sets it.
+/// An endless sequence of random clock steps, in time order. Every clock starts out wrong. Then, at random intervals,
+/// one clock gets a new error and jumps forwards or backwards, as when NTP or an administrator sets it.
 #[derive(Debug)]
 pub struct ClockNemesis {
     rng: StdRng,
     nodes: usize,
     interval: Duration,
-    /// The largest offset in this run. Small offsets reorder concurrent events, and large ones undo whole phases.
+    /// The largest clock offset in this run. A small offset reorders the timestamps of nearly simultaneous events. A
+    /// large offset also reorders those of events that are seconds apart.
     max_offset_millis: i64,
     time: Time,
     steps: usize,

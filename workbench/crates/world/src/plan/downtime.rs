@@ -1,13 +1,13 @@
 //! The plan of a downtime check: a minority with faulty links must not disturb a connected majority.
 //!
-//! An isolated node is harmless, because nobody hears it. A node with only some working links is not: as a leader it
-//! may keep followers that it can't serve, and as a follower it may depose one leader after another. The check has
-//! three periods, each as long as the limit of `--liveness`:
+//! An isolated node is harmless, because its messages reach nobody. A node with only some working links can do harm. As
+//! a leader, it may keep followers that it can't serve. As a follower, it may depose one leader after another. The
+//! check has three periods, each as long as the time limit that `--liveness` sets:
 //!
 //! ```text
-//!  0 s  the network heals         so that no election from the earlier faults is still under way
-//!  5 s  the minority's links fail it may include the leader, so the majority gets time to recover
-//! 10 s  the measurement starts    from now on, operations must succeed without a long gap
+//!  0 s  the network heals          any election from the earlier faults has time to finish
+//!  5 s  the minority's links fail  the leader may be in the minority, so the majority gets time to recover
+//! 10 s  the measurement starts     from now on, operations must succeed without a long gap
 //! 15 s  the measurement ends
 //! ```
 
@@ -34,14 +34,15 @@ pub struct DowntimeCheck {
     majority: Vec<usize>,
     minority: Vec<usize>,
     links: MinorityLinks,
-    /// The node of the majority that the minority reaches in a partial partition.
+    /// In a partial partition, the only node of the majority that stays connected to the minority.
     bridge: usize,
     period: Duration,
     max_millis: u64,
 }
 
 impl DowntimeCheck {
-    /// The check for that many `nodes`. `seed` chooses the minority, and how its `links` fail unless that is given.
+    /// Plans a check for a cluster of `nodes` nodes. `seed` chooses the minority. If `links` is `None`, `seed` also
+    /// chooses how the minority's links fail.
     pub fn new(
         nodes: usize,
         links: Option<MinorityLinks>,
@@ -70,7 +71,7 @@ impl DowntimeCheck {
         self.period
     }
 
-    /// The partition with that `number` in which the minority's links have failed.
+    /// The partition that breaks the minority's links. `number` is the partition's position in the run.
     pub fn partition(&self, number: usize, nodes: &NodeNames) -> Partition {
         let mut blocked = vec![];
         for &faulty in &self.minority {
@@ -85,7 +86,7 @@ impl DowntimeCheck {
         Partition::blocking(number, nodes, blocked)
     }
 
-    /// The measurement of a check whose links `failed` at that time.
+    /// Describes the measurement period, given that the minority's links failed at the time `failed`.
     pub fn window(&self, failed: Time, nodes: &NodeNames) -> DowntimeWindow {
         let name = |node: &usize| nodes[*node].to_owned();
         let start = failed + self.period;
@@ -101,9 +102,9 @@ impl DowntimeCheck {
         }
     }
 
-    /// The probes of a check whose links `failed` at that time. During the recovery, the nodes take turns, in case a
-    /// design elects a leader only on demand. During the measurement, every node is probed in each interval, in case
-    /// only the leader accepts requests.
+    /// Schedules the check's requests (probes), given that the minority's links failed at the time `failed`. During the
+    /// recovery, the nodes get probes in turn, in case a design elects a leader only on demand. During the measurement,
+    /// every possible leader gets a probe in each `PROBE_INTERVAL`, in case only the leader accepts requests.
     pub fn probes(
         &self,
         failed: Time,
@@ -130,7 +131,8 @@ impl DowntimeCheck {
         times.enumerate().filter_map(schedule).collect()
     }
 
-    /// The nodes that are connected to a quorum. Among three nodes, the minority and the bridge are a quorum too.
+    /// The nodes that are connected to a quorum. In a partial partition of three nodes, these include the minority's
+    /// node, because that node and the bridge form a quorum.
     fn possible_leaders(&self) -> Vec<usize> {
         let has_quorum = self.links == MinorityLinks::Partial && self.majority.len() == 2;
         self.majority.iter().chain(self.minority.iter().filter(|_| has_quorum)).copied().collect()

@@ -1,5 +1,5 @@
-//! Generates operations, with their times and workers. The operations depend only on the seed, not
-//! on how fast nodes reply, so real and simulated runs have the same plan.
+//! Generates operations, and assigns each a time and a worker (a client that runs one operation at a time). The result
+//! depends only on the seed, not on how fast nodes reply, so real and simulated runs have the same plan.
 
 use std::time::Duration;
 

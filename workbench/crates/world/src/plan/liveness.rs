@@ -3,9 +3,8 @@
 //!
 //! Healing the whole network would be a weaker test: a cluster that needs all its nodes would pass.
 //!
-//! A node might fail every request until a request to another node brings it up to date. Probing
-//! the nodes in turn would hide that bug. So a second kind of check heals the network, and probes a
-//! single node for a long time before it probes the others.
+//! A node might fail every request until a request to another node brings it up to date. Probing the nodes in turn
+//! would hide that bug. So a second kind of check heals the network, and probes a single node for a long time first.
 
 use std::time::Duration;
 
@@ -27,7 +26,7 @@ pub const PROBE_INTERVAL: Duration = Duration::from_millis(200);
 /// How many requests a node gets when it is probed alone.
 const SOLO_PROBES: u32 = 20;
 
-/// How many requests each other node gets afterwards. Three cover every kind of operation.
+/// How many requests each of the other nodes gets after the solo probes. Three are enough for every kind of operation.
 const PEER_PROBES: usize = 3;
 
 /// Chooses the node that is probed alone, in a cluster of `nodes` nodes.
@@ -91,8 +90,8 @@ impl LivenessCheck {
         (self.majority.len() < nodes.count()).then(|| Partition::blocking(number, nodes, pairs))
     }
 
-    /// The probes of a check that starts at `start`. The nodes take turns, and each gets every kind of operation in
-    /// turn, so a leader is reached even if no other node forwards requests.
+    /// The probes of a check that starts at `start`. Each probed node gets every kind of operation in turn. So in a
+    /// check of a majority, the leader gets requests even if no other node forwards them.
     pub fn probes(
         &self,
         start: Time,

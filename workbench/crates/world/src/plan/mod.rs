@@ -1,5 +1,5 @@
-//! The plan of a run: when each operation and each fault happens. It is generated from the seed, or
-//! read from a scenario. It doesn't depend on replies, so real and simulated runs share it.
+//! The plan of a run: when each operation and each fault happens. A plan is generated from the seed, or read from a
+//! scenario. It doesn't depend on replies, so a real run and a simulated run can follow the same plan.
 
 pub mod churn;
 pub mod clock_faults;
@@ -49,7 +49,7 @@ pub struct Draw {
     pub rate: f64,
     /// How long the main phase lasts.
     pub time_limit: Duration,
-    /// The mean time between two actions of the nemesis, or `None` for a run without partitions.
+    /// The mean time between the start or end of one partition and the next such event. `None` means no partitions.
     pub nemesis_interval: Option<Duration>,
 }
 
@@ -62,9 +62,9 @@ pub struct Plan {
     pub liveness: Option<LivenessCheck>,
     /// How many bytes a disk may hold besides the data, after the liveness check (`--max-disk-overhead`).
     pub max_disk_overhead: Option<u64>,
-    /// Whether reads must succeed without disk writes after that check (`--write-free-reads`).
+    /// Whether reads must succeed without disk writes after the liveness check (`--write-free-reads`).
     pub requires_write_free_reads: bool,
-    /// The downtime check that comes last (`--max-downtime`).
+    /// The downtime check, which runs after all other checks (`--max-downtime`).
     pub downtime: Option<DowntimeCheck>,
     /// Whether a node fails if it calls a service (`--no-services`).
     pub forbids_services: bool,
@@ -76,7 +76,7 @@ pub struct Plan {
     pub max_bytes_per_op: Option<u64>,
     /// Whether the clients of `lin-kv` only read and write (`--no-cas`).
     pub is_without_cas: bool,
-    /// Whether a read in `lin-kv` must find a key that has been written (`--consensus`).
+    /// Whether a `lin-kv` read fails the run if it reports a written key as missing (`--consensus`).
     pub requires_keys: bool,
     source: Source,
     seed: u64,
@@ -84,10 +84,10 @@ pub struct Plan {
     end: Time,
     final_time: Option<Time>,
     has_partitions: bool,
-    /// The upcoming node faults: all of a scenario's, or the next random one.
+    /// The upcoming node faults. A scenario's plan stores all of them here, and a random plan only the next fault.
     node_faults: VecDeque<(Time, NodeFault)>,
     node_nemesis: Option<Box<NodeNemesis>>,
-    /// The upcoming clock steps: all of a scenario's, or the next random one.
+    /// The upcoming clock steps. A scenario's plan stores all of them here, and a random plan only the next step.
     clock_steps: VecDeque<ClockStep>,
     clock_nemesis: Option<Box<ClockNemesis>>,
     holds: VecDeque<Hold>,
@@ -159,8 +159,7 @@ impl Plan {
         Plan { clock_steps, clock_nemesis: Some(Box::new(nemesis)), ..self }
     }
 
-    /// The plan of a scenario. If the scenario has no order for the final operations, `seed`
-    /// chooses one.
+    /// The plan of a scenario. If the scenario doesn't order the final operations, `seed` chooses their order.
     pub fn written(scenario: &Scenario, workers: usize, seed: u64) -> Plan {
         let (mut operations, mut partitions) = (vec![], vec![]);
         let (mut node_faults, mut clock_steps, mut holds): (VecDeque<_>, VecDeque<_>, VecDeque<_>) =
@@ -184,7 +183,7 @@ impl Plan {
         Plan { node_faults, clock_steps, holds, has_partitions, final_time, ..plan }
     }
 
-    /// Whether a node may yet be killed.
+    /// Whether the rest of the plan can kill a node.
     pub fn has_kills(&self) -> bool {
         self.node_nemesis.as_deref().is_some_and(NodeNemesis::kills)
             || self.node_faults.iter().any(|(_, fault)| fault.verb == Verb::Kill)
@@ -251,7 +250,7 @@ impl Plan {
         self.holds.front().map(|hold| hold.at).filter(|time| *time < self.end)
     }
 
-    /// Takes the next hold, if it starts by `time`. Like every fault, it ends with the main phase at the latest.
+    /// Takes the next hold, if it starts by `time`. A hold that would outlast the main phase is cut short.
     pub fn take_hold(&mut self, time: Time) -> Option<Hold> {
         self.next_hold_time().filter(|due| *due <= time)?;
         self.holds.pop_front().map(|hold| Hold { until: hold.until.min(self.end), ..hold })
@@ -322,7 +321,7 @@ impl Plan {
         while let Some(planned) = self.next_operation(session) {
             steps.push(Step { at: planned.time, action: planned.into() });
         }
-        // At the same moment, faults come before the operation, as in a run.
+        // The sort is stable, so faults stay ahead of an operation that has the same time, as they do in a run.
         steps.sort_compact_by_key(|step| step.at);
         let faults = self.take_faults();
         let final_order = session.final_operations().map(|_| self.final_order());

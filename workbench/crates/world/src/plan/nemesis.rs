@@ -21,8 +21,8 @@ pub enum NemesisAction {
 
 /// An endless sequence of actions that alternately start and heal a partition, in time order.
 ///
-/// The first partition starts at once. As in Maelstrom, the gaps between actions are uniform in [0,
-/// 2 * interval). Here they are rounded down to whole milliseconds.
+/// The first partition starts at once. As in Maelstrom, the gaps between actions are uniform from 0 to twice the
+/// interval. Unlike in Maelstrom, the gaps are rounded down to whole milliseconds.
 #[derive(Debug)]
 pub struct Nemesis {
     rng: StdRng,

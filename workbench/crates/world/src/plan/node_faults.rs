@@ -12,7 +12,7 @@ use crate::random;
 use crate::record::outages::{OutageKind, Verb};
 use crate::time::Time;
 
-/// A kill, start, pause or resume of some nodes. Nodes in the wrong state for it are skipped.
+/// A kill, start, pause or resume of some nodes. It skips nodes to which it can't apply, as when starting a live node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodeFault {
     /// What happens to the nodes.
@@ -21,8 +21,9 @@ pub struct NodeFault {
     pub nodes: Vec<usize>,
 }
 
-/// Generates node faults by Jepsen's rules. There are two series: kills alternate with starts of all nodes, and pauses
-/// with resumes of all nodes. Each step comes from a random series, and the first is due at once.
+/// Generates node faults by Jepsen's rules. There are two series of steps. One alternately kills some nodes and starts
+/// all nodes. The other alternately pauses some nodes and resumes all nodes. Each step comes from a random series, and
+/// the first step is due at once.
 #[derive(Debug)]
 pub struct NodeNemesis {
     rng: StdRng,
@@ -54,8 +55,8 @@ impl NodeNemesis {
         self.series.as_flattened().contains(&Verb::Kill)
     }
 
-    /// Chooses the nodes to hit. As in Jepsen, their number is one of: a random count, one, fewer
-    /// than a third, a minority, a majority, or all. In a small cluster, the result may be empty.
+    /// Chooses the nodes to kill or pause. As in Jepsen, their number is one of: a random count, one, fewer than a
+    /// third, a minority, a majority, or all. In a small cluster, the result may be empty.
     fn victims(&mut self) -> Vec<usize> {
         let all = self.nodes;
         let counts = [self.rng.random_range(1..=all), 1, (all - 1) / 3, all / 2, all / 2 + 1, all];

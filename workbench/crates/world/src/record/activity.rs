@@ -9,9 +9,9 @@
 //! 0.110 s  n0    1            LoadedTorn("[1")
 //! ```
 //!
-//! Activity is recorded only in runs that keep a journal, so simulated sweeps don't pay for it.
-//! It is not stored. A real process's activity is only its stderr. To record something new, add a
-//! variant to [`ActivityKind`].
+//! Activity is recorded only in runs that keep a journal, so it doesn't slow down simulated runs over many seeds. It
+//! stays in memory, and is not saved with a stored run. For a node that is a real process, the only visible activity is
+//! what it writes to stderr. To record something new, add a variant to [`ActivityKind`].
 
 use std::borrow::Cow;
 
@@ -26,7 +26,7 @@ use crate::time::Time;
 pub const TORN_LOAD: &str =
     "--- load() found a torn write: a kill tore a write that was not synced ---";
 
-/// The line that marks the end of the run in a process's log. Later output follows it.
+/// The line that marks the end of the run in a process's log. What the process logs while it exits follows this line.
 pub const END_OF_RUN: &str = "--- the run is over: the workbench closed this node's stdin ---";
 
 /// One thing that a node did.
@@ -39,7 +39,7 @@ pub struct Activity<T = Time> {
     pub node: usize,
     /// How often the node had been restarted.
     pub incarnation: usize,
-    /// The ID of the last message delivered to this incarnation. It orders simultaneous entries.
+    /// The ID of the last message delivered to this incarnation. It orders the entry among simultaneous deliveries.
     pub last_message: Option<u64>,
     /// What the node did.
     pub kind: ActivityKind,
@@ -68,9 +68,9 @@ pub enum ActivityKind {
         /// The claim's value, as JSON.
         value: String,
     },
-    /// The record is full, and omits all later activity of any node.
+    /// The activity log has reached its size limit, so all later activity of all nodes is omitted.
     Truncated,
-    /// The nodes are real processes, so the record omits their use of disks. This is the first entry of such a run.
+    /// Disk activity is missing, because the nodes are real processes. In such a run, this is the first entry.
     DiskUnobserved,
 }
 
@@ -96,7 +96,7 @@ pub fn without_colours(text: &[u8]) -> Cow<'_, [u8]> {
         rest = after;
         if let (ESCAPE, Some(code)) = (byte, after.strip_prefix(b"[")) {
             let length = code.iter().take_while(|byte| matches!(byte, b'0'..=b';')).count();
-            // `K` fills the rest of the line with the current colour.
+            // `m` ends a colour code. `K` fills the rest of the line with the current colour, so it is removed too.
             if let Some(b'm' | b'K') = code.get(length) {
                 rest = &code[length + 1..];
                 continue;
@@ -107,8 +107,8 @@ pub fn without_colours(text: &[u8]) -> Cow<'_, [u8]> {
     Cow::Owned(plain)
 }
 
-/// How much text the next entry keeps. Early entries keep more, because a short run is shown with
-/// all of its entries.
+/// How much text the next activity entry may keep. Early entries keep more text than later ones, so that a short run
+/// can be shown in full detail while a long run's memory stays bounded.
 #[derive(Debug, Clone, Copy)]
 pub struct Detail {
     is_high: bool,
@@ -129,7 +129,7 @@ impl Detail {
         if !self.is_high {
             return excerpt(bytes);
         }
-        // No character has more than four bytes.
+        // A UTF-8 character has at most four bytes, so this slice is long enough for `max_chars` characters.
         let enough = &bytes[..bytes.len().min(4 * max_chars)];
         cut(String::from_utf8_lossy(enough).replace('\t', "    "), max_chars)
     }
@@ -144,7 +144,6 @@ pub struct ActivityLog {
     converted: usize,
 }
 
-/// How far a node has got in the run.
 #[derive(Debug, Clone, Copy, Default)]
 struct Position {
     incarnation: usize,
@@ -181,8 +180,8 @@ impl ActivityLog {
         self.add_to_incarnation(node, self.nodes[node].incarnation, kind);
     }
 
-    /// Like [`ActivityLog::add`], but for a given incarnation. A process's output may be read after
-    /// the node has restarted.
+    /// Like [`ActivityLog::add`], but for a given incarnation. This is needed because the workbench may read a killed
+    /// process's last output after the node has restarted.
     pub fn add_to_incarnation(
         &mut self,
         node: usize,
@@ -199,8 +198,8 @@ impl ActivityLog {
         self.entries.push(Activity { time: Instant::now(), node, incarnation, last_message, kind });
     }
 
-    /// Applies `convert` to the times of the entries added since the last call. This is for runs
-    /// that don't use tokio's clock.
+    /// Applies `convert` to the times of the entries added since the last call. Entries are stamped with tokio's clock,
+    /// so a run that uses another clock must convert their times.
     pub fn convert_times(&mut self, convert: impl Fn(Instant) -> Instant) {
         self.entries[self.converted..]
             .iter_mut()

@@ -1,6 +1,6 @@
 //! Claims: invariants that nodes report. All claims about the same key must have the same value.
 //!
-//! A claim is a line of a node's log, so any language can make one, and Maelstrom ignores it:
+//! A claim is a line in a node's log, so a node in any language can make claims, and Maelstrom ignores them:
 //!
 //! ```text
 //! claim: {"key":"leader of term 3","value":"n0"}
@@ -77,7 +77,7 @@ pub struct Conflict {
 pub struct ClaimedValue {
     /// The node that made the claim.
     pub node: String,
-    /// When the claim left the node, after any sync that it waited for.
+    /// When the claim left the node. If the claim waited for a disk sync, this is after the sync.
     pub time: Time,
     /// The value that the node claimed.
     pub value: JsonValue,
@@ -114,7 +114,7 @@ struct Entry {
 }
 
 impl ClaimLog {
-    /// The oldest keys are evicted beyond this size, so that endless claims can't exhaust memory.
+    /// When the claims exceed this size, the oldest keys are evicted, so that endless claims can't exhaust memory.
     const MAX_BYTES: usize = 64 * 1024 * 1024;
 
     /// Records a claim that a node makes now.

@@ -11,7 +11,7 @@ use crate::time::Time;
 /// The name of a clock change in histories and scenarios.
 pub const CLOCK: &str = "clock";
 
-/// The value of an extra clock event at the end of a run in which no node read its clock.
+/// If no node read its clock during a run, the history ends with an extra clock event that has this value.
 const UNREAD: &str = "never read";
 
 /// A change to a node's wall clock.
@@ -29,7 +29,7 @@ pub fn record(history: &mut History, time: Time, node: &str, error: ClockError) 
     history.nemesis(time, CLOCK, Value::Json(value));
 }
 
-/// Records at the end of a run that no node read its wall clock, so that the changes had no effect.
+/// Records at the end of a run that no node read its wall clock, which means that the clock changes had no effect.
 pub fn record_unread(history: &mut History) {
     let end = history.events().last().map_or(Time::ZERO, |event| event.time);
     history.nemesis(end, CLOCK, Value::Json(json!(UNREAD)));

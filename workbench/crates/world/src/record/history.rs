@@ -15,8 +15,8 @@ use crate::time::Time;
 
 /// The source of an event: a client's process, or the nemesis.
 ///
-/// As in Jepsen, a worker whose operation ended in [`Kind::Info`] continues as a new process,
-/// because that operation may still take effect.
+/// A process runs one operation at a time. An operation that ended in [`Kind::Info`] may still take effect, so, as in
+/// Jepsen, its client continues under a new process number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Process {
     /// A client's process, by number.
@@ -66,7 +66,7 @@ pub enum Value {
     None,
     /// A JSON value, such as a text to echo, a value to broadcast, an ID or a partition.
     Json(Json),
-    /// A node's value that [`Json`] would alter, such as `1E2` or an integer of more than 64 bits.
+    /// A value from a node, kept as text because [`Json`] would alter it: `1E2`, or an integer of more than 64 bits.
     Text(JsonValue),
     /// The values that a read returned.
     Set(ValueSet),
@@ -104,7 +104,7 @@ impl Value {
         steps.iter().map(step).collect::<Vec<_>>().join(", ")
     }
 
-    /// The JSON value, if it is one.
+    /// Converts the value to JSON. Returns `None` for `Value::None` and `Value::Set`.
     pub fn json(&self) -> Option<JsonValue> {
         match self {
             Value::Json(json) => Some(JsonValue::of(json)),
@@ -121,8 +121,7 @@ pub enum Failure {
     Timeout,
     /// The reply is an error.
     Reply {
-        /// The error code as the node sent it, or null if it is missing. The Maelstrom protocol
-        /// requires an integer.
+        /// The error code as the node sent it, or null if it is missing. The Maelstrom protocol requires an integer.
         code: Json,
         /// The error's text.
         text: String,
@@ -131,7 +130,7 @@ pub enum Failure {
     Malformed {
         /// A message that says what is wrong with the reply.
         text: String,
-        /// The message without the details of this reply, for grouping.
+        /// `text` without the details of this particular reply, so that similar failures can be grouped.
         kind: String,
         /// The reply's body, truncated.
         body: String,
@@ -150,7 +149,7 @@ impl Failure {
         Some(ErrorCode::from(u32::try_from(code.as_u64()?).ok()?))
     }
 
-    /// The outcome of an operation with side effects that fails in this way.
+    /// How an operation with side effects ends after this failure: `Fail` if the failure is definite, otherwise `Info`.
     pub fn ending(&self) -> Kind {
         if self.is_definite() { Kind::Fail } else { Kind::Info }
     }
@@ -232,7 +231,7 @@ impl History {
         History::default()
     }
 
-    /// An empty history, preallocated for about this many operations, up to a limit.
+    /// An empty history, preallocated for about this many operations. The preallocation is capped.
     pub fn with_capacity(operations: usize) -> History {
         let operations = operations.min(200_000) * 5 / 4;
         History {
@@ -259,7 +258,7 @@ impl History {
         History { states, ..self }
     }
 
-    /// The state of simulated nodes over time. Empty for processes and for runs without a journal.
+    /// The state of simulated nodes over time. Empty if the nodes are real processes, or if the run keeps no journal.
     pub fn states(&self) -> &[NodeTrack] {
         &self.states
     }
@@ -309,7 +308,7 @@ impl History {
         OperationId(self.operations.len() - 1)
     }
 
-    /// Records how an operation ended. If there is no result, the event's value is the argument.
+    /// Records how an operation ended. If the operation has no result, the completion event repeats its argument.
     pub fn complete(
         &mut self,
         operation: OperationId,
@@ -364,7 +363,8 @@ impl History {
     }
 
     fn push(&mut self, event: Event) {
-        // In real time, a timer may fire late. Times in the history never decrease.
+        // In a real-time run, a timer may fire late, so an event's time can precede that of the last event. Clamp it,
+        // so that times in the history never decrease.
         let time = self.events.last().map_or(event.time, |last| event.time.max(last.time));
         self.events.push(Event { time, ..event });
     }

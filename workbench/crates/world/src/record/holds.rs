@@ -1,4 +1,4 @@
-//! Records holds, which delay a link's messages, in the history, and reads them back.
+//! Records holds in the history, and reads them back. A hold is a fault that delays the messages on one link.
 
 use serde_json::json;
 

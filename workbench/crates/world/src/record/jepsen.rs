@@ -81,8 +81,8 @@ fn word(edn: Edn) -> Edn {
     }
 }
 
-/// Why an operation failed, as Maelstrom writes it: `:net-timeout`, or the error's name and text.
-/// An error without a name shows its code. `:malformed-reply` is the workbench's addition.
+/// Why an operation failed, as Maelstrom writes it: `:net-timeout`, or the error's name and text. If an error code has
+/// no name, the code is written instead. A malformed reply becomes `:malformed-reply`, which Maelstrom doesn't have.
 pub fn error(failure: &Failure) -> Edn {
     match failure {
         Failure::Timeout => Edn::keyword("net-timeout"),

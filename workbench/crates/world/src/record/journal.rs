@@ -64,25 +64,23 @@ pub struct TrafficByKind {
     pub servers: MessageCounts,
 }
 
-/// Writes a [`JournalLine`] for each message as soon as its fate is known, so that a long run needs no
-/// more memory than a short one, and counts the messages.
+/// Counts the messages of a run, and writes a [`JournalLine`] for each. A line is written as soon as the message's fate
+/// is known, so a long run needs no more memory than a short one.
 pub struct Journal {
     /// The output and the nodes' names, or `None` if messages are only counted.
     out: Option<(Box<dyn Write + Send>, NodeNames)>,
-    /// When the main phase started. Entries need this for their times, so they wait in `held`.
+    /// When the main phase started. Lines have times relative to this instant, so messages wait in `held` until then.
     origin: Option<Instant>,
     held: Vec<(Envelope, Fate<Instant>)>,
     held_bytes: usize,
-    /// A reusable buffer for one line.
     line: Vec<u8>,
     traffic: TrafficByKind,
     failure: Option<io::Error>,
 }
 
-/// A line of the journal: a JSON object with these fields in this order. A message has `delivered`,
-/// or `dropped` and `partition`, or `lost`, or `missed`, or none of them if the run ended first. The second copy
-/// of a message (`--duplicate`) has a line of its own. Times are nanoseconds since the main phase
-/// began.
+/// A line of the journal: a JSON object with these fields in this order. The optional fields give the message's fate:
+/// `delivered`, `dropped` (with `partition`), `lost` or `missed`. All are absent if the run ended first. The second
+/// copy of a message (`--duplicate`) has a line of its own. Times are nanoseconds since the main phase started.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct JournalLine<'a> {
     /// Messages are numbered in the order of sending.
@@ -101,7 +99,7 @@ pub struct JournalLine<'a> {
     /// When a partition dropped it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub dropped: Option<Time>,
-    /// The number of that partition.
+    /// The number of the partition that dropped it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub partition: Option<usize>,
     /// When it would have arrived, had it not been lost (`--loss`).
@@ -125,7 +123,7 @@ pub fn read_journal(
     mut journal: impl BufRead,
     mut take: impl FnMut(JournalLine),
 ) -> io::Result<()> {
-    /// Not generic, so that it is compiled once, in this optimised crate.
+    /// This inner function is not generic, so it is compiled here, with optimisations, and not in the caller's crate.
     fn read(journal: &mut dyn BufRead, take: &mut dyn FnMut(JournalLine)) -> io::Result<()> {
         read_lines(journal, |text| serde_json::from_str(text).map(&mut *take))
     }

@@ -32,8 +32,8 @@ pub struct Message<Body = Box<RawValue>> {
 /// A message that borrows its body from a line of the journal.
 pub type MessageRef<'a> = Message<&'a RawValue>;
 
-/// Calls `take` with each message of a journal, in the order in which they were delivered or
-/// dropped. Skips messages with an unknown sender or receiver.
+/// Calls `take` with each message of a journal, in the order in which the messages were delivered or dropped. Skips
+/// messages with an unknown sender or receiver.
 ///
 /// Fails if `journal` cannot be read, or is not a journal.
 pub fn read_messages(

@@ -115,8 +115,8 @@ impl Outage {
     }
 }
 
-/// Records a node fault as two events, as Jepsen does. The first lists the targeted nodes
-/// (`meant`). The second lists the affected nodes (`hit`), with any damage to their disks.
+/// Records a node fault as two events, as Jepsen does. The first event lists the targeted nodes (`meant`). The second
+/// lists the nodes that were actually affected (`hit`), with any damage to their disks.
 pub fn record(
     history: &mut History,
     time: Time,
@@ -170,8 +170,8 @@ pub fn kill_between<'a>(
     kills.find(|kill| kill.node == node && (from..=to).contains(&kill.from))
 }
 
-/// Groups outages that differ only in their node. Yields the first outage of each group, and the
-/// names of the group's nodes: `n0 and n2`.
+/// Groups adjacent outages that have the same kind, start and end. Yields the first outage of each group, and the names
+/// of the group's nodes: `n0 and n2`.
 pub fn grouped(outages: &[Outage]) -> impl Iterator<Item = (&Outage, String)> {
     let span = |outage: &Outage| (outage.kind, outage.from, outage.until);
     let groups = outages.chunk_by(move |one, other| span(one) == span(other));

@@ -31,7 +31,7 @@ pub struct PartitionRecord {
     pub from: Time,
     /// When it was healed or replaced by the next partition. `None` if the run ended first.
     pub until: Option<Time>,
-    /// Maps each node to the nodes that could not reach it, if there were any.
+    /// Maps each node to the nodes that could not reach it. Omits nodes that all could reach.
     pub blocked: BTreeMap<String, Vec<String>>,
 }
 

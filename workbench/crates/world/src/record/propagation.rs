@@ -19,7 +19,6 @@ pub struct Propagation {
     known: Vec<usize>,
     /// For each partition, the values in the messages that it dropped.
     dropped: Vec<FixedBitSet>,
-    /// A reusable buffer for the values of one message.
     carried: Vec<usize>,
 }
 
@@ -46,7 +45,7 @@ impl Propagation {
 
     /// Records that a client broadcast `value`. The request may never arrive.
     pub fn issue(&mut self, value: usize, time: Time) {
-        // Values are issued in order, so this adds at most one.
+        // Values are issued in order, so this loop runs at most once.
         while self.values.len() <= value {
             let nodes = FixedBitSet::with_capacity(self.known.len());
             self.values.push(Coverage { started: time, nodes, complete: None });
@@ -61,7 +60,7 @@ impl Propagation {
         }
     }
 
-    /// Whether `node` is missing a value. If not, its messages need not be searched for values.
+    /// Whether `node` is missing a value. If it has all values, the caller need not search its messages for values.
     pub fn lacks_any(&self, node: usize) -> bool {
         self.known[node] < self.values.len()
     }
@@ -124,8 +123,8 @@ impl Propagation {
         self.values.iter().filter_map(took).max().unwrap_or_default()
     }
 
-    /// Returns two counts: the values in the messages that `partition` dropped, and how many of
-    /// those values still reached every node before the heal.
+    /// Returns two counts. The first is the number of distinct values in the messages that `partition` dropped. The
+    /// second is how many of those values still reached every node before the heal.
     pub fn dropped_by(&self, partition: usize, healed: Option<Time>) -> (usize, usize) {
         let Some(dropped) = self.dropped.get(partition) else { return (0, 0) };
         let is_delivered_before_heal = |&value: &usize| {

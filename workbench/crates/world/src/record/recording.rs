@@ -30,9 +30,9 @@ pub struct Recording {
     pub propagation: Propagation,
     /// Lines on the nodes' stdout that are not valid messages.
     pub invalid_output: InvalidOutput,
-    /// Replies that match no request. Late replies don't count.
+    /// Replies that match no request. A reply that arrives after its request has timed out is not included.
     pub unexpected_replies: InvalidOutput,
-    /// The fields under their names from earlier releases, computed on first use.
+    /// Copies of fields under the names that earlier releases used, for compatibility. They are computed on first use.
     pub earlier: OnceLock<EarlierFields>,
 }
 

@@ -8,12 +8,11 @@
 //! 0.102 s  null
 //! ```
 //!
-//! The save had also scheduled `"synced":true` for 0.105 s. The kill cancelled that, because a
-//! change replaces all changes at the same or a later time. `null` means empty or unknown.
+//! The save had also scheduled a change to `"synced":true` for 0.105 s. The kill cancelled that change, because setting
+//! a value discards all changes at the same or a later time. `null` means empty or unknown.
 //!
-//! A node can read many messages in one instant. So each change also names the last message that
-//! the node read, and changes in the same instant replace each other only if they follow the same
-//! message. That lets a replay step from one delivery to the next.
+//! A node can read many messages in one instant, and a replay shows its state after each. So each change names the last
+//! message that the node read. Changes in one instant replace each other only if they follow the same message.
 //!
 //! Like [activity](super::activity), state is recorded only in runs that keep a journal.
 
@@ -81,7 +80,7 @@ pub enum StateKind {
     Shown,
     /// The node's disk: an excerpt as `text`, and the flags `synced` and `torn`.
     Disk,
-    /// An array of the node's replies, one per probe. Only runs with probes have this track.
+    /// The node's replies to probes (requests that sample its state), as an array. Only runs with probes record this.
     Replies,
     /// The node's log. Each change is a new line. `null` means that later lines are omitted.
     Logged,
@@ -115,8 +114,8 @@ pub struct NodeTrack {
     pub kind: StateKind,
     /// The values.
     pub changes: Track,
-    /// For each change, the last message that the node had read in that instant, if any. Empty if
-    /// the node's reads were not observed. In that case, the track has one value per instant.
+    /// For each change, the last message that the node had read in that instant, if any. This list is empty if the
+    /// workbench could not see when the node read its messages. In that case, the track has one value per instant.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub after: Vec<Option<MessageCopy>>,
 }
@@ -146,11 +145,12 @@ impl StateLog {
     /// Long values are kept in full until the log reaches this size.
     const DETAILED_BYTES: usize = 512 * 1024;
 
-    /// How many lines of each node's log are kept, and how many characters of each line.
+    /// How many lines of each node's log are kept.
     const MAX_LINES: usize = 2_000;
+    /// How many characters of each logged line are kept.
     const MAX_LINE_CHARS: usize = 500;
 
-    /// Records that a node reads a message now, so that its next changes follow that message.
+    /// Records that a node reads a message now, so that the node's next changes are ordered after that message.
     pub fn note_read(&mut self, node: usize, message: MessageCopy) {
         let before = self.position(node, Instant::now());
         let position = ReadPosition { count: before.count + 1, last: Some(message), ..before };
@@ -176,7 +176,7 @@ impl StateLog {
         }
     }
 
-    /// Whether there is room for long values. A long run keeps only excerpts.
+    /// Whether there is still room to record long values in full. If not, callers should record only excerpts.
     pub fn is_detailed(&self) -> bool {
         self.bytes < StateLog::DETAILED_BYTES
     }

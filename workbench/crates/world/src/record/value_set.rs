@@ -7,8 +7,8 @@ use serde_json::value::RawValue;
 use crate::json::tokens::number_and_comma;
 use crate::json::value::JsonValue;
 
-/// A set of values. Clients issue the values 0, 1, 2, …, which are stored as bits, so a read of ten
-/// thousand values takes 1.2 KB. Anything else that a node returned is kept separately.
+/// A set of values. Clients issue the values 0, 1, 2, …, which are stored as bits, so a read of ten thousand values
+/// takes 1.2 KB. Any other value that a node returned is stored separately.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct ValueSet {
     issued: FixedBitSet,
@@ -48,7 +48,7 @@ impl ValueSet {
         Ok(values_read)
     }
 
-    /// The fast path, for a list of distinct issued values such as `[0,2,1]`. Otherwise returns `None`.
+    /// Quickly parses the common case, a list of distinct issued values such as `[0,2,1]`. Otherwise returns `None`.
     pub(crate) fn read_plain(list: &str, issued: usize) -> Option<ValueSet> {
         let mut values_read = ValueSet::none(issued);
         let mut add = |value| (value < issued && !values_read.issued.put(value)).then_some(());

@@ -31,8 +31,8 @@ enum StoreOperation {
 }
 
 impl KeyRequest {
-    /// Parses a request, or returns `None` if its `type` is unknown. Keys and values may be any
-    /// JSON, and default to null. Fails with error 12 (malformed request) if one can't be parsed.
+    /// Parses a request, or returns `None` if its `type` is unknown. Keys and values may be any JSON, and default to
+    /// null. Fails with error 12 (malformed request) if a key or value can't be parsed.
     pub fn read(fields: &Fields) -> Option<Result<KeyRequest, Reply>> {
         let kind = string(fields.text("type")?)
             .filter(|kind| matches!(&**kind, "read" | "write" | "cas"))?;
@@ -70,8 +70,8 @@ impl KeyRequest {
         self
     }
 
-    /// Applies the request to a key whose value is `held`. Returns the reply, and the new value if
-    /// it differs.
+    /// Applies the request to a key whose current value is `held`. Returns the reply, and the key's new value if the
+    /// request changes the value.
     pub fn apply(&self, held: Option<&JsonValue>) -> (Reply, Option<&JsonValue>) {
         let change = |value| Some(value).filter(|&value| held != Some(value));
         match (&self.operation, held) {

@@ -26,7 +26,7 @@ use crate::json::value::JsonValue;
 /// A service that nodes can send requests to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Service {
-    /// A sequentially consistent store. Reads may be stale, but no sender sees time go backwards.
+    /// A sequentially consistent store. Reads may be stale, but no sender sees an older state than it has seen before.
     SeqKv,
     /// A linearizable store.
     LinKv,
@@ -55,7 +55,6 @@ impl Service {
         Service::ALL.into_iter().find(|service| service.name() == name)
     }
 
-    /// Creates the service's state machine.
     fn start(self, seed: u64) -> Box<dyn StateMachine> {
         match self {
             Service::SeqKv => Box::new(SeqKv::new(seed)),
@@ -119,8 +118,8 @@ impl Services {
         self.keys
     }
 
-    /// The newest value of a key on each replica of a service. `lww-kv` has two replicas, the other
-    /// stores have one, and `lin-tso` has none.
+    /// The newest value of a key on each replica of a service. `lww-kv` has two replicas, and the other key-value
+    /// services have one. `lin-tso` has no keys, so its result is empty.
     pub fn values(&self, service: Service, key: &JsonValue) -> Vec<Option<&JsonValue>> {
         self.states.get(&service).map_or(vec![], |state| state.values(key))
     }

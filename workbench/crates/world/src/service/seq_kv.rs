@@ -1,11 +1,9 @@
-//! `seq-kv`: a sequentially consistent store. It returns stale reads whenever it may, to expose
-//! nodes that rely on fresh ones.
+//! `seq-kv`: a sequentially consistent store. It deliberately returns stale reads, to expose nodes that can't cope.
 //!
-//! The store keeps its recent states, numbered from 0 (empty). For each request, it picks a random
-//! state between the last state that the sender saw and the newest. If the request changes nothing
-//! in that state, the reply comes from that state. Otherwise, the request is applied to the newest
-//! state instead, which creates a new state. So no sender sees time go backwards, and a sender that
-//! writes a new value catches up with the newest state.
+//! The store keeps its recent states, numbered from 0 (empty). For each request, it picks a random state between the
+//! last state that the sender saw and the newest. If the request changes nothing in the picked state, the reply comes
+//! from that state. Otherwise, the request is applied to the newest state instead, which creates a new state. So no
+//! sender sees time go backwards, and a sender that writes a new value catches up with the newest state.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -18,8 +16,8 @@ use crate::json::fields::Fields;
 use crate::json::value::JsonValue;
 use crate::random;
 
-/// How many states are kept. A sender that is further behind skips ahead to a kept state. Maelstrom
-/// wraps around instead, so the sender may read older values again, but no node can rely on that.
+/// How many states are kept. A sender that is further behind skips ahead to a kept state. In Maelstrom, the state
+/// number wraps around instead, so the sender may read older values again. No correct node depends on that difference.
 const STATES: u64 = 32;
 
 #[derive(Debug)]
@@ -43,7 +41,6 @@ impl SeqKv {
         }
     }
 
-    /// The number of the oldest state that is kept.
     fn oldest(&self) -> u64 {
         self.newest.saturating_sub(STATES - 1)
     }
@@ -71,7 +68,7 @@ impl SeqKv {
         let oldest = self.oldest();
         let values = self.values.entry(key).or_default();
         values.push_back((self.newest, value));
-        // Drop a value once no kept state needs it, because its successor is in the oldest state.
+        // If a value had already been replaced in the oldest kept state, no request can read it, so drop it.
         while values.get(1).is_some_and(|(since, _)| *since <= oldest) {
             values.pop_front();
         }
@@ -188,7 +185,7 @@ mod tests {
                 reads += 1;
             }
         }
-        // Of 32 states, the expected number of reads is the sum of 1/1, 1/2, … 1/31.
+        // With 32 states, a reader expects 1/1 + 1/2 + … + 1/31 stale reads, which is about 4.
         assert!((3800..4300).contains(&reads), "{reads} stale reads of 1000 readers");
     }
 
@@ -216,7 +213,7 @@ mod tests {
         assert_eq!(reads, [Some(1), Some(2), Some(3)].into());
     }
 
-    /// n0 writes 1 and then 2. If n1's write of 1 hits an old state, everyone still reads 2.
+    /// n0 writes 1 and then 2. If n1 then writes 1 in the old state that already holds 1, the newest state keeps 2.
     #[test]
     fn a_write_of_an_old_value_may_vanish() {
         let vanished = (0..300).filter(|&seed| {
@@ -226,7 +223,7 @@ mod tests {
             assert!(!vanished || store.read("n0") == Some(2), "seed {seed}");
             vanished
         });
-        // The write vanishes if the store picks the state that holds 1, which is one of three.
+        // The write vanishes if the store picks the state that holds 1. There are three states, so expect a third.
         let vanished = vanished.count();
         assert!((75..125).contains(&vanished), "{vanished} of 300");
     }
@@ -250,7 +247,8 @@ mod tests {
 
     #[test]
     fn a_reapplied_request_adds_a_state_even_without_a_change() {
-        // If an older state is picked for `n1`, its write is a change in that state.
+        // The write changes nothing in the newest state. But if the store picks an older state, the write is a change
+        // there, so it is applied again to the newest state.
         let mut newest = BTreeSet::new();
         for seed in 0..100 {
             let mut store = written(seed, 2);

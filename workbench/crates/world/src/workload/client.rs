@@ -1,4 +1,4 @@
-//! A client turns operations into requests, and replies into results. It may keep state between them.
+//! A client turns operations into requests, and replies into results. It may keep state from one operation to the next.
 
 use std::fmt;
 
@@ -13,7 +13,7 @@ use crate::json::fields::{Fields, is_whole_number, raw, string, value_in_words};
 use crate::json::value::{JsonValue, plain_string};
 use crate::record::history::{Failure, Kind, Value};
 
-/// The client of one process. After an indeterminate operation, a fresh client replaces it.
+/// The client behind one process of a history. After an operation with an unknown outcome, a fresh client replaces it.
 pub trait Client {
     /// Starts an operation.
     fn ask(&mut self, request: &Request) -> ClientStep;
@@ -80,7 +80,7 @@ pub struct MalformedReply {
 }
 
 impl MalformedReply {
-    /// The message is `kind`, which says what was expected, followed by `found`, what was received.
+    /// The error's text is `kind`, which says what was expected, followed by `found`, which says what was received.
     pub(super) fn new(kind: impl Into<String>, found: impl Into<String>) -> MalformedReply {
         MalformedReply { kind: kind.into(), found: found.into() }
     }
@@ -92,9 +92,8 @@ impl fmt::Display for MalformedReply {
     }
 }
 
-/// The next step of `client` after `reply`, by Maelstrom's rules. The client decides what an error
-/// means, and a malformed reply ends the operation as `info`. `written` is the reply's original
-/// text.
+/// Returns the next step of `client` after `reply`, by Maelstrom's rules. The client decides what an error reply means.
+/// A malformed reply ends the operation as `info` (outcome unknown). `written` is the reply's original text.
 pub fn after_reply(
     client: &mut dyn Client,
     request: &Request,
@@ -114,7 +113,8 @@ pub fn after_reply(
     })
 }
 
-/// Returns the JSON text of the named fields. The reply must have type `kind` and no other fields.
+/// Returns the JSON text of the fields in `names`. Fails unless the reply has the type `kind` and exactly those fields,
+/// apart from `msg_id` and `in_reply_to`.
 pub(super) fn fields<'a, const N: usize>(
     mut reply: Fields<'a>,
     kind: &str,
@@ -181,8 +181,8 @@ pub(super) fn read_as<'a, T: Deserialize<'a>>(
     })
 }
 
-/// Checks that `reply` is the acknowledgement of type `kind` that a node sends during setup. For
-/// `init_ok`, Maelstrom checks only the type; `topology_ok` is validated like any other reply.
+/// Checks that `reply` is the acknowledgement of type `kind` that a node sends during setup. As in Maelstrom, an
+/// `init_ok` only needs the right type, whereas a `topology_ok` is validated like any other reply.
 pub fn is_ready(kind: &str, reply: Fields) -> Result<(), MalformedReply> {
     if kind == "init_ok" && reply.is("type", kind) {
         return Ok(());

@@ -14,7 +14,7 @@ use crate::record::history::{History, Value};
 /// The largest set that is shown whole.
 const MAX_WHOLE_SET: usize = 16;
 
-/// How many elements of a larger set are shown. Few, because the set's size matters more.
+/// How many elements of a larger set are shown. A few are enough, because the set's size is more informative.
 const SAMPLE_ELEMENTS: usize = 3;
 
 /// The most keys that [`read_requests`] reads.

@@ -198,7 +198,7 @@ impl WorkloadResults for EchoResults {
 }
 
 impl EchoError {
-    /// Formats the error as Maelstrom does. The reply is under `:echo`, or `:error` if it failed.
+    /// Formats the error as Maelstrom does. A wrong payload appears under `:echo`, and an error reply under `:error`.
     fn to_edn(&self) -> Edn {
         let received = match &self.completion.failure {
             Some(failure) => ("error", error(failure)),

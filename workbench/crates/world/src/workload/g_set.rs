@@ -2,7 +2,7 @@
 
 use super::set::{ValueOperation, ValuesWorkload};
 
-/// Clients add 0, 1, 2, … and read, equally often.
+/// The definition of the workload. Half of the operations add the next value of 0, 1, 2, …, and half are reads.
 pub const G_SET: ValuesWorkload = ValuesWorkload {
     name: "g-set",
     operations: &["add", "read"],

@@ -73,7 +73,7 @@ impl fmt::Display for Grid {
     }
 }
 
-/// Shortens a long number to its last digits, where consecutive numbers differ.
+/// Shortens a long number to its last digits, because those tell consecutive numbers apart.
 fn last_digits(number: &str) -> String {
     match number.char_indices().nth_back(CELL - 2) {
         Some((start, _)) if number.len() > CELL => format!("…{}", &number[start..]),
@@ -85,7 +85,6 @@ fn last_digits(number: &str) -> String {
 mod tests {
     use super::*;
 
-    /// Formats a grid with one row, labelled `n0`.
     fn of_row(columns: &[&str], texts: &[&str], odd: usize) -> String {
         let cells = texts.iter().enumerate();
         let cells =

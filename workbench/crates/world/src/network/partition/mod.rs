@@ -11,17 +11,17 @@ use serde::{Deserialize, Serialize};
 use crate::compact::{CollectCompact, SortCompact};
 use crate::names::NodeNames;
 
-/// The shape of a partition. In JSON, its [name](PartitionShape::name).
+/// The shape of a partition. It is serialised as its [name](PartitionShape::name).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum PartitionShape {
     /// One random node is cut off from all others.
     One,
-    /// Fewer than a third of the nodes, chosen at random, are cut off. With three nodes, none is.
+    /// Fewer than a third of the nodes, chosen at random, are cut off. With three nodes, that cuts off no node.
     MinorityThird,
     /// A random split into two halves. If the count is odd, the second half has the extra node.
     Majority,
-    /// A majority can reach each node. With five nodes or fewer, all these majorities differ.
+    /// Each node can be reached by a majority of the nodes. With up to five nodes, each node has a different majority.
     MajoritiesRing,
     /// Any other shape. Only scenarios have these.
     Other,
@@ -118,8 +118,7 @@ impl Partition {
         self.senders.len()
     }
 
-    /// Maps each node to the nodes that cannot reach it, if there are any. Jepsen calls this a
-    /// grudge.
+    /// Maps each node to the nodes that cannot reach it, which Jepsen calls a grudge. Omits nodes that all can reach.
     pub fn blocked_by_name(&self) -> BTreeMap<String, Vec<String>> {
         let name = |node: usize| self.nodes[node].to_owned();
         let blocked = |node: usize| self.blocked(node).map(name).collect::<Vec<_>>();
@@ -205,7 +204,7 @@ mod tests {
         let shape = |nodes, pairs: &[(usize, usize)]| {
             Partition::blocking(0, &NodeNames::numbered(nodes), pairs.iter().copied()).shape
         };
-        // The named shapes cut off 1, 2 or 4 of nine nodes, but not 3.
+        // With nine nodes, the named shapes cut off 1, 2 or 4 nodes. No named shape cuts off 3.
         let apart = |size: usize| {
             let pairs =
                 (0..size).flat_map(|one| (size..9).flat_map(move |two| [(one, two), (two, one)]));

@@ -56,8 +56,7 @@ fn two_sides(nodes: &NodeNames, order: &[usize], size: usize) -> (Vec<FixedBitSe
     (senders, words.join(" | "))
 }
 
-/// Builds a ring in which each node can be reached by itself and its nearest neighbours, which
-/// together form a bare majority.
+/// Builds a ring in which each node is reached only by itself and its nearest neighbours: a bare majority.
 fn exact_ring(nodes: &NodeNames, ring: &[usize]) -> (Vec<FixedBitSet>, String) {
     let majority = ring.len() / 2 + 1;
     let mut senders = vec![FixedBitSet::new(); ring.len()];
@@ -70,8 +69,7 @@ fn exact_ring(nodes: &NodeNames, ring: &[usize]) -> (Vec<FixedBitSet>, String) {
     (senders, words)
 }
 
-/// Repeatedly links the two least connected nodes that aren't linked yet, until every node is
-/// linked to a majority.
+/// Repeatedly links the two least connected nodes that aren't linked yet, until each node is linked to a majority.
 fn linked_majorities(order: &[usize], rng: &mut StdRng) -> (Vec<FixedBitSet>, String) {
     let nodes = order.len();
     let majority = nodes / 2 + 1;
@@ -202,7 +200,7 @@ mod tests {
         }
     }
 
-    /// If a node needs an odd number of neighbours, the extra one precedes it in the ring.
+    /// If a node needs an odd number of neighbours, it has one more neighbour before it in the ring than after it.
     #[test]
     fn a_node_in_a_ring_is_reached_by_its_nearest_neighbours() {
         for (nodes, before, after) in [(3, 1, 0), (4, 1, 1), (5, 1, 1)] {
@@ -259,7 +257,7 @@ mod tests {
                     let names = NodeNames::numbered(nodes);
                     let described = Partition::blocking(0, &names, drawn.pairs());
                     assert_eq!(described.senders, drawn.senders);
-                    // With fewer than seven nodes, a minority third is a single node.
+                    // With under seven nodes, `MinorityThird` cuts off one node, so its shape is `One`.
                     let is_one = shape == PartitionShape::MinorityThird && nodes < 7;
                     let expected = if is_one { PartitionShape::One } else { shape };
                     assert_eq!(described.shape, expected, "{drawn}");

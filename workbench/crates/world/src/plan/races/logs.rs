@@ -1,6 +1,7 @@
 //! The races against a replicated log and its leader. Each function plans one round.
 //!
-//! A race can't know which node leads. Most rounds assume that Left does, and are wasted otherwise.
+//! `Left`, `Middle` and `Right` are groups of nodes. Middle forms a majority with either of the other two. A race can't
+//! know which node leads. Most rounds assume that the leader is in Left, and find nothing if it isn't.
 
 use std::time::Duration;
 
@@ -9,7 +10,8 @@ use rand::RngExt;
 use super::planner::Group::{self, Left, Middle, Right};
 use super::planner::Planner;
 
-/// Right is cut off until it wants to lead. Nothing is written meanwhile, so its log stays up to date.
+/// Cuts Right off until it starts an election, and then cuts Left off instead. Right gets writes while Left gets reads.
+/// Nothing is written while Right is cut off, so Right's log stays up to date and Right can win.
 pub fn handover(plan: &mut Planner) {
     plan.start_round_with(plan.node(Right));
     plan.isolate(Right);
@@ -25,7 +27,8 @@ pub fn handover(plan: &mut Planner) {
     plan.wait(plan.timeout * 2);
 }
 
-/// Only Middle reaches Left, and its replies date from before Left was cut off, unless it starts an election.
+/// Cuts Left off while the other groups write, and then reads from Left. During the read, Left gets Middle's held
+/// replies, which date from before the cut. A leader must not take those replies as proof that it still leads.
 pub fn late_replies(plan: &mut Planner) {
     plan.start_round_with(plan.node(Right));
     plan.cut(&[(Left, Right), (Right, Left)]);
@@ -45,7 +48,8 @@ pub fn late_replies(plan: &mut Planner) {
     plan.wait(plan.timeout);
 }
 
-/// Left and Right keep deposing each other through Middle. Both get requests when the replies are released.
+/// Cuts the link between Left and Right, so that they keep deposing each other with Middle's vote. Middle's replies to
+/// Left are held. Left and Right both get writes at the moment when those replies are released.
 pub fn slow_link(plan: &mut Planner) {
     plan.start_round();
     plan.cut(&[(Left, Right), (Right, Left)]);
@@ -59,7 +63,8 @@ pub fn slow_link(plan: &mut Planner) {
     plan.write(Left);
 }
 
-/// Restarting all nodes starts their timers together. Holding its vote keeps Left from changing Middle's log.
+/// Restarts all nodes, so that Left and Right start elections at about the same time, while Middle keeps restarting.
+/// Half of the rounds hold Middle's vote for Left, so that Left can't win early and change Middle's log.
 pub fn restarted_voter(plan: &mut Planner) {
     plan.start_round();
     plan.restart(&[Left, Middle, Right]);
@@ -81,7 +86,8 @@ pub fn restarted_voter(plan: &mut Planner) {
     plan.wait(plan.timeout * 2);
 }
 
-/// The last replies to Left are late, so a leader there notices its isolation later than its followers do.
+/// Cuts Left off, and reads from Left while the majority writes. The last replies to Left arrive late, so a leader in
+/// Left notices its isolation later than its followers do.
 pub fn stale_leader(plan: &mut Planner) {
     plan.start_round_with(plan.node(Right));
     let start = plan.now();
@@ -102,8 +108,9 @@ pub fn stale_leader(plan: &mut Planner) {
     plan.wait(plan.timeout);
 }
 
-/// If Left leads, it commits the first writes with Right and the last write with Middle. In between, it compacts its
-/// log, and sends Middle a snapshot without the last write. Middle and Right must then remember that write without Left.
+/// If Left leads, it commits the first writes with Right and the last write with Middle. In between, Left compacts its
+/// log, and sends Middle a snapshot that lacks the last write. Left is then cut off, so the last write is lost if
+/// Middle discarded it when installing the snapshot.
 pub fn needless_snapshot(plan: &mut Planner) {
     plan.start_round_with(plan.node(Right));
     let start = plan.now();
@@ -115,7 +122,7 @@ pub fn needless_snapshot(plan: &mut Planner) {
     plan.write(Left);
     plan.settle();
     plan.hold_since(start, Right, Left);
-    // Until the next heartbeat.
+    // Wait for the leader's next heartbeat.
     plan.wait(plan.timeout / 3);
     plan.cut(&[(Left, Middle), (Left, Right)]);
     plan.hold_since(start, Middle, Left);
@@ -129,9 +136,10 @@ pub fn needless_snapshot(plan: &mut Planner) {
     plan.wait(plan.timeout);
 }
 
-/// A single round. The followers forward a write each, and retry it while the first attempt is held.
+/// Each follower forwards a write to the leader, and retries while the first attempt is held. The first attempt arrives
+/// after many other writes. This race has a single round, which lasts for the whole run.
 pub fn late_duplicate(plan: &mut Planner) {
-    // Longer than a server can wait for a forwarded request, if it is to retry before its client times out.
+    // A server must retry a forwarded request before its client times out, so every server has retried by this time.
     const RETRY_TIME: Duration = Duration::from_millis(2_500);
     const WRITES: usize = 128;
 
@@ -160,8 +168,8 @@ pub fn late_duplicate(plan: &mut Planner) {
     plan.wait_until_over();
 }
 
-/// During a burst of writes, every node is saving most of the time, and compacts its log often. The reads are far
-/// apart, so that even slow servers have elected a leader for one of them.
+/// Restarts all nodes during a burst of writes, when they are likely to be saving or compacting their logs. The reads
+/// that follow are far apart, so that even slow servers elect a leader before the last read.
 pub fn interrupted_saves(plan: &mut Planner) {
     plan.start_round();
     plan.repeat_values();
@@ -177,9 +185,9 @@ pub fn interrupted_saves(plan: &mut Planner) {
     }
 }
 
-/// If Left leads, it loses its majority and steps down, but only Left can win the next election, because it has the
-/// latest write. The last requests of its old term reach Middle after that election, so Middle rejects them with
-/// Left's *current* term. The reads make sure that there are such requests, and that they have high numbers.
+/// If Left leads, it loses its majority and steps down. Only Left can win the next election, because it has the latest
+/// write. The last requests of its old term reach Middle after that election, so Middle rejects them with Left's
+/// *current* term. The reads make Left send such requests, and raise any sequence number that the requests carry.
 pub fn reelection(plan: &mut Planner) {
     plan.start_round_with(plan.node(Right));
     for _ in 0..16 {
@@ -203,12 +211,12 @@ pub fn reelection(plan: &mut Planner) {
     read_from_deposed_leader(plan);
 }
 
-/// Cuts Left off, and reads there while the other nodes elect a leader and write. Left gets Middle's last replies one
-/// at a time, so it believes that it still has a majority, however often it checks.
+/// Cuts Left off, and reads from Left while the other nodes elect a leader and write. Left gets Middle's last replies
+/// one at a time, so Left believes that it still has a majority, however often it checks.
 fn read_from_deposed_leader(plan: &mut Planner) {
     const REPLIES: usize = 8;
 
-    // A leader that sends no heartbeat for a read still sends a few in this time.
+    // Collect replies to release later. Even if reads trigger no heartbeats, the loop lasts for a few regular ones.
     let mut periods = vec![];
     for _ in 0..REPLIES {
         let start = plan.now();
@@ -226,7 +234,7 @@ fn read_from_deposed_leader(plan: &mut Planner) {
         plan.hold(period, Middle, Left, plan.now());
     }
     plan.settle();
-    // Middle's new messages would reveal the next term.
+    // Hold Middle's newer messages, which would tell Left about the new term.
     plan.hold_since(cut, Middle, Left);
     plan.heal();
     plan.wait(plan.timeout);

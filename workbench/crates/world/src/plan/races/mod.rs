@@ -1,7 +1,8 @@
-//! Races: plans that aim for one coincidence of requests and faults, which churn almost never produces.
+//! Races: plans that aim for one specific interleaving of requests and faults, which random faults rarely produce.
 //!
-//! A run repeats one [`Race`] in rounds, each with a new key, other roles and other random delays. Like churn, a race
-//! knows nothing about the protocol and never looks at a reply. It covers unknown timeouts by repetition instead.
+//! A run repeats one [`Race`] in rounds. Each round has a new key, new roles for the nodes and new random delays. A
+//! race knows nothing about the protocol, and never looks at a reply. It doesn't know the servers' timeouts either, so
+//! it relies on some of its many rounds having the right timing.
 //!
 //! A round divides the cluster into three groups, so that it works the same way with any number of nodes.
 //! With three nodes, each group is one node.
@@ -23,13 +24,13 @@ use crate::workload::WorkloadKind;
 /// The smallest cluster that has three groups.
 pub const MIN_NODES: usize = 3;
 
-/// A coincidence that a run aims for.
+/// An interleaving of requests and faults that a run aims for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 #[non_exhaustive]
 pub enum Race {
     /// One node handles several writes at once. Finds timestamps that are not unique.
     ConcurrentWrites,
-    /// Two nodes that can't reach each other compete for a third, which restarts. Finds promises that are not saved.
+    /// Two nodes that can't reach each other compete for a third, which restarts. Finds unsaved Paxos promises.
     Duel,
     /// A node restarts between two writes that reach different majorities. Finds ballots that are used twice.
     RestartedWriter,
@@ -39,28 +40,29 @@ pub enum Race {
     Straggler,
     /// A node rejoins just as another is cut off. Finds leases that outlive their leader's term.
     Handover,
-    /// A node is cut off, and later gets the replies that were in flight. Finds reads that old replies confirm.
+    /// A node is cut off, and later gets the replies that were in flight. Finds leaders that trust outdated replies.
     LateReplies,
     /// Two nodes compete for a third, whose replies to one of them are late. Finds votes that count in a later term.
     SlowLink,
-    /// Two nodes start an election at about the same time, and their voter keeps restarting. Finds votes that are not saved.
+    /// Two nodes start an election at about the same time, and their voter keeps restarting. Finds unsaved votes.
     RestartedVoter,
-    /// A minority is cut off, and keeps getting reads while the majority writes. Finds reads that no majority confirms.
+    /// A minority is cut off, and gets reads while the majority writes. Finds reads served without asking a majority.
     StaleLeader,
-    /// A node's acknowledgements are so late that it seems to need a snapshot. Finds snapshots that discard later entries.
+    /// A node's acknowledgements are so late that it seems to need a snapshot. Finds nodes that discard later log
+    /// entries when they install a snapshot.
     NeedlessSnapshot,
-    /// A leader is elected again before its old requests arrive, and is then cut off. Finds reads that replies from an
-    /// earlier term or round confirm, despite CheckQuorum.
+    /// A leader is elected again before its old requests arrive, and is then cut off. Finds leaders that use replies
+    /// from an earlier term or round to confirm a read, even if they step down without a quorum (CheckQuorum).
     Reelection,
-    /// A request arrives long after its retry, and after many other requests. Finds tables that forget old requests.
+    /// A request arrives long after its retry and many other requests. Finds deduplication that forgets old requests.
     LateDuplicate,
-    /// All nodes restart during a burst of writes. Finds changes that need one save, but are split into two.
+    /// All nodes restart during a burst of writes. Finds changes that must be atomic, but are split into two saves.
     InterruptedSaves,
     /// Messages are slow during a downtime check. Finds needless elections, even if election timeouts are short.
     SlowElection,
 }
 
-/// What a race is planned for, besides the [`Draw`].
+/// The settings of a run that a race needs in addition to the [`Draw`].
 #[derive(Debug, Clone, Copy)]
 #[non_exhaustive]
 pub struct RaceSetting {
@@ -77,7 +79,7 @@ impl RaceSetting {
 }
 
 impl Race {
-    /// Its name, for a run's introduction.
+    /// The race's name, as printed at the start of a run.
     pub fn name(self) -> &'static str {
         match self {
             Race::ConcurrentWrites => "concurrent writes",
@@ -98,14 +100,14 @@ impl Race {
         }
     }
 
-    /// Whether it restarts nodes.
+    /// Whether the race kills and restarts nodes.
     pub fn has_kills(self) -> bool {
         use Race::*;
         matches!(self, Duel | RestartedWriter | Blackout | RestartedVoter | InterruptedSaves)
     }
 
-    /// The plan of `seed`: as many rounds as fit into the time limit. The nemesis interval of `draw` is the guess at
-    /// the servers' election timeout, and its rate is ignored.
+    /// Generates the plan for `seed`, with as many rounds as fit into the time limit. `draw.nemesis_interval` serves as
+    /// an estimate of the servers' election timeout. `draw.rate` is ignored.
     ///
     /// # Panics
     ///
@@ -132,7 +134,7 @@ impl Race {
                 Race::Reelection => logs::reelection(&mut plan),
                 Race::LateDuplicate => logs::late_duplicate(&mut plan),
                 Race::InterruptedSaves => logs::interrupted_saves(&mut plan),
-                // Only its latency matters, which the caller chooses.
+                // This race has no steps. It consists only of a high latency, which the caller sets.
                 Race::SlowElection => break,
             }
         }

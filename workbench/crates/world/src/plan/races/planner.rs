@@ -1,4 +1,4 @@
-//! Writes the steps of a race in the order of their times, with groups instead of nodes.
+//! Builds the steps of a race in time order. A race refers to groups of nodes, and the planner maps them to nodes.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -31,10 +31,11 @@ const STARTUP: Duration = Duration::from_millis(20);
 /// How many latencies an operation may take: two round trips, and one more if it is forwarded, with some to spare.
 const LATENCIES_PER_OPERATION: u32 = 8;
 
-/// The first value of a round whose values descend.
+/// The first value written in a round in which the written values count down.
 const HIGHEST_VALUE: i64 = 99;
 
-/// A part of the cluster. `Left` and `Right` are the largest minorities, and each forms a majority with `Middle`.
+/// A part of the cluster. `Left` and `Right` each have as many nodes as a minority can have, and `Middle` has the rest.
+/// So `Middle` forms a majority with either `Left` or `Right`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Group {
     Left,
@@ -52,12 +53,11 @@ impl Group {
     }
 }
 
-/// The steps of a race so far.
 pub(super) struct Planner {
     pub rng: StdRng,
     /// The network's mean latency.
     pub latency: Duration,
-    /// The guess at the servers' election timeout.
+    /// An estimate of the servers' election timeout.
     pub timeout: Duration,
     setting: RaceSetting,
     nodes: NodeNames,
@@ -69,7 +69,7 @@ pub(super) struct Planner {
     holds: Vec<Hold>,
     partitions: usize,
     key: i64,
-    /// The value of the next write, and the difference to the one after it.
+    /// The value of the next write, and the amount to add to that value after each write.
     values: (i64, i64),
 }
 
@@ -92,7 +92,7 @@ impl Planner {
         }
     }
 
-    /// The steps that come before the time limit.
+    /// Returns the scenario, without the steps and holds that reach the time limit.
     pub fn finish(mut self) -> Scenario {
         self.steps.retain(|step| step.at < self.end);
         self.holds.retain(|hold| hold.until < self.end);
@@ -101,8 +101,8 @@ impl Planner {
         Scenario { time_limit: Some(self.end), ..Scenario::from_timeline(timeline) }
     }
 
-    /// Chooses new groups and a new key. Values descend in half of the rounds, because a server that breaks a tie by
-    /// comparing values looks correct while they ascend.
+    /// Chooses new groups and a new key. In half of the rounds, the written values count down. If they always counted
+    /// up, a server that breaks ties by picking the larger value would look correct.
     pub fn start_round(&mut self) {
         self.order.shuffle(&mut self.rng);
         self.key += 1;
@@ -116,13 +116,13 @@ impl Planner {
         self.order.swap(0, index.expect("a node of the cluster"));
     }
 
-    /// Makes this round's values ascend, so that they stay positive however many writes there are.
+    /// Makes this round's written values count up, so that they stay positive however many writes there are.
     pub fn use_ascending_values(&mut self) {
         self.values = (1, 1);
     }
 
-    /// Writes the same value to this round's register every time. Many different writes with unknown outcomes would
-    /// make the history too expensive to check. Appended elements must stay unique.
+    /// Makes the round's remaining writes use the same value, because many different writes with unknown outcomes would
+    /// make the history too expensive to check. Affects only `lin-kv`: elements appended to a list must stay unique.
     pub fn repeat_values(&mut self) {
         if self.setting.workload == WorkloadKind::LinKv {
             self.values.1 = 0;
@@ -224,7 +224,7 @@ impl Planner {
         self.request(group, ("read", json!([key, null])), json!(["r", key, null]));
     }
 
-    /// Reads at each of the groups, in random order.
+    /// Sends a read to each of the groups, one after another, in random order.
     pub fn read_in_turn<const N: usize>(&mut self, mut groups: [Group; N]) {
         groups.shuffle(&mut self.rng);
         for group in groups {
@@ -240,7 +240,7 @@ impl Planner {
         value
     }
 
-    /// Replaces the value `from` by a new one. Without compare-and-set, it is a write.
+    /// Sends a compare-and-set from `from` to a new value. In a workload without compare-and-set, sends a write.
     pub fn update(&mut self, group: Group, from: i64) {
         if !self.setting.has_cas {
             self.write(group);
@@ -256,7 +256,8 @@ impl Planner {
         value
     }
 
-    /// Sends the operation on a `register` or the micro-operation on a `list`, whichever the workload has.
+    /// Sends a request that suits the workload: `register` in `lin-kv`, a transaction of the single micro-operation
+    /// `list` in `txn-list-append`, and `generate` otherwise.
     fn request(&mut self, group: Group, register: (&'static str, Json), list: Json) {
         let (f, value) = match self.setting.workload {
             WorkloadKind::LinKv => (register.0, Some(register.1)),

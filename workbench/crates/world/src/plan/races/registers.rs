@@ -6,8 +6,8 @@ use rand::seq::SliceRandom;
 use super::planner::Group::{Left, Middle, Right};
 use super::planner::Planner;
 
-/// The writes overtake each other on the network, so replicas get them in different orders. Each read uses another
-/// majority, which includes a replica that the previous read could not repair.
+/// Sends writes so close together that replicas get them in different orders. Then reads from three different
+/// majorities, so that each read includes a replica that the previous read could not repair.
 pub fn concurrent_writes(plan: &mut Planner) {
     plan.start_round();
     for _ in 0..plan.rng.random_range(2..=3) {
@@ -26,7 +26,8 @@ pub fn concurrent_writes(plan: &mut Planner) {
     plan.heal();
 }
 
-/// The restart is aimed between the first and the second round trip of both requests.
+/// Left and Right can't reach each other, and both update the key through Middle. Middle restarts at about the time
+/// when both updates are between their first and second round trips.
 pub fn duel(plan: &mut Planner) {
     plan.start_round();
     let initial = plan.write(Middle);
@@ -43,7 +44,8 @@ pub fn duel(plan: &mut Planner) {
     plan.read_in_turn([Left, Right]);
 }
 
-/// The first restart makes both writes the first of an incarnation.
+/// Left writes, restarts, and writes again to a different majority. Left also restarts before the first write, so a
+/// counter that Left keeps only in memory gives both writes the same number.
 pub fn restarted_writer(plan: &mut Planner) {
     plan.start_round();
     plan.restart(&[Left]);
@@ -63,7 +65,7 @@ pub fn restarted_writer(plan: &mut Planner) {
     plan.heal();
 }
 
-/// The requests are far apart, so that even slow servers have elected a leader for some of them.
+/// Writes, restarts all nodes, and reads. The requests are far apart, so that even slow servers elect a leader in time.
 pub fn blackout(plan: &mut Planner) {
     plan.start_round();
     for group in [Left, Middle, Right] {
@@ -78,7 +80,7 @@ pub fn blackout(plan: &mut Planner) {
     }
 }
 
-/// A single round, which lasts until the liveness check probes `node`.
+/// Cuts `node` off while the majority writes. This single round lasts until the liveness check, which probes `node`.
 pub fn straggler(plan: &mut Planner, node: usize) {
     plan.start_round_with(node);
     plan.repeat_values();

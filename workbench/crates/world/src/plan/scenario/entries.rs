@@ -13,7 +13,7 @@ use super::text::{Item, Mistake, kind};
 use crate::compact::CollectCompact;
 use crate::time::Time;
 
-/// The same limit as for `--time-limit`.
+/// The latest time that a scenario may contain. `--time-limit` has the same maximum.
 const MAX_SECONDS: i64 = 1_000_000;
 
 /// The entries of a TOML table. The reader takes them out one by one, to detect unknown keys.
@@ -47,7 +47,7 @@ impl<'a> Entries<'a> {
         self.left.remove(key)
     }
 
-    /// Takes a required entry.
+    /// Takes a required entry. If the entry is missing, the error explains `key` with the words in `meaning`.
     pub fn need(&mut self, key: &str, meaning: &str) -> Result<&'a Item<'a>, Mistake> {
         self.take(key).ok_or_else(|| self.missing(key, meaning))
     }
@@ -123,8 +123,7 @@ pub fn time(item: &Item) -> Result<Time, Mistake> {
     })
 }
 
-/// Parses the value of `key` as a number from `-max` to `max`. In the error message, `meaning`
-/// follows the words "`key` takes".
+/// Parses the value of `key` as a number from `-max` to `max`. `meaning` describes the number in the error message.
 pub fn signed(key: &str, item: &Item, max: f64, meaning: &str) -> Result<f64, Mistake> {
     let number = json(item).ok().and_then(|number| number.as_f64());
     number.filter(|number| number.abs() <= max).ok_or_else(|| {

@@ -57,8 +57,7 @@ impl ScenarioFile {
         Ok(ScenarioFile::new(name, text))
     }
 
-    /// Converts the file's top-level keys to command-line flags. Only the `known` flags are
-    /// allowed.
+    /// Converts the file's top-level keys to command-line flags. Only the `known` flags are allowed.
     ///
     /// Fails, with a line number, on invalid TOML, an unknown key, or a flag that `check` rejects.
     pub fn flags(

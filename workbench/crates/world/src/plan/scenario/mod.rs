@@ -39,8 +39,8 @@ use crate::workload::Request;
 pub struct Scenario {
     /// Operations, partitions, kills and pauses. [`Scenario::timeline`] has the steps of all kinds.
     pub steps: Vec<Step>,
-    /// The faults of single messages. To replace them, use [`Scenario::with_message_faults`]: this
-    /// field also stores clock steps and holds, so assigning to it deletes those.
+    /// The faults of single messages. To replace them, use [`Scenario::with_message_faults`]. This field also stores
+    /// the clock steps and holds, so assigning to it directly would delete them.
     pub faults: MessageFaults,
     /// When the main phase ends. The default is the next whole second after the last step.
     pub time_limit: Option<Time>,

@@ -59,8 +59,8 @@ impl Reader<'_> {
         Ok(Partition::blocking(self.partitions, self.setting.nodes, links))
     }
 
-    /// Parses links, given as sides (`"n0 | n1 n2"`) or as arrows (`"n0 -> n1"`, `"n0 <-> n2"`).
-    /// Several can be in a list or separated by commas. A node's link to itself is omitted.
+    /// Parses links, given as sides (`"n0 | n1 n2"`) or as arrows (`"n0 -> n1"`, `"n0 <-> n2"`). `item` can contain
+    /// several of these, as a TOML list or separated by commas. Links from a node to itself are omitted.
     pub(super) fn links(
         &self,
         key: &str,

@@ -78,7 +78,6 @@ pub fn read(file: &DeTable, setting: Setting) -> Result<Scenario, Mistake> {
 pub(super) struct Reader<'a> {
     pub setting: Setting<'a>,
     session: Box<dyn Session>,
-    /// How many partitions have been read.
     pub partitions: usize,
 }
 

@@ -34,7 +34,7 @@ impl Mistake {
     }
 }
 
-/// Decodes UTF-8. For another encoding, the error names it and says how to convert the file.
+/// Decodes UTF-8. If the bytes have another encoding, the error names that encoding and says how to convert the file.
 pub fn decode(bytes: Vec<u8>) -> Result<String, String> {
     if let Some(what) = utf_16(&bytes) {
         return Err(what);
@@ -63,7 +63,8 @@ pub fn parse(text: &str) -> Result<DeTable<'_>, Mistake> {
     }
 }
 
-/// Characters that web pages and word processors substitute, their name, and what to type instead.
+/// Characters that web pages and word processors substitute for ASCII characters. Each entry has the characters, a name
+/// for them, and what to type instead.
 const TYPOGRAPHIC: [(&[char], &str, &str); 4] = [
     (&['\u{a0}', '\u{2007}', '\u{202f}', '\u{3000}'], "a no-break space", "a space"),
     (&['“', '”', '„', '″'], "a typographic quote", "\""),

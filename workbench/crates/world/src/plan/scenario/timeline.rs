@@ -1,8 +1,8 @@
 //! A scenario's timeline: its steps of every kind, in one list.
 //!
-//! [`Scenario`] and [`Action`] were released before clock steps and holds existed, and extending
-//! them would break users. So these steps are stored in private fields of `Scenario::faults`, and
-//! other code edits the timeline instead. For example, this removes every fault step:
+//! [`Scenario`] and [`Action`] were released before clock steps and holds existed, and extending either type would be a
+//! breaking change. So clock steps and holds are stored in private fields of `Scenario::faults`. The timeline hides
+//! that detail, so code that edits steps should use it. For example, this removes every fault step:
 //!
 //! ```
 //! # use workbench_world::plan::scenario::Scenario;
@@ -118,9 +118,9 @@ impl TimedStep {
         }
     }
 
-    /// Moves the step to the cluster `nodes`. `index` maps each old node to its new index, or to
-    /// `None` if the node was removed. Returns `None` if the step's nodes were removed. A partition
-    /// is always kept, because it still ends the previous partition.
+    /// Adapts the step to the cluster `nodes`. `index` maps each old node index to its new index, or to `None` if the
+    /// node was removed. Returns `None` if the step depends on a removed node. A partition is always kept, because even
+    /// an empty partition ends the previous one.
     pub fn renumbered(
         mut self,
         nodes: &NodeNames,
@@ -163,7 +163,7 @@ impl Scenario {
         timeline
     }
 
-    /// A scenario that has only these steps. The steps of each variant must be in time order.
+    /// Creates a scenario with only these steps. Steps of the same `TimedStep` variant must be in time order.
     pub fn from_timeline(timeline: impl IntoIterator<Item = TimedStep>) -> Scenario {
         let mut scenario = Scenario::default();
         for step in timeline {
@@ -207,7 +207,7 @@ impl Scenario {
         self.steps.len() + self.hidden_steps().count()
     }
 
-    /// When the main phase ends. All faults end at the same time.
+    /// When the main phase ends. Any fault that is still in force ends then too.
     pub fn end(&self) -> Time {
         self.time_limit.unwrap_or_else(|| {
             let ends = self.hidden_steps().map(|step| step.until());

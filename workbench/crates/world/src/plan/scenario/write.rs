@@ -13,12 +13,12 @@ use crate::network::partition::{Partition, describe_links};
 use crate::plan::generator::Assignment;
 use crate::time::Time;
 
-/// Renders a scenario file. It starts with `flags`, which are pairs of a name without dashes and a
+/// Renders a scenario file that starts with `flags`. Each flag is a pair of a name, without the leading dashes, and a
 /// value. A switch has the value `true`.
 pub fn render(flags: &[(String, String)], scenario: &Scenario, nodes: &NodeNames) -> String {
     let mut file = String::new();
     for (name, value) in flags {
-        // Every JSON number is valid TOML. `007` is valid in neither, so it needs quotes.
+        // A JSON number is also a TOML number, so it needs no quotes. Other digits, such as `007`, do need them.
         let is_bare = value == "true" || value.parse::<Number>().is_ok();
         let value = if is_bare { value.clone() } else { quoted(value) };
         file += &format!("{name} = {value}\n");
@@ -138,7 +138,7 @@ fn toml(value: &Json) -> String {
                 |(name, value): (&String, &Json)| format!("{} = {}", quoted(name), toml(value));
             format!("{{ {} }}", fields.iter().map(field).collect::<Vec<_>>().join(", "))
         }
-        // No workload's requests have a null anywhere else.
+        // This case is only a fallback: in every workload's requests, nulls occur only at the end of a list.
         Json::Null => quoted("null"),
         Json::Bool(_) | Json::Number(_) => value.to_string(),
     }

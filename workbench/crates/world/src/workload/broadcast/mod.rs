@@ -4,7 +4,7 @@ pub mod topology;
 
 use super::set::{ValueOperation, ValuesWorkload};
 
-/// Clients broadcast 0, 1, 2, … and read, equally often.
+/// The definition of the workload. Half of the operations broadcast the next value of 0, 1, 2, …, and half are reads.
 pub const BROADCAST: ValuesWorkload = ValuesWorkload {
     name: "broadcast",
     operations: &["broadcast", "read"],

@@ -16,7 +16,7 @@ pub enum Topology {
     /// Rows and columns: neighbours above, below, left and right.
     #[default]
     Grid,
-    /// One after the other.
+    /// A chain: neighbours are the previous node and the next node.
     Line,
     /// A tree in which every node has up to two children.
     #[value(alias = "tree2")]

@@ -32,7 +32,7 @@ pub struct DuplicatedCas {
     pub rejected: Time,
 }
 
-/// Finds each such `cas` among the `requests` of a run, in the order in which they were applied.
+/// Finds each `DuplicatedCas` among the `requests` of a run, in the order in which the service applied them.
 pub fn find(requests: &[ServiceRequest]) -> Vec<DuplicatedCas> {
     let errors = requests.iter().filter(|request| request.done == Done::Rejected);
     let errors: BTreeMap<u64, &ServiceRequest> =

@@ -1,4 +1,4 @@
-//! Finds the causes of violations that several workloads have in common.
+//! Finds causes of violations that can occur in more than one workload.
 
 pub mod duplicated_cas;
 pub mod rounding;

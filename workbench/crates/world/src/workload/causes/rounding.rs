@@ -1,7 +1,7 @@
 //! Recognises integers that were rounded by a conversion to a 64-bit float.
 //!
-//! Above 2^53, a float can't represent every integer. JavaScript, and Go with `float64`, silently
-//! round the rest, so distinct IDs or offsets become equal. The digits show the rounding:
+//! Above 2^53, a float can't represent every integer. JavaScript, and Go with `float64`, silently round such integers,
+//! so distinct IDs or offsets become equal. The digits show the rounding:
 //!
 //! ```text
 //! 1790000000123456789    the integer
@@ -14,7 +14,7 @@ use crate::json::value::{JsonKey, JsonValue};
 /// 2^53. A float can represent every integer up to this limit.
 const MAX_EXACT: f64 = (1_u64 << f64::MANTISSA_DIGITS) as f64;
 
-/// How explanations describe such numbers.
+/// The phrase with which explanations describe numbers that look rounded.
 pub const LOOK_ROUNDED: &str = "are above 2^53 and look rounded to 64-bit floats";
 
 /// Whether `values` contain numbers above 2^53, and all of those look rounded.
@@ -23,7 +23,8 @@ pub fn look_rounded<'a>(values: impl IntoIterator<Item = &'a JsonValue>) -> bool
     let is_shortest =
         |&(text, float): &(&str, f64)| text.contains(['.', 'e', 'E']) || text == float.to_string();
     let is_exact = |&(text, float): &(&str, f64)| text == format!("{float:.0}");
-    // A timestamp that was shifted left is also an exact float, but its lowest mantissa bit is 0.
+    // A timestamp that was shifted left can equal a float exactly without any rounding. Its lowest mantissa bit is then
+    // always 0, so exact digits count as rounding only if some number has that bit set.
     let uses_last_bit = |(_, float): &(&str, f64)| float.to_bits() % 2 == 1;
     !large.is_empty()
         && (large.iter().all(is_shortest)

@@ -19,7 +19,7 @@ const WITH_ONE_STATE: [Service; 2] = [Service::SeqKv, Service::LinKv];
 /// A request to a service, and its outcome.
 #[derive(Debug)]
 pub struct ServiceRequest {
-    /// The message ID, which a duplicate shares.
+    /// The ID of the request's message. Both copies of a duplicated request have the same ID.
     pub id: u64,
     pub node: String,
     pub key: ServiceKey,
@@ -55,16 +55,16 @@ pub enum Done {
     Nothing,
 }
 
-/// Returns all requests to services in the journal, in order of arrival, and passes each message
-/// between nodes to `between_nodes`.
+/// Returns the journal's requests to `seq-kv` and `lin-kv`, in order of arrival. Also passes each message between two
+/// nodes to `between_nodes`.
 pub fn read(
     nodes: &NodeNames,
     journal: &mut dyn BufRead,
     between_nodes: &mut dyn FnMut(MessageRef),
 ) -> io::Result<Vec<ServiceRequest>> {
     let mut requests: Vec<ServiceRequest> = vec![];
-    // The index and body of each unanswered request, by node, service, `msg_id` and arrival time.
-    // A request and its duplicate may arrive at the same time.
+    // The index and body of each unanswered request, keyed by node, service, `msg_id` and arrival time. Each key has a
+    // queue, because a request and its duplicate may arrive at the same time.
     let mut open: BTreeMap<_, VecDeque<_>> = BTreeMap::new();
     let mut replies = BTreeSet::new();
     read_messages(nodes, journal, &mut |message| match (message.src, message.dest) {

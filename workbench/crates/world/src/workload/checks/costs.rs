@@ -46,8 +46,9 @@ pub struct Costs {
 pub struct TooManyMessages {
     per_operation: f64,
     limit: f64,
-    /// The number of operations, and the number of values that they added.
+    /// The number of client operations.
     operations: usize,
+    /// The number of values that the operations added.
     values: usize,
     #[serde(flatten)]
     costs: Costs,
@@ -81,7 +82,7 @@ pub fn explain(
 }
 
 impl CostCounter {
-    /// Messages must be in order of arrival, so that we know what each receiver had already seen.
+    /// Counts a message. Call this in order of arrival, so that `received` shows what the receiver already had.
     fn count(&mut self, message: MessageRef) {
         let mut carried = match message.src {
             Endpoint::Client(_) => {

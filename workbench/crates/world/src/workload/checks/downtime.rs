@@ -1,9 +1,8 @@
 //! The downtime check: while a minority has faulty links, operations must succeed without a long gap.
 //!
-//! A liveness check is too weak here, because a cluster whose leader is deposed every second still
-//! completes some operations. Counting failures doesn't work either, because retries hide them. So
-//! the check measures the longest gap between two successes, which doesn't depend on how long each
-//! operation takes.
+//! A liveness check is too weak here, because a cluster whose leader is deposed every second still completes some
+//! operations. Counting failures doesn't work either, because retries hide them. So the check measures the longest gap
+//! between two successes, which doesn't depend on how long each operation takes.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead};
@@ -38,7 +37,7 @@ pub struct Downtime {
 }
 
 impl Downtime {
-    /// Runs the check, if the history contains one.
+    /// Finds the longest gap. Returns `None` if the run had no downtime check.
     pub fn check(history: &History) -> Option<Downtime> {
         let (start, window) = DowntimeWindow::find(history)?;
         let successes = history.events().iter().filter(|event| event.kind == Kind::Ok);

@@ -1,5 +1,6 @@
-//! Explains a run with too many failed requests. Excused failures can be a hundred times as common
-//! as the rest, so this finds the first unexcused failure, and what its node did meanwhile.
+//! Explains a run with too many failed requests. A failure can be *excused* if its node was unreachable. Excused
+//! failures can far outnumber the rest, so this module finds the first unexcused failure, and reports what its node did
+//! while the client waited.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead};
@@ -19,7 +20,7 @@ use crate::text::{ID, cut};
 use crate::time::Time;
 use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason, not_shown};
 
-/// How much of a request, or of its error, is shown.
+/// How many characters of a request, or of its error, are shown.
 const MAX_CHARS: usize = 100;
 
 const MAX_OUTAGES: usize = 3;
@@ -35,7 +36,7 @@ pub struct FailedRequest {
     failure: String,
     /// The messages that the node sent to other servers while the client waited, by type.
     sent: BTreeMap<String, u64>,
-    /// The messages in `sent` that didn't arrive.
+    /// The messages in `sent` that didn't arrive, by type.
     undelivered: BTreeMap<String, u64>,
     /// The outages that may have kept the node from answering.
     #[serde(skip)]
@@ -70,7 +71,7 @@ pub fn explain(
         }
     })?;
 
-    // Another node's outage matters only if this node sent a message, and so may be waiting.
+    // Another node's outage matters only if this node sent a message, because only then can it be waiting for a reply.
     let mut outages = outages(history);
     outages.retain(|outage| match outage.node == node {
         true => outage.meets(invoked, failed),

@@ -1,4 +1,4 @@
-//! Lists a node's most frequent outcomes or message types during a liveness check.
+//! Formats the most frequent entries of a tally, such as the outcomes of requests or the types of messages.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

@@ -1,8 +1,8 @@
 //! The liveness check: once the faults have ended, a bare majority must answer in time.
 //!
-//! Safety checks accept a cluster that rejects every request. Requiring that some operation succeeds during the
-//! faults would blame correct servers, because no protocol can guarantee that. So the faults end first, and the
-//! majority is probed every 0.2 s. Each kind of operation must then succeed once within the limit:
+//! Safety checks accept a cluster that rejects every request. Requiring that some operation succeeds during the faults
+//! would blame correct servers, because no protocol can guarantee that. So the faults end first, and then the majority
+//! gets a request (a *probe*) every 0.2 s. Each kind of operation must succeed once within the time limit:
 //!
 //! ```text
 //! 4.0 s  the faults end, and only n0 and n2 can communicate
@@ -37,7 +37,6 @@ use crate::workload::explanation::{
     Explanation, Focus, FocusMessages, Paragraph, Reason, not_shown,
 };
 
-/// How many nodes an explanation describes.
 const MAX_SHOWN: usize = 3;
 
 /// Whether `history` has a liveness check, and the cluster passed it.
@@ -56,7 +55,7 @@ pub struct Liveness {
 }
 
 impl Liveness {
-    /// Runs the check, if the history contains one.
+    /// Evaluates the probes. Returns `None` if the run had no liveness check.
     pub fn check(history: &History) -> Option<Liveness> {
         let start = liveness_start(history)?;
         let mut successes = BTreeMap::new();
@@ -69,7 +68,6 @@ impl Liveness {
         Some(Liveness { start, successes, one_node })
     }
 
-    /// The kinds of operation that did not succeed in time.
     fn missing(&self) -> Vec<&'static str> {
         let is_late = |first: Option<Duration>| first.is_none_or(|first| first > self.start.limit);
         self.successes.iter().filter(|(_, first)| is_late(**first)).map(|(f, _)| *f).collect()
@@ -204,7 +202,7 @@ struct NoProgress {
 /// What a node of the majority did during the check.
 #[derive(Debug, Default, Serialize)]
 struct NodeActivity {
-    /// How often the node's probes had each outcome. Only the `missing` kinds of operation count.
+    /// How often the node's probes had each outcome. Includes only the kinds of operation in `NoProgress::missing`.
     outcomes: BTreeMap<String, u64>,
     /// How many messages of each type the node sent within the majority.
     sent: BTreeMap<String, u64>,

@@ -1,6 +1,6 @@
 //! The checks that all workloads share, and the wrapper that adds them to a workload's results.
 //!
-//! `Results` is a released struct, so it can't gain a field. A new check implements [`Check`]
+//! Adding a field to the public struct `Results` would be a breaking change. So a new check implements [`Check`]
 //! instead, and [`CombinedResults`] merges it into the verdict, the summary and the explanation.
 
 pub mod bytes;
@@ -26,7 +26,7 @@ use crate::edn::Edn;
 use crate::names::NodeNames;
 use crate::record::history::History;
 
-/// The summary text if every disk is empty. A real process may keep its files elsewhere.
+/// What a check of disks reports if every disk is empty. That can mean that a real process keeps its files elsewhere.
 const EMPTY_DISKS: &str = "not checked, because the nodes' disks are empty";
 
 /// The entry in `results.edn` of a check that compares a number with a limit.
@@ -38,7 +38,7 @@ fn limit_edn(limit: u64, measured: u64) -> Edn {
     ])
 }
 
-/// The results of a check that runs in addition to the workload's own.
+/// The results of a check that runs in addition to the workload's checker.
 pub trait Check: fmt::Debug + Send + Sync + 'static {
     fn priority(&self) -> Priority;
 
@@ -53,7 +53,7 @@ pub trait Check: fmt::Debug + Send + Sync + 'static {
         None
     }
 
-    /// Whether [`Check::explain`] needs the journal, which must then be held in memory.
+    /// Whether [`Check::explain`] needs the journal. If so, the journal is copied into memory, to be read twice.
     fn reads_journal(&self) -> bool {
         false
     }

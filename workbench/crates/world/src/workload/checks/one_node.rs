@@ -1,7 +1,8 @@
 //! The liveness check that probes one node alone: in a healthy cluster, every node must answer.
 //!
-//! To a client, a follower that doesn't forward requests looks like a stuck node. Probing the other
-//! nodes tells the two apart: if only the leader accepts requests, at most one node succeeds.
+//! To a client, a follower that doesn't forward requests looks like a stuck node. Probing the other nodes tells the two
+//! cases apart. If only the leader accepts requests, at most one node completes every probe. If two other nodes do, the
+//! node that was probed alone is stuck.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -37,7 +38,8 @@ pub(super) struct OneNode {
 }
 
 impl OneNode {
-    /// Returns `None` unless one node was probed alone. In that case, `start.majority` lists every node, in order.
+    /// Returns `None` unless one node was probed alone. In such a check, `start.majority` lists every node, so it maps
+    /// a node's index to its name.
     pub fn of(start: &LivenessStart, history: &History) -> Option<OneNode> {
         let node = start.solo.clone()?;
         let (mut outcomes, mut first_success, mut has_peer_succeeded) =

@@ -1,9 +1,8 @@
 //! Checks `--write-free-reads`: a read must not make nodes write to their disks.
 //!
-//! Writes per operation would be a poor measure: elections raise it, and batching lowers it. So an
-//! idle cluster gets one read at a time. If reads go through a durable log, every read causes a
-//! write. The check allows writes during half of the reads, so that an election or a periodic save
-//! doesn't fail a correct server.
+//! Disk writes per operation would be a poor measure: elections raise that ratio, and batching lowers it. So an idle
+//! cluster gets one read at a time. If reads go through a durable log, every read causes a write. The check allows
+//! writes during half of the reads, so that an election or a periodic save doesn't fail a correct server.
 
 use std::io::{self, BufRead};
 
@@ -41,7 +40,7 @@ struct ProbedRead {
 }
 
 impl WriteFreeReads {
-    /// Runs the check, if the history contains one.
+    /// Evaluates the reads. Returns `None` if the run didn't record its disk writes.
     pub fn check(history: &History, nodes: &NodeNames) -> Option<WriteFreeReads> {
         let (_, DiskWrites { reads, are_disks_used }) = DiskWrites::find(history)?;
         let read = |(index, writers)| {

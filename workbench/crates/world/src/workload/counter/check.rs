@@ -17,9 +17,8 @@
 //! because deltas are small. If there are ever more than `MAX_RANGES`, neighbouring ranges are
 //! joined. The checker may then accept a wrong sum, but it never rejects a correct one.
 //!
-//! The counter only has to be eventually consistent, so reads before the final phase are not
-//! checked. Each final read is checked separately: nodes need not agree on the adds in doubt. A
-//! final read that did not end `ok` is ignored.
+//! The counter only has to be eventually consistent, so reads before the final phase are not checked. Each final read
+//! is checked separately: nodes need not agree on the adds in doubt. A final read that did not end `ok` is ignored.
 //!
 //! The rules follow the checker in Maelstrom's `maelstrom.workload.pn-counter`, which also checks
 //! the `g-counter` workload.
@@ -100,7 +99,7 @@ pub fn check(history: &History, nodes: &NodeNames) -> CounterResults {
                 sum = delta.saturating_add(sum);
                 acknowledged += 1;
             }
-            // This workload treats every failure as indeterminate.
+            // This workload treats every failure as an unknown outcome, so every other add is in doubt.
             _ => in_doubt.push(delta),
         }
     }
@@ -145,7 +144,7 @@ pub fn whole(event: &Event) -> i64 {
 /// How many ranges are kept before neighbouring ones are joined.
 const MAX_RANGES: usize = 10_000;
 
-/// Returns every sum of `sum` and a subset of `in_doubt`, as disjoint ranges in ascending order. If
+/// Returns every total that `sum` plus a subset of `in_doubt` can reach, as disjoint ranges in ascending order. If
 /// there are too many ranges, neighbouring ranges are joined and the returned flag is true.
 pub fn acceptable(sum: i64, in_doubt: &[i64]) -> (Vec<Range>, bool) {
     let mut ranges = vec![Range { low: sum, high: sum }];

@@ -24,8 +24,8 @@ pub struct Counter {
 }
 
 impl Counter {
-    /// The grow-only counter. Maelstrom generates the operations of `pn-counter` and drops the
-    /// negative adds.
+    /// The grow-only counter. Maelstrom generates the operations of `pn-counter` and drops the negative adds, which is
+    /// why only a third of the operations are adds.
     pub const GROW_ONLY: Counter = Counter { name: "g-counter", deltas: 0..=4, adds: (1, 3) };
 
     /// The counter that goes up and down.
@@ -33,7 +33,7 @@ impl Counter {
         Counter { name: "pn-counter", deltas: -5..=4, adds: (1, 2) };
 }
 
-/// The largest delta in a scenario. It keeps the sum far from overflowing.
+/// The largest delta that a scenario may add. This limit keeps the sum far from overflowing.
 const MAX_DELTA: i64 = 1_000_000_000;
 
 fn add(delta: i64) -> Request {

@@ -20,7 +20,7 @@ use crate::time::Time;
 /// How many violations are explained. The rest are only counted.
 pub const MAX_EXPLAINED: usize = 1_000;
 
-/// How many events are kept at each end of a long list.
+/// How many items [`keep_ends`] keeps at each end of a long list.
 pub const ENDS: usize = 4;
 
 /// How many violations are explained in the summary.
@@ -43,22 +43,23 @@ pub trait Reason: Any + fmt::Debug + Send + Sync {
     /// What a picture of the violation should show.
     fn focus(&self) -> Focus;
 
-    /// The nodes whose outages may be relevant, each with the latest time that matters. For a
-    /// missing value, that is the time of the read. Empty if the reason describes outages itself.
+    /// The nodes whose outages may be relevant, each with the latest time at which an outage could matter. For a
+    /// missing value, that is the time of the read. Return an empty list if `in_words` already describes the outages.
     fn suspects(&self) -> Vec<(String, Time)> {
         self.focus().operations()
     }
 
-    /// Whether the last sentence says that no cause was found. If so, any notes replace it.
+    /// Whether the paragraph's last sentence says that no cause was found. Notes that are added later replace it.
     fn reports_no_cause(&self) -> bool {
         false
     }
 }
 
-/// A reason with extra sentences, for causes that its released struct has no field for.
+/// Wraps a reason to add sentences (notes) about causes. The public reason structs can't gain fields for such causes
+/// without a breaking change.
 ///
-/// [`Explanation::of`] unwraps this type, so it must remain the only wrapper around a reason. The
-/// notes appear in the paragraph, but not in the JSON.
+/// [`Explanation::of`] can look through this wrapper but no other, so don't add another type of wrapper. The notes
+/// appear in the paragraph, but not in the JSON.
 #[derive(Debug)]
 pub(crate) struct Annotated {
     reason: Box<dyn Reason>,
@@ -126,15 +127,15 @@ impl Focus {
 /// Which messages a picture shows.
 #[derive(Debug, Clone, PartialEq)]
 pub enum FocusMessages {
-    /// The messages that carry a value.
+    /// The messages that carry this broadcast value.
     Value(usize),
-    /// Client requests with this content, by send time.
+    /// The client requests that have this content and were sent at these times.
     Requests(JsonValue, Vec<Time>),
-    /// Client requests, by node and send time.
+    /// The client requests that were sent to these nodes at these times.
     AskedAt(Vec<(String, Time)>),
-    /// Replies to clients with this content, by node and arrival time.
+    /// The replies to clients that have this content, each identified by its node and its arrival time.
     Replies(JsonValue, Vec<(String, Time)>),
-    /// Replies to clients with any content, by node and arrival time.
+    /// Replies to clients, whatever their content, each identified by its node and its arrival time.
     Answers(Vec<(String, Time)>),
 }
 
@@ -186,7 +187,7 @@ pub struct Bar {
     pub from: Time,
     /// When the operation ended, if it did.
     pub to: Option<Time>,
-    /// When the operation took effect. If this is `None`, the bar is highlighted.
+    /// When the operation took effect. `None` if no such moment was found, in which case the bar is highlighted.
     pub moment: Option<Time>,
 }
 
@@ -202,8 +203,8 @@ pub struct TextBox {
 }
 
 impl Explanation {
-    /// Keeps the first [`MAX_EXPLAINED`] `reasons`. `counts` gives the total number of violations
-    /// for each noun, in the same order as the reasons.
+    /// Keeps the first [`MAX_EXPLAINED`] `reasons`. `counts` gives the total number of violations of each kind, named
+    /// by its noun, and must list the kinds in the same order as `reasons`.
     pub fn new<R: Reason>(
         reasons: impl IntoIterator<Item = R>,
         counts: impl IntoIterator<Item = (&'static str, usize)>,
@@ -276,8 +277,7 @@ impl Explanation {
         })
     }
 
-    /// Counts the violations after the first `shown`, and says where to find them. `None` if there
-    /// are no more.
+    /// Counts the violations after the first `shown`, and says where to find them. `None` if there are no more.
     pub fn not_shown(&self, shown: usize) -> Option<String> {
         let counts = self.counts(shown..usize::MAX);
         let hint = match self.unexplained.is_empty() {
@@ -287,9 +287,8 @@ impl Explanation {
         (!counts.is_empty()).then(|| format!("Not shown: {counts}; {hint}"))
     }
 
-    /// Counts the violations in the range `positions` by noun:
-    /// `13 lost values and 89 incomplete values`. The unexplained violations come after the
-    /// explained violations.
+    /// Counts the violations in the range `positions` by noun: `13 lost values and 89 incomplete values`. The positions
+    /// number the explained violations first, and then the unexplained violations.
     pub fn counts(&self, positions: Range<usize>) -> String {
         let explained = self.reasons.iter().map(|reason| (reason.noun(), 1));
         let unexplained = self.unexplained.iter().copied();
@@ -352,8 +351,7 @@ pub fn got(failure: &Failure) -> String {
     }
 }
 
-/// Inserts `item` into the sorted list `kept`, and keeps only the [`ENDS`] smallest and largest
-/// items.
+/// Inserts `item` into the sorted list `kept`, and keeps only the [`ENDS`] smallest and largest items.
 pub fn keep_ends<T: Ord>(kept: &mut Vec<T>, item: T) {
     let position = kept.partition_point(|other| *other <= item);
     kept.insert(position, item);

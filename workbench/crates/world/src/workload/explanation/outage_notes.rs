@@ -11,12 +11,11 @@ use crate::time::Time;
 /// How many outages a paragraph describes. The others are only counted.
 const MAX_DESCRIBED: usize = 3;
 
-/// A pause loses no state, so it counts as a possible cause only this long after it ends.
+/// A pause loses no state, so a pause that ended longer than this before a violation isn't a possible cause.
 const PAUSE_MATTERS_FOR: Duration = Duration::from_secs(5);
 
-/// Describes the `outages` that may explain a violation. Each suspect is a node, paired with the
-/// latest time at which its outages matter. The violation starts at `at` or at the earliest
-/// suspect's time, whichever comes first.
+/// Describes the `outages` that may explain a violation. Each suspect is a node, paired with the latest time at which
+/// its outages matter. The violation is taken to start at the earliest of `at` and the suspects' times.
 pub(super) fn describe(outages: &[Outage], suspects: &[(String, Time)], at: Time) -> Vec<String> {
     let times = || suspects.iter().map(|(_, time)| *time);
     let Some(end) = times().max() else { return vec![] };
@@ -24,7 +23,7 @@ pub(super) fn describe(outages: &[Outage], suspects: &[(String, Time)], at: Time
     let relevant = by_relevance(outages, suspects, start, end);
     let mut described = relevant[..relevant.len().min(MAX_DESCRIBED)].to_vec();
     described.sort_compact_by_key(|outage| (outage.from, natural_order(&outage.node)));
-    // A replica that no client talked to can lose data too.
+    // Also count the kills of nodes that aren't suspects, because a replica that no client talked to can lose data too.
     let matters = |outage: &&Outage| {
         relevant.contains(outage) || (is_kill(outage) && (start..=end).contains(&outage.from))
     };
@@ -33,8 +32,8 @@ pub(super) fn describe(outages: &[Outage], suspects: &[(String, Time)], at: Time
     described.into_iter().map(Outage::in_words).chain(omitted).collect()
 }
 
-/// The outages of `suspects`, most relevant first. For each node, takes its kills since `start`. If
-/// it has none, takes its last earlier kill, or else the recent pause nearest to `start`.
+/// The outages of `suspects`, most relevant first. For each node, takes its kills since `start`. If there are none,
+/// takes the node's last earlier kill. If the node was never killed, takes its recent pause that is nearest to `start`.
 fn by_relevance<'a>(
     outages: &'a [Outage],
     suspects: &[(String, Time)],
@@ -57,7 +56,8 @@ fn by_relevance<'a>(
             let recent = all.filter(|pause| pause.meets(start - PAUSE_MATTERS_FOR, Time::MAX));
             chosen.extend(kills.next_back().or_else(|| recent.min_by_key(distance)));
         }
-        // Alternate between nodes, so that all appear. Prefer the node of the last operation.
+        // Rank every node's first outage ahead of any node's second, so that all nodes appear. Among those, prefer
+        // kills, then the node of the last operation, then outages close to `start`.
         let rank = |turn, outage| (turn, !is_kill(&outage), *until < end, distance(&outage));
         ranked.extend((0..).zip(chosen).map(|(turn, outage)| (rank(turn, outage), outage)));
     }

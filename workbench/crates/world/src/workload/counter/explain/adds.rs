@@ -10,7 +10,7 @@ use crate::workload::counter::check::{self, Range, whole};
 /// An add that a client sent to a node.
 #[derive(Debug, Clone, Copy)]
 pub struct Add {
-    /// May be zero. Such adds are kept, because they can still overwrite another add.
+    /// The amount to add. Adds of zero are tracked too, because their write can still overwrite another add.
     pub delta: i64,
     pub invoked: Time,
     /// When the node acknowledged it, if it did.
@@ -21,8 +21,7 @@ pub struct Add {
 pub type Adds<'a> = BTreeMap<&'a str, Vec<Add>>;
 
 impl Add {
-    /// Whether the add was invoked by the time `invoked_by`, and was still unacknowledged just
-    /// before the time `not_before`.
+    /// Whether the add was invoked at or before `invoked_by`, and was not acknowledged before `not_before`.
     pub fn is_open(&self, invoked_by: Time, not_before: Time) -> bool {
         let is_over = self.acknowledged.is_some_and(|acknowledged| acknowledged < not_before);
         self.invoked <= invoked_by && !is_over

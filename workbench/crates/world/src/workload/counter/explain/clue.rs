@@ -6,7 +6,7 @@ use crate::record::journal::Fate;
 use crate::time::Time;
 use crate::workload::counter::check::CounterResults;
 
-/// A possible cause of a wrong sum. Every field is taken or summed from the journal.
+/// A possible cause of a wrong sum. Its fields are observations from the run's record, or sums of observations.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "clue", rename_all = "kebab-case")]
 pub enum Clue {
@@ -29,7 +29,7 @@ pub enum Clue {
         told: i64,
         /// The sum that the reader returned.
         returned: i64,
-        /// How far off the result is.
+        /// `returned` minus the nearest sum that the received adds allow.
         off: i64,
     },
     /// A lost update: between a node's read and its write, another write changed the key.
@@ -81,7 +81,7 @@ pub enum Clue {
         asked: String,
         /// The total that the node forwarded.
         added: i64,
-        /// How far off that total is.
+        /// `added` minus the nearest valid total.
         off: i64,
     },
     /// An add that a node sent to the reader never arrived.
@@ -96,7 +96,7 @@ pub enum Clue {
         #[serde(flatten)]
         fate: Fate,
     },
-    /// A node acknowledged an add after the last add that reached the reader was sent.
+    /// An add never reached the reader: it happened after the last message with an add that did reach the reader.
     Untold {
         /// The node.
         node: String,
@@ -156,8 +156,7 @@ pub enum Clue {
         /// When the reader returned it.
         at: Time,
     },
-    /// A node's messages stopped reaching the reader, so the reader is missing that node's later
-    /// adds.
+    /// A node's messages stopped reaching the reader, so the reader is missing that node's later adds.
     CutOff {
         /// The node.
         node: String,

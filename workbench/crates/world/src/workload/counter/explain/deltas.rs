@@ -1,4 +1,5 @@
-//! Compares the deltas that nodes sent each other with the adds of clients.
+//! Compares the deltas that nodes sent each other with the adds of clients. The "reader" is the node that returned a
+//! wrong sum.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -124,8 +125,8 @@ impl Deltas {
         is_known.then_some(Clue::Disregarded { asked, told: received, returned, off })
     }
 
-    /// Finds a node whose adds after its last message to reach `reader` total exactly `shortfall`.
-    /// Returns `None` unless there is exactly one such node.
+    /// Finds a node that was cut off from `reader`: the adds that it acknowledged after its last delivered message must
+    /// total exactly `shortfall`. Returns `None` unless there is exactly one such node.
     pub fn cut_off(&self, reader: &str, shortfall: i128, adds: &Adds) -> Option<Clue> {
         let others = adds.iter().filter(|(node, _)| **node != reader);
         let mut fitting = others.filter_map(|(node, adds)| {
@@ -152,7 +153,7 @@ impl SentDelta {
     }
 }
 
-/// The total of the deltas that arrived by time `by`. `deduplicates` ignores duplicates.
+/// The total of the deltas that arrived by the time `by`. If `deduplicates` is true, a repeated message counts once.
 fn total_received(sent: &[SentDelta], by: Time, deduplicates: bool) -> i64 {
     let mut names = BTreeSet::new();
     let arrived = sent.iter().filter(|sent| sent.arrived(by).is_some());
@@ -163,8 +164,7 @@ fn total_received(sent: &[SentDelta], by: Time, deduplicates: bool) -> i64 {
     new.fold(0, |sum: i64, sent| sum.saturating_add(sent.delta))
 }
 
-/// Finds the deltas that `reader` received twice from `node`, and that took the total above what
-/// clients had added.
+/// Finds the deltas that `reader` received twice from `node`, and that took the total above what clients had added.
 fn twice(node: &str, reader: &str, adds: &[Add], received: &[(&SentDelta, Time)]) -> Vec<Clue> {
     let mut received = received.to_vec();
     received.sort_compact_by_key(|(sent, at)| (sent.sent, *at));

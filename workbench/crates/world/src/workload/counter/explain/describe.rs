@@ -47,7 +47,7 @@ impl Reason for WrongRead {
         self.clues.is_empty()
     }
 
-    /// The readers and the nodes whose adds went wrong, each with the time of a final read.
+    /// The nodes that returned the wrong sum and the nodes whose adds went wrong, each with the time of a final read.
     fn suspects(&self) -> Vec<(String, Time)> {
         let read = self.nodes.iter().map(|(_, at)| *at).max().unwrap_or_default();
         let adders = self.clues.iter().filter_map(|clue| match clue {
@@ -72,13 +72,13 @@ impl Reason for WrongRead {
 }
 
 impl WrongRead {
-    /// Names each reader once, although a node may have several final reads: `n0 and n2`.
+    /// Lists the nodes that returned the sum: `n0 and n2`. A node with several final reads appears only once.
     fn readers(&self) -> String {
         let nodes = self.nodes.chunk_by(|(one, _), (other, _)| one == other);
         joined(nodes.map(|reads| &reads[0].0), "and")
     }
 
-    /// The time to look at first: the time of the first clue.
+    /// The time to look at first: the time of the first clue or, failing that, of the first read.
     fn moment(&self) -> Time {
         let read = self.nodes.first().map_or(Time::ZERO, |(_, at)| *at);
         self.clues.first().and_then(Clue::at).unwrap_or(read)

@@ -103,9 +103,9 @@ impl Keys {
         keys
     }
 
-    /// The values that `reader` based its sum on. These are the values that it read after `invoked`
-    /// or, if it read none, the last value that it read or wrote for each key. Returns `None` if
-    /// there are no such values, or if one is not a number.
+    /// The values that `reader` based its sum on. These are the values that it read after `invoked`. If it read nothing
+    /// after `invoked`, they are the last value that it read or wrote for each key. Returns `None` if there are no such
+    /// values, or if any of them is not a number.
     pub fn view(&self, reader: &str, invoked: Time, answered: Time) -> Option<ReaderView<'_>> {
         let known = self.known.get(reader)?.iter().filter_map(|(key, known)| {
             let known = known.iter().filter(|known| known.replied <= answered);
@@ -184,7 +184,7 @@ impl Keys {
         ledger::balance(service, accounts.collect())
     }
 
-    /// Whether the node that sent `cas` added its `delta` a second time before acknowledging the add.
+    /// Whether the node retried `cas`: it added `delta` a second time before it acknowledged the client's add.
     pub fn was_retried(&self, cas: &DuplicatedCas, delta: i64, adds: &Adds) -> bool {
         let changes = self.changes.get(&cas.node).into_iter().flatten();
         let mut later =
@@ -205,7 +205,8 @@ impl Keys {
         let (HeldNumber { value, by, since }, wrote) = (before.as_ref()?, (*wrote)?);
         let value = (*value)?;
         let open = || adds.iter().filter(|add| add.is_open(*sent, *at));
-        // A write that adds to the newest value loses nothing, whatever else the node has read.
+        // A write that equals the newest value plus an add in progress (a `rival`) loses nothing. The match can be a
+        // coincidence if there is only one rival, and this node may have already written the newest value for it.
         let mut on_top = open().filter(|add| value.checked_add(add.delta) == Some(wrote));
         let (rival, has_more) = (on_top.next(), on_top.next().is_some());
         if has_more || rival.is_some_and(|add| by != node || add.invoked > *since) {
@@ -221,8 +222,8 @@ impl Keys {
                 |add: &Add| add.invoked <= known.sent && read.checked_add(add.delta) == Some(wrote);
             open().any(is_based_on_it).then_some((read, known.sent))
         })?;
-        // The rival add can't have produced both the overwritten value and this write. If adds of 1
-        // and 2 both read 0, and write 1 and 2, then the second write only looks like 1 + 1.
+        // Continue only if the rival add explains the overwritten value, and so can't explain this write too. For
+        // example, adds of 1 and 2 both read 0, and write 1 and 2. The second write looks like 1 + 1, but it is 0 + 2.
         if rival.is_some_and(|add| read.checked_add(add.delta) != Some(value)) {
             return None;
         }

@@ -16,8 +16,8 @@ pub struct Account<'a> {
     pub reasons: Vec<Vec<Clue>>,
 }
 
-/// Explains why nodes forwarded wrong totals to the service or node named `to`. A set of clues is
-/// accepted only if it accounts for exactly the difference.
+/// Explains why nodes forwarded wrong totals to the service or node named `to`. A set of clues is accepted only if it
+/// accounts for exactly the difference between a node's forwarded total and what clients added at that node.
 pub fn balance(to: &str, accounts: Vec<Account>) -> Vec<Clue> {
     let shortfall = |clues: &[Clue]| clues.iter().map(Clue::lacking).sum::<i128>();
     let mut differences = vec![];
@@ -27,7 +27,8 @@ pub fn balance(to: &str, accounts: Vec<Account>) -> Vec<Clue> {
         let other = off.map_or(0, |(_, off)| off + shortfall(losses));
         differences.push((off, other, due));
     }
-    // If one node sends too much and another too little, one may be relaying the other's adds.
+    // If one node sends too much and another too little, the first may be relaying the second's adds. The totals of
+    // single nodes then prove nothing.
     let is_any = |holds: fn(i128) -> bool| differences.iter().any(|(_, other, _)| holds(*other));
     let is_clear = differences.iter().all(|(off, ..)| off.is_some())
         && !(is_any(|other| other > 0) && is_any(|other| other < 0));

@@ -50,7 +50,7 @@ pub struct WrongRead {
 
 /// Explains the first `MAX_EXPLAINED` wrong reads in `results`.
 ///
-/// Fails if the journal is unreadable or invalid. It is read only if there are wrong reads.
+/// Fails if the journal is unreadable or invalid. The journal is read only if there are wrong reads.
 pub fn explain(
     results: &CounterResults,
     nodes: &NodeNames,
@@ -118,9 +118,8 @@ struct Trail<'a> {
 }
 
 impl Trail<'_> {
-    /// Traces a wrong sum to its source: the reader, a stale read, or the stored value. A node may
-    /// count differently than we assume, so clues are accepted only if they explain the error
-    /// exactly.
+    /// Traces a wrong sum to its source: the node that returned it, a stale read, or the stored value. A node may count
+    /// differently than we assume, so the first choice is a set of clues that explains the error exactly.
     fn clues(&self, wrong: &WrongSum, results: &CounterResults) -> Vec<Clue> {
         let WrongSum { node: reader, invocation, completion, value } = wrong;
         let accounts = |clues: &Vec<Clue>| results.is_accounted_for(*value, clues);
@@ -158,8 +157,8 @@ impl Trail<'_> {
         })
     }
 
-    /// Describes each `cas` that succeeded but appeared to fail, because the network duplicated it.
-    /// Empty unless these explain the wrong sum, alone or together with the `clues`.
+    /// Describes each `cas` that succeeded but appeared to fail, because the network duplicated it. Returns nothing
+    /// unless those requests explain the wrong sum, alone or together with the `clues`.
     fn duplicated_adds(
         &self,
         wrong: &WrongSum,
@@ -193,7 +192,7 @@ impl Trail<'_> {
         added.iter().take(MAX_CLUES).map(sentence).chain(more).collect()
     }
 
-    /// A clue if a node was cut off from the reader, and the reader used no service.
+    /// A clue if another node was cut off from the node that returned the sum, and the sum didn't come from a service.
     fn cut_off(&self, wrong: &WrongSum, shortfall: i128) -> Option<Clue> {
         let (invoked, answered) = (wrong.invocation.time, wrong.completion.time);
         let has_read = self.keys.view(&wrong.node, invoked, answered).is_some();
@@ -205,7 +204,7 @@ impl Trail<'_> {
     }
 }
 
-/// A clue if the same node had returned a larger sum earlier, and that sum was not too high.
+/// A clue if the same node had returned a larger sum earlier. Ignores earlier sums that exceed every valid sum.
 fn went_back(
     wrong: &WrongSum,
     results: &CounterResults,

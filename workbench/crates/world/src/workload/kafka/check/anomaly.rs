@@ -53,7 +53,7 @@ pub enum LogFault<'a> {
         step: Succession,
         from: Entry<'a>,
         to: Entry<'a>,
-        /// The second index minus the first. It should be 1 for polls, and positive for sends.
+        /// The index of `to` minus the index of `from`. It should be 1 for polls, and positive for sends.
         delta: i64,
         /// The operations of the two messages. For [`Succession::WithinPoll`], both are the same poll.
         operations: [&'a LogOperation<'a>; 2],
@@ -81,14 +81,14 @@ pub enum Impossible<'a> {
 pub enum Succession {
     /// They are adjacent in the reply to one poll.
     WithinPoll,
-    /// One ends a poll, and the other starts the same process's next poll.
+    /// One message is the last of a poll, and the other is the first of the same process's next poll.
     BetweenPolls,
     /// The same process sent one after the other.
     BetweenSends,
 }
 
 impl LogAnomaly<'_> {
-    /// The name of the anomaly's type, which is Jepsen's if Jepsen has one.
+    /// The name of the anomaly's type. Where Jepsen has a name for the type, this is that name.
     pub fn name(&self) -> &'static str {
         match &self.fault {
             LogFault::InconsistentOffsets { .. } => "inconsistent-offsets",
@@ -98,7 +98,7 @@ impl LogAnomaly<'_> {
             LogFault::LostWrite { .. } => "lost-write",
             LogFault::Impossible { why: Impossible::Failed(_), .. } => "G1a",
             LogFault::Impossible { why: Impossible::NotYetSent(_), .. } => "G1c-realtime",
-            // Jepsen has no name for this: its checker fails instead.
+            // Jepsen has no name for this anomaly, because its checker fails on such a history.
             LogFault::Impossible { why: Impossible::NeverSent, .. } => "never-sent",
             LogFault::Jump { step: Succession::WithinPoll, delta: 2.., .. } => "int-poll-skip",
             LogFault::Jump { step: Succession::WithinPoll, .. } => "int-nonmonotonic-poll",
@@ -190,12 +190,12 @@ impl LogAnomaly<'_> {
     }
 }
 
-/// Longer polls are abbreviated. A final poll returns every message of the run, and many anomalies
-/// may refer to it.
+/// A poll with more messages than this is abbreviated in `results.edn`. A final poll returns every message of the run,
+/// and would otherwise be repeated in full for each anomaly that refers to it.
 const LONG_POLL: usize = 1_000;
 
-/// Formats an operation as Jepsen does. For a long poll, `:messages` counts the messages instead of
-/// listing them; `history.json` has them under the same `:index`.
+/// Formats an operation as Jepsen does. A long poll has no value, and `:messages` gives its number of messages instead.
+/// The messages themselves are in `history.json`, in the event with the same index.
 fn operation(operation: &LogOperation) -> Edn {
     let event = operation.completion;
     let polled = if let LogAction::Poll(polled) = &operation.action { &**polled } else { &[] };
@@ -218,8 +218,8 @@ pub struct WrongCommit<'a> {
     pub assign: &'a LogOperation<'a>,
     /// The offset that the node listed, or `None` if it omitted the key.
     pub listed: Option<i64>,
-    /// The commit that contradicts `listed`, if any. That is the last commit acknowledged before
-    /// the `assign` or, if `listed` is too high, the highest commit.
+    /// The commit that contradicts `listed`, if any. If `listed` is too low, this is the last commit acknowledged
+    /// before the `assign`. If `listed` is too high, this is the highest commit.
     pub commit: Option<Commit<'a>>,
 }
 
@@ -228,7 +228,7 @@ pub struct WrongCommit<'a> {
 pub struct Commit<'a> {
     /// The poll. It completes as `ok` only once the commit is acknowledged.
     pub poll: &'a LogOperation<'a>,
-    /// The committed offset or, if the poll's outcome is unknown, the lowest possible offset.
+    /// The committed offset. If the poll's outcome is unknown, this is the lowest offset that it could have committed.
     pub offset: i64,
 }
 

@@ -1,5 +1,5 @@
-//! Checks that nodes list the offsets that clients committed. Jepsen ignores committed offsets, so
-//! this rule applies only if clients resume from them.
+//! Checks that nodes list the offsets that clients committed. Jepsen ignores committed offsets, so this rule applies
+//! only in runs whose clients resume from the committed offsets (`--committed-offsets`).
 
 use std::collections::BTreeMap;
 
@@ -8,8 +8,8 @@ use crate::compact::CollectCompact;
 use crate::record::history::{Kind, Process};
 use crate::workload::kafka::log_history::{LogAction, LogHistory, LogOperation};
 
-/// Finds listed offsets that are lower than every commit that could be the last, or higher than
-/// every commit. This allows a node to keep either the last commit or the highest.
+/// Finds wrong committed offsets in replies. An offset is too low if it is below every commit that could have been
+/// applied last, and too high if it is above every commit. So a node may keep either the last or the highest commit.
 pub fn find<'a>(history: &'a LogHistory<'a>) -> Vec<LogAnomaly<'a>> {
     let listings = history.operations.iter().filter_map(|assign| match &assign.action {
         LogAction::Assign { keys, committed: Some(listed) } => Some((assign, keys, listed)),

@@ -61,8 +61,8 @@ impl<'a> KnownLog<'a> {
         }
     }
 
-    /// The index of a message. Considers only the offsets at which the message is listed first, and
-    /// returns the highest of their indices.
+    /// The index of a message. In a faulty log, a message can have several offsets, and an offset several messages. In
+    /// that case, returns the highest index among the offsets whose first message is `message`.
     pub fn index(&self, message: &LogMessage) -> Option<usize> {
         let indices = self.indices.get(message)?;
         indices.iter().rev().copied().find(|index| self.offsets[*index].1[0] == message)

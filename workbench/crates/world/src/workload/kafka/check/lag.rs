@@ -18,11 +18,11 @@ pub struct PollLag {
     pub process: Process,
     /// The key.
     pub key: String,
-    /// How long before the poll any client saw an offset that this process has yet to poll.
+    /// How far behind the poll was: the time from when any client first saw a later offset to the start of the poll.
     pub lag: Duration,
 }
 
-/// The worst lag of any poll and key (the first, in a tie), or `None` if nothing was polled.
+/// The poll with the largest lag on any key, or `None` if nothing was polled. In a tie, returns the first such poll.
 pub fn worst(history: &LogHistory) -> Option<PollLag> {
     let known = known(history);
     let mut offsets: BTreeMap<Process, BTreeMap<usize, i64>> = BTreeMap::new();

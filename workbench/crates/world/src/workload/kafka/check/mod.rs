@@ -1,8 +1,8 @@
 //! The Kafka checker: clients must see one consistent, append-only log for each key.
 //!
-//! The checker reconstructs each log from the offsets that sends and polls returned (`known_log`).
-//! Offsets may have gaps, so it numbers the occupied ones 0, 1, 2, … and compares these *indices*.
-//! Its time and memory therefore do not depend on how high the offsets are. The `rules` are:
+//! The checker reconstructs each log from the offsets that sends and polls returned (see `known_log`). Offsets may have
+//! gaps, so the checker numbers the occupied offsets 0, 1, 2, … and compares these *indices*. Its time and memory
+//! therefore do not depend on how high the offsets are. The module `rules` checks the following:
 //!
 //! - An offset holds one message, and a message has one offset.
 //! - Every acknowledged message is returned by at least one poll.
@@ -18,13 +18,13 @@
 //! poll        [[10, 1], [15, 3]]        0, then 2: int-poll-skip
 //! ```
 //!
-//! The gaps between the offsets are legal, but the poll skipped message 2. If no other poll returns
-//! that message, it is also `unseen`, and a `lost-write` because a later message was read. Any
-//! anomaly makes the history invalid. Polls may lag behind sends: `lag` only measures that.
+//! The gaps between the offsets are legal, but the poll skipped message 2. If no other poll returns that message, it is
+//! also `unseen`, and a `lost-write` because a later message was read. Any anomaly makes the history invalid. A poll
+//! that lags behind the sends is not an anomaly; the module `lag` only measures how far it lags.
 //!
-//! The rules and the names of the anomalies follow Jepsen's `jepsen.tests.kafka`, which Maelstrom
-//! uses. Two flags go further: `--strict` requires every node to return every acknowledged message
-//! (`shown`), and `--committed-offsets` requires nodes to remember committed offsets (`commits`).
+//! The rules and the names of the anomalies follow Jepsen's `jepsen.tests.kafka`, which Maelstrom uses. Two flags go
+//! further. `--strict` requires every node to return every acknowledged message (see `shown`). `--committed-offsets`
+//! requires nodes to remember committed offsets (see `commits`).
 
 pub mod anomaly;
 mod commits;
@@ -49,7 +49,7 @@ use crate::names::NodeNames;
 use crate::record::history::{Failure, History, Kind};
 use crate::record::jepsen;
 
-/// How many skips or out-of-order messages of each type `results.edn` shows.
+/// For each type of anomaly about skipped or out-of-order messages, how many examples `results.edn` shows.
 const SHOWN: usize = 8;
 /// How many entries `results.edn` shows in its other lists.
 pub const MORE_SHOWN: usize = 32;
