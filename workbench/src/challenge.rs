@@ -15,8 +15,8 @@ const BUILT_IN: &str = include_str!("../challenges.mk");
 pub(crate) const CONSENSUS_CHALLENGES: &str = "  --challenge raft-kv           partitions
   --challenge raft-kv-restart   also kills, for a server with a disk";
 
-/// The challenges that `--challenge` accepts. At the root of a clone, they are read from the clone, and include the
-/// reader's own challenges. Anywhere else, the built-in challenges are used.
+/// The challenges that `--challenge` accepts. If the current folder is the root of a clone, they are read from the
+/// clone, and include the user's own challenges. In any other folder, the built-in challenges are used.
 pub(crate) struct Catalogue(Workspace);
 
 impl Catalogue {
@@ -73,8 +73,8 @@ impl Catalogue {
     }
 }
 
-/// Advice to append to an error if the unknown name `typed` mentions a consensus algorithm. An existing implementation
-/// usually serves `lin-kv`, but the challenges with similar names may use another workload.
+/// Advice to append to an error if the unknown name `typed` mentions a consensus algorithm. Such a user probably has a
+/// `lin-kv` server, but the challenges whose names resemble `typed` may use another workload.
 pub(crate) fn consensus_advice(typed: &str) -> String {
     let typed = typed.to_lowercase();
     match ["raft", "paxos", "consensus"].iter().any(|word| typed.contains(word)) {
@@ -85,7 +85,7 @@ pub(crate) fn consensus_advice(typed: &str) -> String {
     }
 }
 
-/// A challenge's flags and targets, from the [`Catalogue`]. If `draws`, they include `--draw`.
+/// A challenge's flags and targets, from the [`Catalogue`]. If `draws` is true, the flags include `--draw`.
 pub(crate) fn flags(name: &str, draws: bool) -> Result<Vec<String>, Error> {
     Catalogue::open()?.flags(name, FlagsFor::Workbench { draws })
 }
@@ -107,7 +107,7 @@ pub fn next_challenge<'a>(challenges: &'a [Challenge], name: &str) -> Option<&'a
     listed.next()
 }
 
-/// The reader's stages that have the same workload as `challenge`.
+/// The user's own stages that have the same workload as `challenge`.
 pub fn stages_for<'a>(
     challenges: &'a [Challenge],
     challenge: &'a Challenge,
@@ -125,7 +125,7 @@ pub fn watch_command(challenge: &Challenge, stage: Option<&Challenge>) -> String
     command.facing(&challenge.name).to_string()
 }
 
-/// Sets the challenge in the `Cargo.toml` of a reader's stage. Returns false if the file refers to no challenge.
+/// Sets the challenge in the `Cargo.toml` of a user's stage. Returns false if the file refers to no challenge.
 ///
 /// Fails if the file cannot be read or written.
 pub fn set_challenge(root: &Path, stage: &str, challenge: &str) -> Result<bool, Error> {

@@ -15,7 +15,7 @@ use world::error::Error;
 pub(super) const POLL: Duration = Duration::from_millis(50);
 
 pub(super) struct Background<T> {
-    /// Disconnects when the work ends. A channel can be waited on with a timeout, but a thread can't.
+    /// This channel disconnects when the work ends. We wait on it because joining a thread can't time out.
     running: Receiver<()>,
     thread: Option<JoinHandle<Result<T, Error>>>,
 }
@@ -71,8 +71,8 @@ impl Interrupt {
         self.wrap_up(false, work)
     }
 
-    /// Like [`run`](Interrupt::run), for the work that presents a command's result. If `is_quick` is set, the work
-    /// survives the first Ctrl-C, and only a second one cancels it.
+    /// Like [`run`](Interrupt::run), but for the work that presents a command's result. If `is_quick` is true, the work
+    /// continues after the first Ctrl-C, and only a second Ctrl-C cancels it.
     pub fn wrap_up<T: Send + 'static>(
         &mut self,
         is_quick: bool,

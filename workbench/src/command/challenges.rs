@@ -21,7 +21,7 @@ pub struct ChallengesArguments {
 }
 
 impl ChallengesArguments {
-    /// Returns the exit status.
+    /// Prints the list of challenges, or the details of one challenge. Returns the exit status.
     pub fn run(self) -> Result<u8, Error> {
         let catalogue = Catalogue::open()?;
         print(&match &self.name {
@@ -51,7 +51,7 @@ fn list(catalogue: &Catalogue) -> String {
     )
 }
 
-/// A challenge's row in the list. Invalid flags are shown in the row, so that the other challenges are still listed.
+/// A challenge's row in the list. If its flags are invalid, the row says so, and the other challenges are still listed.
 fn row(catalogue: &Catalogue, name: &str) -> [String; HEADINGS.len()] {
     let flags = catalogue.flags(name, FlagsFor::Workbench { draws: false }).ok();
     let options = flags.and_then(|flags| Options::parse(flags.iter().map(String::as_str)).ok());
@@ -73,7 +73,7 @@ fn row(catalogue: &Catalogue, name: &str) -> [String; HEADINGS.len()] {
 fn details(catalogue: &Catalogue, name: &str) -> Result<String, Error> {
     let flags = catalogue.flags(name, FlagsFor::Maelstrom)?;
     let mut targets = catalogue.flags(name, FlagsFor::Workbench { draws: true })?;
-    // Remove Maelstrom's flags, which are in the same order in both lists. The remaining flags are the targets.
+    // `targets` still includes Maelstrom's flags, in the same order as in `flags`. Remove them, and remove `--draw`.
     let mut shared = flags.iter().peekable();
     targets.retain(|word| shared.next_if_eq(&word).is_none() && word != "--draw");
     Ok(format!(

@@ -29,14 +29,14 @@ pub struct CompareArguments {
     #[arg(long, value_name = "NUMBER", default_value_t = 200, value_parser = whole(1..=u64::MAX))]
     seeds: u64,
 
-    /// The commands to print for reproducing a run of each stage; the seed is added [default: these programs]
+    /// For each stage, the command to print for reproducing a run, without the seed [default: run FROM or TO directly]
     #[arg(long, num_args = 2, value_names = ["FROM", "TO"])]
     reproduce_with: Vec<String>,
 
-    /// The first stage's simulation: the program built from its `simulate` example
+    /// The first stage's executable, built from its `simulate` example
     from: PathBuf,
 
-    /// The second stage's simulation
+    /// The second stage's executable
     to: PathBuf,
 
     /// The flags of every run, without --bin
@@ -45,8 +45,8 @@ pub struct CompareArguments {
 }
 
 impl CompareArguments {
-    /// Runs both programs, and prints the comparison. After Ctrl-C, it compares the seeds that both have finished.
-    /// Nothing is stored. The exit status does not depend on the verdicts.
+    /// Runs both programs, and prints the comparison. After Ctrl-C, compares the seeds that both programs have
+    /// finished. Nothing is stored. The exit status does not depend on the verdicts.
     pub fn run(&self) -> ExitCode {
         match Options::parse(self.flags.iter().map(String::as_str)) {
             Ok(options) => exit(

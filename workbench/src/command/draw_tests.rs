@@ -24,7 +24,7 @@ enum Command {
     Watch(Box<WatchArguments>),
 }
 
-/// How a command line treats `--rate`: `off` if there is no `--draw`, otherwise `varied` or `fixed`.
+/// Whether a command line randomises `--rate`. Returns `off` without `--draw`, and otherwise `varied` or `fixed`.
 fn rate(words: Vec<String>) -> &'static str {
     let words = ["workbench".into()].into_iter().chain(words.into_iter().map(Into::into));
     let options = match parse_from(words.collect()).expect("a valid command line") {
@@ -35,7 +35,8 @@ fn rate(words: Vec<String>) -> &'static str {
             let (subject, curriculum) = watch.subject().unwrap();
             let flags = curriculum.setup().unwrap().flags;
             let options = Options::parse(flags.iter().map(String::as_str)).unwrap();
-            // The round's sweep must use the same options as its single runs, which get only `flags`.
+            // `watch` starts both sweeps and single runs. Its single runs get only `flags`, and its sweeps must end up
+            // with the same options.
             let sweep = subject.command("outcomes", &flags);
             let sweep: Vec<_> =
                 sweep.as_std().get_args().map(|a| a.display().to_string()).collect();
@@ -70,7 +71,7 @@ fn the_workbench_implies_draw_when_it_searches_for_a_failing_seed() {
         wrong.extend((actual != expected).then(|| format!("{line}: {actual}, not {expected}")));
     };
     for (flags, expected) in [
-        // test, sweep, outcomes, shrink, watch; `-` if the command has no such flag
+        // The results for test, sweep, outcomes, shrink and watch. `-` means that the command lacks one of the flags.
         ("-w echo --rate 9", "off varied varied varied varied"),
         ("-w echo --rate 9 --seed 3", "off varied varied off varied"),
         ("-w echo --rate 9 --draw", "varied varied varied varied varied"),
@@ -91,7 +92,7 @@ fn the_workbench_implies_draw_when_it_searches_for_a_failing_seed() {
             }
         }
     }
-    // A stage is watched through make, which passes `--draw` itself.
+    // For a stage, `watch` doesn't imply `--draw`, because make starts the command and passes `--draw` itself.
     check("watch starter -- -w echo", "off");
     check("watch starter --challenge echo", "off");
     check("watch starter --challenge echo --draw", "varied");

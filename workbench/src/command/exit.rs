@@ -22,7 +22,7 @@ pub fn usage_status(error: &clap::Error) -> u8 {
         print_stderr(&words);
         return WRONG_ARGUMENTS;
     }
-    // A closed stdout or stderr does not change the status.
+    // Ignore errors in printing, so that a closed stdout or stderr doesn't change the exit status.
     let _ = error.print();
     if error.use_stderr() { WRONG_ARGUMENTS } else { 0 }
 }

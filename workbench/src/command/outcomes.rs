@@ -1,4 +1,4 @@
-//! The hidden `outcomes` command, whose output `compare`, `watch` and `progress` read.
+//! The hidden `outcomes` command. The commands `compare`, `watch` and `progress` run it and read its output.
 
 use std::io::{self, Write};
 use std::time::Duration;
@@ -34,7 +34,7 @@ impl OutcomesArguments {
 /// Judges `count` seeds, and prints each outcome as a line of JSON. Simulated runs are printed in seed order. A real
 /// run is printed as soon as it ends, so that a long run doesn't delay the report of a failure.
 ///
-/// A signal ends this program at once. The reaper processes then kill any real nodes.
+/// A signal ends this program at once. Separate cleanup processes (the reapers) then kill any real nodes.
 pub(super) fn print_outcomes(nodes: &Nodes, options: &Options, count: u64) -> Result<u8, Error> {
     let stdout = OwnStdout::take()?;
     if let Some(pool) = nodes.pool() {

@@ -42,7 +42,7 @@ impl OwnStdout {
 /// Restores stdout and stderr.
 impl Drop for OwnStdout {
     fn drop(&mut self) {
-        // Discard any unfinished line from a server.
+        // Flush while stdout is still `/dev/null`, to discard any unfinished line that a server printed.
         let _ = io::stdout().flush();
         let _ = dup2_stdout(&self.0);
         mute_stderr(false);

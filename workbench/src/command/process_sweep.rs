@@ -1,4 +1,4 @@
-//! `workbench sweep` and the hidden `workbench outcomes`: many seeds of a program, as real processes.
+//! `workbench sweep` and the hidden `workbench outcomes`, which run a program as real processes with many seeds.
 
 use clap::Args;
 use workbench_make::Goal;
@@ -53,7 +53,7 @@ impl ProcessSweepArguments {
     }
 }
 
-/// The default number of seeds for real processes. It is lower with a latency target, which rules out short runs.
+/// The default number of seeds for real processes. A latency target needs full-length runs, so it gets fewer seeds.
 pub(super) fn default_seeds(options: &Options) -> u64 {
     let limits_latency =
         options.targets.max_latency.or(options.targets.max_median_latency).is_some();

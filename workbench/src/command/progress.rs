@@ -1,7 +1,7 @@
-//! `workbench progress`: lists the challenges that the reader's own stages meet.
+//! `workbench progress`: lists the challenges that the user's own stages meet.
 //!
-//! Nothing is cached, so nothing can be stale: each stage is built, and swept with every challenge
-//! of its workload.
+//! No results are cached, so none can be stale. Each stage is built, and then run with many seeds under every challenge
+//! that has the stage's workload.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -25,7 +25,7 @@ use crate::options::words::has;
 /// How many seeds a stage must pass.
 const SEEDS: u64 = 100;
 
-/// How many seeds a stage must pass under `--churn`, whose runs are short and whose bugs are rare.
+/// How many seeds a stage must pass under `--churn`. Those runs are short, and the bugs that they find are rare.
 const CHURN_SEEDS: u64 = 1000;
 
 const MAX_REASON_CHARS: usize = 60;
@@ -193,8 +193,8 @@ fn failures(attempts: &[StageAttempt], draw: bool) -> String {
     text
 }
 
-/// The command for the first unmet challenge. It uses the most advanced stage with that workload,
-/// or creates a new one.
+/// The make command for working on the first unmet challenge. Of the stages with that challenge's workload, the command
+/// uses the stage that meets the most challenges. If there is no such stage, the command creates one.
 fn next(challenges: &[Challenge], attempts: &[StageAttempt]) -> String {
     let is_unmet =
         |challenge: &&Challenge| challenge.is_listed() && !is_met(&challenge.name, attempts);
@@ -219,7 +219,7 @@ mod tests {
         Challenge { name: name.into(), flags: format!("-w {workload}"), began_as }
     }
 
-    /// `mine` meets 3a, `other` meets nothing.
+    /// Attempts in which the stage `mine` meets challenge 3a, and the stage `other` meets no challenge.
     fn attempts() -> [StageAttempt<'static>; 5] {
         let fails = |seed| Err(Failure::Fails { seed, reason: "lost".into() });
         [

@@ -28,7 +28,7 @@ use crate::store::size::print_hint;
 use crate::sweep::Nodes;
 use crate::sweep::{Next, Sweep};
 
-/// How many seeds to search for a failure, without `--seed`.
+/// How many seeds to try in search of a failing run, if `--seed` is not given.
 const SEEDS: u64 = 100;
 
 /// Finds the smallest failing run of a program. Without --seed or --scenario, first sweeps for a seed that fails
@@ -46,9 +46,9 @@ pub struct ProcessShrinkArguments {
 }
 
 impl ProcessShrinkArguments {
-    /// Shrinks a failing run. Stores the smallest run, prints its story and scenario, and returns its exit status.
+    /// Shrinks a failing run. Stores and describes the smallest run, prints its scenario, and returns its exit status.
     ///
-    /// Fails if no run fails.
+    /// Returns an error if no failing run is found.
     pub fn run(self) -> Result<u8, Error> {
         let (options, program) = (self.options(), self.program);
         check_for_processes(&options)?;
@@ -137,7 +137,7 @@ fn store(mut run: ProcessRun, program: &NodeProgram, typed: &Options) -> Result<
     write_scenario(&run.options, run.seed, &store)?;
     run.options.reproduced_by = store.has("scenario.toml").then_some(rerun);
     let (options, seed, console) = (run.options.clone(), run.seed, Console::stderr());
-    // Take the error out of the run, and leave a copy of its text, which is all that gets stored.
+    // Take the original error, to report it below. Leave a copy of its text, which is all that storing the run needs.
     let error = run.outcome.as_mut().err();
     let error = error.map(|error| replace(error, Error::Asked(error.to_string())));
     print(&conclude_with(&run.store(&store)?, PlanSource::of(&options), &store, &console)?)?;

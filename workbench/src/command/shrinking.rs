@@ -24,14 +24,14 @@ use crate::shrink::parallel::{Confirmed, Progress, shrink_processes};
 use crate::shrink::{Effort, Shrunk, shrink_with};
 use crate::store::Store;
 
-/// The prefix of the last line that `workbench shrink` prints, which has the command to run the smallest scenario.
+/// The label before the command that reruns the smallest scenario. `workbench shrink` prints that command last.
 pub(super) const RUN_AGAIN: &str = "\nRun it again: ";
 
 /// A search in progress, whose result is a `T`.
 pub(super) struct Shrinking<T> {
     search: Background<T>,
     shared: Arc<Shared<T>>,
-    /// Whether the search runs real processes. If so, the command must wait for the search to end.
+    /// Whether the search runs real processes. If so, the command must wait for the search to end, even after Ctrl-C.
     has_processes: bool,
 }
 
@@ -44,7 +44,7 @@ struct Shared<T> {
 
 pub(super) struct SmallestSimulation {
     pub shrunk: Shrunk,
-    /// Whether simulating and rendering the run takes only about a second. If so, that is done even after Ctrl-C.
+    /// Whether the run takes only about a second to simulate and render. A quick run is presented even after Ctrl-C.
     pub is_quick: bool,
 }
 
@@ -162,7 +162,8 @@ impl<T> Shared<T> {
     }
 }
 
-/// Writes the smallest run's scenario, unless it is too large to load. Returns the command that runs it.
+/// Writes the smallest run's scenario, and returns the command that runs it. If the scenario would be too large to load
+/// again, writes nothing and returns `None`.
 pub(super) fn store_scenario(
     shrunk: &Shrunk,
     store: &Store,
@@ -177,8 +178,8 @@ pub(super) fn store_scenario(
     Ok(Some(scenario_command(&store.path().join("scenario.toml"), options, node)))
 }
 
-/// The command that runs the scenario at `path`: as real processes if `node` is given, otherwise in this simulation.
-/// The command needs no other flags, because the scenario contains them.
+/// The command that runs the scenario at `path`: as real processes if `node` is given, and otherwise simulated by this
+/// executable. The command needs no other flags, because the scenario contains them.
 pub(super) fn scenario_command(
     path: &Path,
     options: &Options,

@@ -1,6 +1,7 @@
 //! `--challenge NAME`, which stands for the flags and targets of a challenge.
 //!
-//! The challenge's flags come first, so the user's flags override them and are not randomised by `--draw`:
+//! The challenge's flags are inserted first, so the user's flags override them. The user's flags also end up after
+//! `--draw`, which randomises only the flags before it. The first command line below expands to the second:
 //!
 //! ```text
 //! sweep --rate 20 --challenge broadcast-3b
@@ -34,7 +35,7 @@ pub(super) fn declare(program: Command) -> Command {
     })
 }
 
-/// Keeps `--workload` out of the usage line, since a challenge replaces it.
+/// Makes `--workload` optional if `--challenge` is given. This also keeps `--workload` out of the usage line.
 fn optional_workload(flag: Arg) -> Arg {
     match flag.get_id() == "workload" {
         true => flag.required(false).required_unless_present("challenge"),
@@ -42,7 +43,8 @@ fn optional_workload(flag: Arg) -> Arg {
     }
 }
 
-/// Whether `--challenge` is expanded for `command`. `watch` reads the flag itself, because its challenge changes.
+/// Whether `--challenge` is expanded for `command`. `watch` expands the flag itself, because it can switch to another
+/// challenge while it runs.
 pub(super) fn expands(command: &Command) -> bool {
     matches!(command.get_name(), "test" | "sweep" | "shrink" | "outcomes")
 }
@@ -57,7 +59,7 @@ pub(super) fn expand(typed: &Typed, mut words: Vec<OsString>) -> Result<Vec<OsSt
     };
     let flags = challenge::flags(name, draws(command, typed))?;
     check_conflicts(typed, name, &flags)?;
-    // The challenge's flags contain `--draw` at the right position.
+    // Drop any `--draw` that the user typed, because the challenge's flags already have it at the right position.
     let own = AFTER_COMMAND..AFTER_COMMAND + typed.own_arguments().len();
     let typed_flags: Vec<OsString> = words.drain(own).filter(|word| word != "--draw").collect();
     let flags = flags.into_iter().map(OsString::from).chain(typed_flags);

@@ -63,7 +63,7 @@ fn list_notes(typed: &Typed, expanded: &[OsString]) -> Vec<String> {
         _ => return vec![],
     };
     words.extend(expanded.iter().map(|word| word.display().to_string()));
-    // Without a program, `--` is followed by more flags.
+    // Without `--bin`, the words after `--` are more flags, not a node's arguments. So remove the `--` itself.
     let flags = words.iter().filter(|word| *word != "--" || typed.has("--bin"));
     notes_on_lists(&flags.map(String::as_str).collect::<Vec<_>>())
 }
@@ -92,7 +92,7 @@ pub fn arguments(words: impl Iterator<Item = OsString>) -> Result<Vec<OsString>,
     Ok(words)
 }
 
-/// Resolves a path that goes through a link such as `store/latest`, because the next run moves the link.
+/// Returns the real path if `path` goes through a link such as `store/latest`, because the next run moves the link.
 fn resolved(path: &Path) -> Option<PathBuf> {
     path.ancestors()
         .find(|link| LINKS.iter().any(|name| link.ends_with(name)) && link.is_symlink())?;

@@ -1,7 +1,7 @@
 //! Detects words that belong elsewhere, such as a make goal used as a command, and suggests the right command line.
 //!
 //! Clap suggests whatever is spelled most similarly. That would turn `run` into `prune`, which deletes runs, and
-//! `-w broadcast-3c` into `-w broadcast`, which passes without partitions.
+//! `-w broadcast-3c` into `-w broadcast`, which injects no partitions and so could give a misleading pass.
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Command, Error, ValueEnum};
@@ -57,14 +57,15 @@ pub(super) fn with_tip_for_node(mut error: Error, typed: &Typed) -> Error {
     else {
         return error;
     };
-    // Clap rejects `-workers` as a value of `-w`.
+    // Clap reads `-workers` as `-w orkers`, and reports an invalid value rather than an unknown flag.
     let as_value = words[0].get(2..).map(|value| ContextValue::String(value.to_owned()));
     if error.kind() != ErrorKind::UnknownArgument
         && error.get(ContextKind::InvalidValue) != as_value.as_ref()
     {
         return error;
     }
-    // Clap finds `--version` similar to `--scenario`. A typo rarely changes the first letter.
+    // Clap's suggestions can be far off, such as `--scenario` for `--version`. A typo rarely changes the first letter,
+    // so drop a suggestion that starts with another letter, unless it contains the typed name.
     let name = words[0].trim_start_matches('-').split('=').next().unwrap_or_default();
     if let Some(ContextValue::String(similar)) = error.get(ContextKind::SuggestedArg)
         && similar.chars().nth(2) != name.chars().next()
@@ -79,12 +80,12 @@ pub(super) fn with_tip_for_node(mut error: Error, typed: &Typed) -> Error {
     error
 }
 
-/// Advice if the first argument is not a command, but a word such as `run`, `list` or `broadcast-3c`, or a flag.
+/// Advice for a first argument that is not a command, such as `run`, `list`, `broadcast-3c` or a flag.
 fn unknown_command(program: &Command, typed: &Typed) -> Option<String> {
     let (&word, rest) = typed.arguments.split_first()?;
     let is_workbench = program.find_subcommand("challenges").is_some();
     let instead = match word {
-        // Clap adds this command later.
+        // `help` is a valid command, but clap only adds it during parsing.
         "help" => return None,
         "simulate" | "lab" if is_workbench => return Some(needs_rust(word, typed)),
         "run" | "simulate" => typed.command_line(&["test"], rest),

@@ -10,7 +10,7 @@ pub(super) const WORKLOAD: &[&str] = &["-w", "--workload"];
 /// The words of a command line, split at the name of its command.
 pub(super) struct Typed<'a> {
     program: &'a str,
-    /// None if the first argument doesn't name a command.
+    /// The command, or `None` if the first argument doesn't name a command.
     pub command: Option<&'a Command>,
     /// The words after the command's name, or all arguments if there is no command.
     pub arguments: &'a [&'a str],

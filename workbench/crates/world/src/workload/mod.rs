@@ -73,23 +73,23 @@ macro_rules! workloads {
 workloads! {
     /// Every echo returns what was sent.
     Echo => echo::Echo,
-    /// No two generated ids are equal.
+    /// No two generated IDs are equal.
     UniqueIds => unique_ids::UniqueIds,
     /// Every broadcast value eventually reaches every node.
     Broadcast => broadcast::BROADCAST,
-    /// Every final read of a counter that only grows returns the sum.
+    /// The counter only grows, and every final read returns the sum of the additions.
     GCounter => counter::Counter::GROW_ONLY,
-    /// Every final read of a counter that goes up and down returns the sum.
+    /// The counter goes up and down, and every final read returns the sum of the additions.
     PnCounter => counter::Counter::POSITIVE_NEGATIVE,
-    /// Every element that was added stays in the set, and reaches every node in the end.
+    /// Every element that was added stays in the set, and eventually reaches every node.
     GSet => g_set::G_SET,
     /// Every message of a log is read, in order, and no poll skips any.
     Kafka => kafka::Kafka,
     /// Some order of the operations on a key explains all their results.
     LinKv => lin_kv::LinKvWorkload,
-    /// Transactions on registers keep to a consistency model.
+    /// Transactions on registers satisfy a consistency model.
     TxnRwRegister => txn::REGISTERS,
-    /// Transactions on lists keep to a consistency model.
+    /// Transactions on lists satisfy a consistency model.
     TxnListAppend => txn::LISTS,
 }
 
@@ -101,7 +101,7 @@ pub trait Workload: Sync {
     /// The names of its operations in the history.
     fn operations(&self) -> &'static [&'static str];
 
-    /// The operation that adds a value to the cluster, if there is one.
+    /// If the workload's clients add values to a set, the operation that adds them, such as `broadcast`.
     fn values(&self) -> Option<ValueOperation> {
         None
     }
@@ -111,7 +111,8 @@ pub trait Workload: Sync {
         false
     }
 
-    /// The workload's own flags, without dashes. Each is in [`WorkloadOptions`] or is `strict`.
+    /// The names of the flags that this workload accepts, without the leading dashes. Each name is either `strict` or a
+    /// flag of [`WorkloadOptions`].
     fn flags(&self) -> &'static [&'static str] {
         &[]
     }
@@ -141,7 +142,8 @@ pub trait Workload: Sync {
         value.to_string()
     }
 
-    /// Phrases that complete `3 runs with …`, for findings whose names have no natural plural.
+    /// Pairs of a finding's name and the phrase that replaces the name in summaries such as
+    /// `3 runs with unseen messages`. Only names that have no natural plural need an entry.
     fn findings_in_words(&self) -> &'static [(&'static str, &'static str)] {
         &[]
     }
@@ -152,13 +154,13 @@ pub trait Workload: Sync {
     }
 
     /// Restores the result of operation `f` from `history.json`, or returns `None` if it is invalid. If the result is a
-    /// list, its last `never_broadcast` elements are values that no client had sent.
+    /// list, `never_broadcast` says how many elements at the end of the list are values that no client had sent.
     fn reread(&self, _f: &str, value: &RawValue, _never_broadcast: usize) -> Option<Value> {
         JsonValue::read(value).ok().map(Value::from)
     }
 
-    /// The part of a client's message to show in a picture. `None` if the message's type or its
-    /// broadcast values are enough.
+    /// The part of a client's message to show in a picture. Returns `None` if the picture only needs the message's
+    /// type, or the values that the message broadcasts.
     fn content(&self, _body: &Fields) -> Option<JsonValue> {
         None
     }

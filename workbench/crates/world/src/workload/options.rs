@@ -9,8 +9,8 @@ use crate::numbers::whole;
 /// The upper limit for the flags that count keys, writes and transaction steps.
 const MAX_COUNT: u32 = 1_000_000;
 
-/// Flags about the keys and the transactions of a workload. [`Workload::flags`](super::Workload::flags) says
-/// which of them it takes.
+/// Flags about the keys and the transactions of a workload. [`Workload::flags`](super::Workload::flags) says which of
+/// these flags a workload accepts.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", default)]
 pub struct WorkloadOptions {
@@ -34,13 +34,13 @@ pub struct WorkloadOptions {
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = Model::parse)]
     pub consistency_models: Vec<Model>,
 
-    /// How long a node may still return null for a key after a write to it was acknowledged, in milliseconds, not
-    /// counting partitions (not in Maelstrom)
+    /// How many milliseconds a node may keep returning null for a key after a write to that key was acknowledged. Time
+    /// during partitions doesn't count (not in Maelstrom)
     #[arg(long, value_name = "MS", value_parser = whole(0..=u64::MAX))]
     pub max_staleness: Option<u64>,
 
-    /// Finally read every key on every node, 10 s after the network has healed: nodes must agree, and have the last
-    /// write. --final-reads=false overrides a challenge (not in Maelstrom)
+    /// Read every key on every node at the end, 10 s after the network has healed. The nodes must agree, and must have
+    /// the last write. --final-reads=false overrides a challenge (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true")]
     pub final_reads: bool,
@@ -67,7 +67,7 @@ pub struct SessionOptions {
     pub flags: WorkloadOptions,
 }
 
-/// Five nodes with one worker each, as in Maelstrom.
+/// The default is five nodes with one worker each, as in Maelstrom.
 impl Default for SessionOptions {
     fn default() -> SessionOptions {
         SessionOptions { nodes: 5, workers: 5, flags: WorkloadOptions::default() }

@@ -65,7 +65,7 @@ pub trait WorkloadResults: Any + fmt::Debug + Send + Sync {
         None
     }
 
-    /// The operation that added the values.
+    /// The operation that added the values, if the workload adds values to a set.
     fn operation(&self) -> Option<ValueOperation> {
         None
     }
@@ -162,8 +162,8 @@ pub fn check(input: &Input) -> Results {
     check_with(input.workload.check(input), input)
 }
 
-/// Like [`check`], for a scenario, which may be too small for statistics. The success and
-/// availability checks count only failures that a correct server would have avoided.
+/// Like [`check`], but for a scenario, which may have too few operations for meaningful statistics. So the success and
+/// availability checks count a failed operation only if a correct server would have avoided the failure.
 pub fn check_scenario(input: &Input) -> Results {
     let mut results = check_with(input.workload.check_scenario(input), input);
     let Results { stats, availability, workload, targets, .. } = &mut results;

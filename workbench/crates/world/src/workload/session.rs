@@ -31,13 +31,13 @@ pub(super) fn without_value(f: &str, value: Option<&Json>) -> Result<(), String>
     }
 }
 
-/// Decides at random whether to make the next operation read-only. Without a `fraction`, `rng` is
-/// not used, so that the option doesn't change the runs that don't set it.
+/// Decides at random whether to make the next operation read-only. If `fraction` is `None`, no random number is taken
+/// from `rng`, so seeds produce the same runs as they would without this feature.
 pub(super) fn is_made_read_only(fraction: Option<f64>, rng: &mut StdRng) -> bool {
     fraction.is_some_and(|fraction| rng.random::<f64>() < fraction)
 }
 
-/// The arguments of the operations that may have taken effect.
+/// The name and the argument of each operation that may have taken effect.
 pub(super) fn possible_effects(history: &History) -> impl Iterator<Item = (&'static str, &Json)> {
     history.pairs().filter_map(|(_, invoked, completed)| match &invoked.value {
         Value::Json(value) if completed.is_none_or(|event| event.kind != Kind::Fail) => {
@@ -49,9 +49,8 @@ pub(super) fn possible_effects(history: &History) -> impl Iterator<Item = (&'sta
 
 /// Generates the operations of one run.
 pub trait Session {
-    /// The next operation, which is due at time `at`. It may depend on `rng`, but never on a reply.
-    /// If an operation has a prerequisite, such as an `assign`, this call returns the prerequisite
-    /// and the next call returns the operation.
+    /// The next operation, which is due at time `at`. It may depend on `rng`, but never on a reply. If an operation has
+    /// a prerequisite, such as an `assign`, this call returns the prerequisite and the next call returns the operation.
     fn next(&mut self, at: Time, rng: &mut StdRng) -> Request;
 
     /// Builds the request for a scenario's operation `f` with the argument `value`. TOML has no
@@ -60,14 +59,13 @@ pub trait Session {
     /// Fails with a message if the argument is invalid.
     fn request(&mut self, f: &str, value: Option<&Json>) -> Result<Request, String>;
 
-    /// Simpler arguments for the shrinker to try, smallest first. Each must be valid for
-    /// [`Session::request`].
+    /// Simpler arguments for the shrinker to try, smallest first. Each must be valid for [`Session::request`].
     fn smaller(&self, _request: &Request) -> Vec<Json> {
         vec![]
     }
 
-    /// The request for probe `number` of a liveness check. It must succeed whenever the cluster
-    /// works. `turn` selects the kind of operation. `None` if the workload has no liveness check.
+    /// The request for probe `number` of a liveness check, or `None` if the workload has no liveness check. The request
+    /// must succeed whenever the cluster works. `turn` selects the kind of operation.
     fn probe(&self, _main_phase: &History, _number: usize, _turn: usize) -> Option<Request> {
         None
     }
@@ -83,8 +81,8 @@ pub trait Session {
         0
     }
 
-    /// Makes `fraction` of the operations read-only, and leaves the rest unchanged. Returns whether
-    /// the workload supports this.
+    /// Makes `fraction` of the operations read-only, and generates the rest as usual. Returns false if the workload
+    /// doesn't support this.
     fn set_read_fraction(&mut self, _fraction: f64) -> bool {
         false
     }
@@ -92,14 +90,13 @@ pub trait Session {
     /// Creates a client for a new process.
     fn client(&self) -> Box<dyn Client>;
 
-    /// The operations of the final phase, which follows the faults, if the workload has that phase.
+    /// The operations of the final phase, which starts after the faults end. `None` if the workload has no final phase.
     fn final_operations(&self) -> Option<Box<dyn FinalOperations>> {
         None
     }
 }
 
-/// The operations of the final phase. They may depend on earlier replies, so they belong to a run
-/// and not to its plan.
+/// The operations of the final phase. They may depend on earlier replies, so they can't be planned before the run.
 pub trait FinalOperations {
     /// Inspects the main phase before the final phase starts.
     fn begin(&mut self, _main_phase: &History) {}

@@ -19,8 +19,8 @@
 //!
 //! One duplicate makes the history invalid.
 //!
-//! The rules follow Jepsen's `jepsen.checker/unique-ids`, which Maelstrom uses. That checker cannot
-//! order IDs of mixed types, and reports an unknown verdict for them; this one accepts any mix.
+//! The rules follow Jepsen's `jepsen.checker/unique-ids`, which Maelstrom uses. That checker cannot order IDs of mixed
+//! types, and reports an unknown verdict for them; our checker accepts any mix.
 
 use std::cmp::Reverse;
 use std::io::{self, BufRead};
@@ -239,8 +239,8 @@ impl WorkloadResults for UniqueIdsResults {
 }
 
 impl UniqueIdsResults {
-    /// The range of numeric IDs. Other IDs have no order that a reader would expect (`"n0-999"` sorts after
-    /// `"n0-1333"`), so the ends of their range are only examples.
+    /// Describes the smallest and the largest ID. Only numbers are presented as a range. Other IDs are presented as
+    /// examples, because their order would surprise a reader: `"n0-999"` sorts after `"n0-1333"`.
     fn range_in_words(&self) -> Option<String> {
         let (least, greatest) = self.range.as_ref()?;
         let is_number = |id| matches!(JsonKey::from(id), JsonKey::Number(_));
@@ -255,7 +255,7 @@ impl UniqueIdsResults {
     }
 }
 
-/// Formats an ID. A long one keeps both ends, because IDs often differ only in a final counter.
+/// Formats an ID. A long ID is shortened in the middle, because IDs often differ only in a counter at the end.
 fn shown(id: impl ToString) -> String {
     let id = id.to_string();
     match id.chars().count() {
@@ -272,9 +272,9 @@ fn shown(id: impl ToString) -> String {
 pub struct DuplicatedId {
     /// The ID.
     pub id: JsonValue,
-    /// How often it was returned.
+    /// How often the ID was returned.
     pub count: usize,
-    /// The replies that returned it, in order. Only the first four and the last four are kept.
+    /// The replies that returned the ID, in order. Only the first four and the last four are kept.
     pub issues: Vec<Issued>,
 }
 
@@ -286,12 +286,13 @@ pub struct Issued {
     pub at: Time,
     /// The node that replied.
     pub node: String,
-    /// The client process that requested it.
+    /// The client process that requested the ID.
     pub process: u64,
-    /// The node's last kill since the ID was previously returned or, failing that, its last pause.
+    /// An outage of the node between the previous reply with this ID and this reply. If there were several, this is the
+    /// last kill, or the last pause if there was no kill.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outage: Option<Outage>,
-    /// The node's very first ID, as JSON, if the node started over with that ID after the kill.
+    /// The node's very first ID, as JSON, if that was also the first ID that the node returned after the kill.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub began_again: Option<String>,
 }
@@ -339,7 +340,7 @@ fn explain(
     first.iter().zip(issues).map(explain).collect()
 }
 
-/// The node's very first ID, if the node started over with that ID after being killed.
+/// The node's very first ID, if that was also the first ID that the node returned after being killed.
 fn began_again(given: &[&Event], outage: &Outage) -> Option<String> {
     let (before, after) = given.split_at(given.partition_point(|event| event.time <= outage.from));
     let first = &before.first()?.value;

@@ -34,8 +34,8 @@ pub enum LogAction {
     Send { key: usize, message: LogMessage, offset: Option<i64> },
     /// The poll returned these messages, by key. Empty unless it succeeded.
     Poll(Vec<(usize, Entries)>),
-    /// The process now polls these keys. `committed` has the offsets that the node listed, if the
-    /// client resumes from them.
+    /// The process now polls these keys. `committed` has the committed offsets that the node listed, or is `None` if
+    /// the client doesn't resume from committed offsets.
     Assign { keys: Vec<usize>, committed: Option<BTreeMap<usize, i64>> },
     /// The process ended.
     Crash,
@@ -58,7 +58,7 @@ impl LogOperation<'_> {
         entries.filter(move |(other, _)| *other == offset).map(|(_, message)| message)
     }
 
-    /// Whether it is a send or a poll.
+    /// Whether the operation is a send or a poll.
     pub fn is_read_or_write(&self) -> bool {
         matches!(self.action, LogAction::Send { .. } | LogAction::Poll(_))
     }

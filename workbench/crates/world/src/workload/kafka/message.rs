@@ -89,7 +89,8 @@ pub fn read_committed(value: &Value) -> Option<BTreeMap<String, i64>> {
     parse(value)
 }
 
-/// The elements of an operation's only step. `None` if the history stores the value as text.
+/// The fields of the only micro-operation in `value`, such as `["send", "9", 1]`. Returns `None` if `value` has another
+/// shape, or if the history stores it as unparsed text.
 fn only_step(value: &Value) -> Option<&[Json]> {
     let Value::Json(Json::Array(steps)) = value else { return None };
     let [Json::Array(parts)] = steps.as_slice() else { return None };

@@ -23,7 +23,7 @@ impl KafkaResults {
         counts.into_iter()
     }
 
-    /// Counts the anomalies by type: `1 aborted read (G1a), 12 poll-skip, 2 unseen`.
+    /// Describes how many anomalies of each type there are: `1 aborted read (G1a), 12 poll-skip, 2 unseen`.
     fn describe_anomalies(&self) -> String {
         let counts = self.ranked().map(|(name, count)| match name.starts_with('G') {
             true => format!("{} ({name})", counted(count, noun(name))),
@@ -32,7 +32,7 @@ impl KafkaResults {
         listed(counts)
     }
 
-    /// Counts the acknowledged messages: `10 messages in 3 logs`.
+    /// Describes how many messages were acknowledged: `10 messages in 3 logs`.
     fn describe_messages(&self) -> String {
         format!("{} in {}", counted(self.acknowledged, "message"), counted(self.keys, "log"))
     }
@@ -70,7 +70,7 @@ impl WorkloadResults for KafkaResults {
         self.keys
     }
 
-    /// `:incomplete` maps a node to the acknowledged messages that it never returned, by key.
+    /// Adds the entry `:incomplete`, which lists the acknowledged messages that each node never returned, by log.
     fn more_edn(&self) -> Vec<(&'static str, Edn)> {
         let of_key = |(key, messages): (&String, &Vec<LogMessage>)| {
             (Edn::from(key.as_str()), Edn::list(messages.iter().take(MORE_SHOWN)))

@@ -13,9 +13,9 @@ use crate::workload::client::{fields, read, unreadable};
 use crate::workload::session::{is_made_read_only, possible_effects};
 use crate::workload::{Client, ClientStep, MalformedReply, Request, Session};
 
-/// How many operations a key gets before it is replaced. Keys are replaced because every
-/// indeterminate operation makes the search harder. Maelstrom replaces a key after 20 processes
-/// have used it, which takes about ten indeterminate operations.
+/// How many operations a key gets before a new key replaces it. Indeterminate operations accumulate on a key, and each
+/// makes the linearizability search harder. Maelstrom replaces a key once 20 processes have used it, which happens
+/// after about ten indeterminate operations.
 const OPERATIONS_PER_KEY: u32 = 100;
 
 /// The largest value that clients write. The smallest is 0.
@@ -48,12 +48,12 @@ impl KeySession {
         }
     }
 
-    /// Makes the clients send writes instead of compare-and-sets.
+    /// Makes the clients send writes instead of compare-and-sets. This also implies `requiring_keys`.
     pub fn without_cas(self) -> KeySession {
         KeySession { has_cas: false, ..self.requiring_keys() }
     }
 
-    /// Requires reads to find a key once it has been written.
+    /// Makes it a violation for a read to find no value after its key has been written.
     pub fn requiring_keys(self) -> KeySession {
         KeySession { reads_nothing: true, ..self }
     }
@@ -103,7 +103,7 @@ impl Session for KeySession {
         Ok(Request { f, value: Some(json!([value[0], value[1]])) })
     }
 
-    /// Lowers one value of a write or a `cas` at a time.
+    /// Returns variants of a write or a `cas`, in each of which one value is smaller.
     fn smaller(&self, request: &Request) -> Vec<Json> {
         let Some(value) = &request.value else { return vec![] };
         let (key, argument) = (&value[0], &value[1]);
@@ -119,8 +119,9 @@ impl Session for KeySession {
         }
     }
 
-    /// Cycles through a read, a write of 0 and a `cas` from 0 to 0, on the last written key. Once
-    /// that write succeeds, no probe can be rejected. Without such a key, the write comes first.
+    /// Cycles through a read, a write of 0 and a `cas` from 0 to 0, all on the most recently written key. Once the
+    /// write of 0 has succeeded, a correct server rejects none of these probes. If no key has been written, the cycle
+    /// starts with the write, so that the read finds a value.
     fn probe(&self, main_phase: &History, _number: usize, turn: usize) -> Option<Request> {
         let written = last_written_key(main_phase);
         let kinds = if self.has_cas { 3 } else { 2 };
@@ -173,7 +174,8 @@ struct KeyClient {
 }
 
 impl KeyClient {
-    /// With `reads_nothing`, a read that finds no value returns just the key, as in `[7]`.
+    /// The result of a read that found no value: just the key, as in `[7]`. Returns `None` if `request` isn't a read,
+    /// or if `reads_nothing` is off.
     fn nothing(&self, request: &Request) -> Option<Value> {
         let operands =
             request.value.as_ref().filter(|_| self.reads_nothing && request.f == "read")?;

@@ -1,4 +1,4 @@
-//! Warns about error replies that contradict the history. As in Maelstrom, the run stays valid.
+//! Warns about error replies that contradict the history. As in Maelstrom, such errors don't affect the verdict.
 
 use std::io::{self, BufRead};
 use std::sync::Arc;

@@ -70,7 +70,7 @@ impl Workload for LinKvWorkload {
         JsonValue::read(body.get("value").or_else(|| body.get("to"))?).ok()
     }
 
-    /// One second or ten times the latency, whichever is longer.
+    /// A client waits for one second or for ten times the latency, whichever is longer.
     fn timeout(&self, latency: Duration) -> Duration {
         Duration::from_secs(1).max(latency * 10)
     }

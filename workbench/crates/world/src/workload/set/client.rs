@@ -53,7 +53,7 @@ pub struct ValuesWorkload {
     pub values: ValueOperation,
 }
 
-/// Clients add 0, 1, 2, … and read, equally often.
+/// Generates adds and reads, equally often. The added values are 0, 1, 2, and so on.
 pub struct ValueSession {
     pub workload: ValuesWorkload,
     /// The next value to add, which is also the number of values so far. Shared with the clients.
@@ -117,7 +117,7 @@ impl Exchange for ValueClient {
 
     fn accept(&self, f: &str, reply: Fields) -> Result<Value, MalformedReply> {
         if f == self.workload.values.f {
-            // An acknowledgement has no content, so the history repeats the argument.
+            // An acknowledgement has no content. Returning `Value::None` makes the history repeat the argument.
             return fields(reply, &[f, "_ok"].concat(), []).map(|[]| Value::None);
         }
         let list = self.workload.list;
@@ -135,7 +135,7 @@ impl Exchange for ValueClient {
     }
 }
 
-/// Parses the `list` that a read returned in `field`, once `issued` values have been added. As in
+/// Parses the `list` that a read returned in `field`. `issued` is how many values clients have added so far. As in
 /// Maelstrom, null counts as an empty list, because Go serialises a nil slice as null.
 fn read_list(field: &str, list: &str, issued: usize) -> Result<Value, MalformedReply> {
     if let Some(values) = ValueSet::read_plain(list, issued) {

@@ -64,9 +64,8 @@ impl WorkloadResults for CheckedValues {
         set_full(&self.values.set_full)
     }
 
-    /// `:incomplete` maps a node to the acknowledged values missing from its final read.
-    /// `:odd-reads` maps a node to the values that it returned twice, with the wrong type, or that
-    /// no client had sent.
+    /// Adds two entries. `:incomplete` maps each node to the acknowledged values that are missing from its final read.
+    /// `:odd-reads` maps each node to the duplicate, mistyped and made-up values that it returned.
     fn more_edn(&self) -> Vec<(&'static str, Edn)> {
         let ValuesResults { incomplete, odd_reads, .. } = &self.values;
         let incomplete = incomplete
@@ -180,7 +179,7 @@ impl CheckedValues {
         labelled("Incomplete", rows.into_iter())
     }
 
-    /// If more values are missing than lost, returns a sentence that explains the difference.
+    /// If only some of the missing values count as lost, returns a sentence that explains why the counts differ.
     fn why_fewer_are_lost(&self) -> Option<String> {
         let lost = self.values.set_full.with(Outcome::Lost);
         let missing = self.values.incomplete.iter().flat_map(|(_, values)| values);
@@ -265,7 +264,7 @@ fn quantiles(latencies: &Quantiles) -> Edn {
     Edn::Map(QUANTILE_KEYS.into_iter().zip(latencies).collect())
 }
 
-/// Formats an event for set-full, which calls every adding operation `:add`.
+/// Formats an event for the set-full results, in which an operation such as `broadcast` is called `:add`.
 fn set_full_operation(event: &Event) -> Edn {
     let f = if event.f == "read" { "read" } else { "add" };
     operation(&Event { f, ..event.clone() }, value(event))

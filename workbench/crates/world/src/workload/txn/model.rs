@@ -3,11 +3,10 @@
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 
-/// Defines [`Model`] from a list of models, each with Adya's name and the models that it implies.
+/// Defines [`Model`] from a list of models, each with its aliases and the models that it directly implies.
 macro_rules! models {
     ($($(#[$meta:meta])* $model:ident => [$($implied:ident),*],)*) => {
-        /// A consistency model (`--consistency-models`), named as in Maelstrom. See
-        /// <https://jepsen.io/consistency>.
+        /// A consistency model (`--consistency-models`), named as in Maelstrom. See <https://jepsen.io/consistency>.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum, Serialize, Deserialize)]
         #[serde(rename_all = "kebab-case")]
         pub enum Model {
@@ -15,7 +14,7 @@ macro_rules! models {
         }
 
         impl Model {
-            /// For each model, the models that it directly implies, which must be listed before it.
+            /// For each model, the weaker models that it directly implies. Weaker models must be listed first.
             const IMPLIED: &[&[Model]] = &[$(&[$(Model::$implied),*],)*];
         }
     };
@@ -95,7 +94,7 @@ impl Model {
         self.to_possible_value().map_or_else(String::new, |value| value.get_name().to_owned())
     }
 
-    /// The models that it directly implies.
+    /// The models that this model directly implies.
     pub fn weaker(self) -> &'static [Model] {
         Model::IMPLIED[self as usize]
     }
@@ -105,7 +104,7 @@ impl Model {
         self >= Model::Causal
     }
 
-    /// The part of this model that is not checked. Like Maelstrom, the checker tests a weaker model instead.
+    /// The guarantee of this model that the checker can't test, if any. Like Maelstrom, it then tests a weaker model.
     pub(super) fn blind_spot(self) -> Option<&'static str> {
         use Model::*;
         Some(match self {

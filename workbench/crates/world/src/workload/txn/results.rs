@@ -47,8 +47,8 @@ impl TransactionResults {
         }))
     }
 
-    /// Counts the anomalies that decided the verdict, in two groups: forbidden by a model, and
-    /// forbidden only by flags.
+    /// Describes the anomalies that decided the verdict. The first string counts the anomalies that a model forbids,
+    /// and the second counts the anomalies that only a flag forbids.
     fn reported(&self) -> [String; 2] {
         let mut reported = self.ranked();
         reported.retain(|anomaly| self.judgement.reported.contains(anomaly));
@@ -69,8 +69,8 @@ impl TransactionResults {
             if model.is_unchecked() {
                 return Some(format!("{} is not checked at all for transactions", model.name()));
             }
-            // The search for a serial order verifies serializable models. Of the rest, only models
-            // that are stronger than cursor stability depend on the order of writes.
+            // Registers reveal only part of the order of writes. That matters for models stronger than cursor
+            // stability, except for serializable models, which the search for a serial order verifies.
             let needs_write_order = self.objects == Objects::Registers
                 && model.implies(Model::CursorStability)
                 && *model != Model::CursorStability

@@ -43,8 +43,7 @@ fn unseen<'a>(log: &KnownLog<'a>) -> Vec<LogFault<'a>> {
     log.unseen().map(|(message, writer)| LogFault::Unseen { message, writer }).collect()
 }
 
-/// Each node eventually returns each acknowledged message that any node returned. Jepsen doesn't
-/// check this.
+/// If any node returned an acknowledged message, every node eventually returns it. Jepsen doesn't check this.
 pub fn incomplete<'a>(
     history: &'a LogHistory<'a>,
     logs: &[KnownLog<'a>],
@@ -66,8 +65,8 @@ pub fn incomplete<'a>(
     incomplete
 }
 
-/// If a message was read, all earlier messages were read too. If a message has several offsets, the
-/// rule uses the highest for an unread message, and the lowest for a read message.
+/// If a message was read, all earlier messages in its log were read too. A message may have several offsets. In that
+/// case, the rule uses the highest offset of an unread message, and the lowest offset of a message that was read.
 fn lost<'a>(log: &KnownLog<'a>) -> Vec<LogFault<'a>> {
     let first = |message: &LogMessage| log.indices.get(message)?.first().copied();
     let last = |message: &LogMessage| log.indices.get(message)?.last().copied();
@@ -126,7 +125,8 @@ struct ProcessProgress<'a> {
     sent: BTreeMap<usize, (Entry<'a>, &'a LogOperation<'a>)>,
 }
 
-/// Polls continue where they stopped without skipping messages, and sends never go backwards.
+/// Each poll continues where the process's previous poll stopped, and skips no message. The offsets of a process's
+/// sends to one key always increase.
 fn jumps<'a>(history: &'a LogHistory<'a>, logs: &[KnownLog<'a>]) -> Vec<LogAnomaly<'a>> {
     let mut jumps = vec![];
     let mut compare = |key: usize, step, from: Entry<'a>, to: Entry<'a>, operations| {

@@ -11,7 +11,7 @@ use crate::workload::kafka::message::LogMessage;
 /// What the polls of each node returned.
 #[derive(Debug)]
 pub struct ShownLogs<'a> {
-    /// The offsets and messages, by key and node.
+    /// The offsets and messages that each node returned, keyed by `(key, node)`.
     messages: BTreeMap<(usize, usize), BTreeSet<(i64, &'a LogMessage)>>,
     /// The nodes that answered a final poll. Other nodes can't be checked.
     pub nodes: BTreeSet<usize>,

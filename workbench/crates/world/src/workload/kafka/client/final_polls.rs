@@ -26,16 +26,16 @@ const LONGEST_GAP: Duration = Duration::from_millis(400);
 /// The state of the final phase: the logs that each worker still has to read.
 #[derive(Debug)]
 pub struct FinalPolls {
-    /// Shared with the session, which creates different clients in the final phase.
+    /// Set when the final phase starts. The session reads this flag to decide which kind of client to create.
     is_final: Rc<Cell<bool>>,
     /// The highest offset of each key in the main phase, or -1 for a key without messages.
     highest: BTreeMap<String, i64>,
-    /// For each worker, its start time and the keys that it has not finished reading.
+    /// For each worker, when it started, and the entries of `highest` that its polls have not reached yet.
     unread: BTreeMap<usize, (Time, BTreeMap<String, i64>)>,
 }
 
 impl FinalPolls {
-    /// Creates the final phase, which sets `is_final` when it starts.
+    /// Creates the final phase. `is_final` is set later, when the phase starts.
     pub fn new(is_final: Rc<Cell<bool>>) -> FinalPolls {
         FinalPolls { is_final, highest: BTreeMap::new(), unread: BTreeMap::new() }
     }

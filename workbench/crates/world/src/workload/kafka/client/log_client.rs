@@ -39,7 +39,7 @@ impl LogClient {
         LogClient { read_from, ..LogClient::default() }
     }
 
-    /// Switches to polling `keys`. New keys start after their `committed` offset.
+    /// Switches to polling `keys`. A newly assigned key starts after its `committed` offset, or at 0 if it has none.
     fn assign(&mut self, keys: &Json, committed: &BTreeMap<String, i64>) {
         let keys = keys.as_array().into_iter().flatten().filter_map(Json::as_str);
         let position = |key: &str| {
@@ -50,7 +50,7 @@ impl LogClient {
         self.positions = keys.map(|key| (key.to_owned(), position(key))).collect_compact();
     }
 
-    /// Handles the reply to a poll. If it has messages, the next step commits their offsets.
+    /// Handles the reply to a poll. If the reply has messages, returns a request that commits their offsets.
     fn take_messages(&mut self, reply: Fields) -> Result<ClientStep, MalformedReply> {
         let [messages] = fields(reply, "poll_ok", ["msgs"])?;
         let value = Value::from(JsonValue::of(&[("poll", raw(messages))]));
@@ -125,7 +125,8 @@ impl Client for LogClient {
         }
     }
 
-    /// A failed `assign` changed nothing in the cluster, but a failed poll may have committed offsets.
+    /// A failed `assign` changed nothing in the cluster, so its failure is always definite. Other operations may have
+    /// taken effect: even a poll may have committed offsets.
     fn after_failure(&mut self, request: &Request, failure: &Failure) -> Kind {
         if request.f == "assign" { Kind::Fail } else { failure.ending() }
     }

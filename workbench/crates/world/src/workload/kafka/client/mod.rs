@@ -21,7 +21,7 @@ use crate::workload::{Client, FinalOperations, Request, Session, SessionOptions}
 /// On average, one in this many operations is preceded by an assignment.
 const OPERATIONS_PER_ASSIGNMENT: u32 = 64;
 
-/// The maximum time between crashes, per client.
+/// The maximum time between client crashes in a run with one worker. With n workers, crashes are n times as frequent.
 const CRASH_INTERVAL: Duration = Duration::from_secs(60);
 
 #[derive(Debug)]
@@ -30,11 +30,11 @@ pub struct LogSession {
     slots: Vec<(u32, u32)>,
     next_key: u32,
     max_writes_per_key: u32,
-    /// An operation and its key, held back while an `assign` goes first.
+    /// An operation that was postponed so that an `assign` could go first, and the operation's key.
     pending: Option<(u32, Request)>,
-    /// The keys that received messages since an `assign` last took all such keys.
+    /// The keys that received messages recently, and might have no client polling them. Some `assign`s take them all.
     unassigned: BTreeSet<u32>,
-    /// The maximum time between crashes, across all clients.
+    /// The maximum time between client crashes in this run.
     crash_interval: Duration,
     next_crash: Time,
     /// The keys and messages that a scenario has sent.
@@ -60,7 +60,7 @@ impl LogSession {
         }
     }
 
-    /// Chooses a random `send` or `poll`, and its key. Each key is half as likely as the next.
+    /// Chooses a random `send` or `poll`, and its key. Each key in `slots` is half as likely as the next.
     fn choose(&mut self, rng: &mut StdRng) -> (u32, Request) {
         loop {
             let from_the_end = rng.random::<u64>().trailing_zeros() as usize;
@@ -78,8 +78,8 @@ impl LogSession {
         }
     }
 
-    /// Assigns `key` to a client, sometimes along with keys that nobody may be polling. Maelstrom
-    /// finds those keys from replies. Our plan can't depend on replies, so it uses `unassigned`.
+    /// Assigns `key` to a client, sometimes along with the keys in `unassigned`. Maelstrom finds such neglected keys by
+    /// looking at replies, but our choice of operations must not depend on replies.
     fn assign(&mut self, key: u32, rng: &mut StdRng) -> Request {
         let takes_all = rng.random_ratio(1, 3);
         let mut keys =
@@ -143,7 +143,7 @@ impl Session for LogSession {
         }
     }
 
-    /// Shrinks an `assign` to each of its keys alone.
+    /// For an `assign` of several keys, returns one single-key list for each of those keys.
     fn smaller(&self, request: &Request) -> Vec<Json> {
         let keys = request.value.as_ref().and_then(Json::as_array);
         let keys = keys.filter(|keys| request.f == "assign" && keys.len() > 1);

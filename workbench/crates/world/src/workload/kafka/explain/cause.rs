@@ -32,7 +32,8 @@ pub fn find(
             let mut all = duplicated.iter().filter(|cas| during_send.contains(&cas.sent));
             all.find(|cas| stores(cas, key, message)).map(DuplicatedCas::in_words)
         }
-        // A duplicated message can make a poll from offset 8 to offset 9 count as a skip.
+        // The checker uses only one offset of a duplicated message, so a poll that went from offset 8 to offset 9 can
+        // look like a skip.
         LogFault::Jump { from, to, .. } => {
             let is_duplicated =
                 |message: &&LogMessage| log.indices.get(*message).is_some_and(|all| all.len() > 1);
@@ -47,7 +48,7 @@ pub fn find(
     }
 }
 
-/// Whether `cas` adds `message` to a service key whose name contains the log's `key`.
+/// Whether `cas` adds `message` to the log named `key`. We assume that the key of the `cas` contains the log's name.
 fn stores(cas: &DuplicatedCas, key: &str, message: &LogMessage) -> bool {
     let count = |value: &JsonValue, word: &str| {
         words(&value.to_string()).filter(|other| *other == word).count()

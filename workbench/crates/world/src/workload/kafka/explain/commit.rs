@@ -24,7 +24,7 @@ pub struct BrokenCommit {
     pub at: Time,
     /// The offset that the node listed, or `None` if it omitted the key.
     pub listed: Option<i64>,
-    /// The offset committed earlier, if any, with the node that acknowledged it and the time.
+    /// The offset that was committed earlier, if any, as `(offset, acknowledging node, time of the acknowledgement)`.
     pub committed: Option<(i64, String, Time)>,
     /// The offsets to show: the listed offset, the committed offset and, if those two are close,
     /// the offsets between them.

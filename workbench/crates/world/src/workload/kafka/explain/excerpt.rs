@@ -14,7 +14,7 @@ use crate::workload::kafka::message::LogMessage;
 
 const OFFSETS: usize = 8;
 
-/// A few consecutive occupied offsets of a log, with their messages.
+/// A short stretch of a log, with the messages at each offset. Offsets that have no message are omitted.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct LogExcerpt {
@@ -24,13 +24,13 @@ pub struct LogExcerpt {
     pub wrong: BTreeSet<i64>,
     /// The messages that were acknowledged at each offset.
     pub acknowledged: Vec<Vec<LogMessage>>,
-    /// One labelled row per node, or per poll, with the messages that it returned at each offset.
+    /// One row per node or per poll: a label, and the messages that the node or poll returned at each offset.
     pub seen: Vec<(String, Vec<Vec<LogMessage>>)>,
 }
 
 impl LogExcerpt {
-    /// The excerpt around the `wrong` offsets. It has a row for each of the `polls` or, if there
-    /// are none, for each node.
+    /// Creates the excerpt around the `wrong` offsets. It has one row per poll in `polls`, or one row per node if
+    /// `polls` is empty.
     pub fn new(
         key: usize,
         wrong: BTreeSet<i64>,
@@ -94,7 +94,7 @@ impl LogExcerpt {
     }
 }
 
-/// The polls involved, if the anomaly is a skip or a step backwards in polling.
+/// The polls that skipped messages or went backwards in this anomaly. Empty for other kinds of anomaly.
 pub fn polls<'a>(anomaly: &LogAnomaly<'a>) -> Vec<&'a LogOperation<'a>> {
     match anomaly.fault {
         LogFault::Jump { step: Succession::WithinPoll, operations: [poll, _], .. } => vec![poll],

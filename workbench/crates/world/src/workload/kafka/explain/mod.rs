@@ -81,8 +81,8 @@ pub enum Answered {
     Returned,
 }
 
-/// Explains the anomalies in the logs: first one of each type, then the rest, then the messages
-/// that some node never returned. `requests` are the run's requests to services.
+/// Explains the anomalies in the logs, including messages that only some nodes returned. One anomaly of each type comes
+/// first, and the rest follow. `requests` are the requests that the nodes sent to key-value services.
 pub fn explain(nodes: &NodeNames, history: &History, requests: Vec<ServiceRequest>) -> Explanation {
     let duplicated = duplicated_cas::find(&requests);
     let overwrites = overwrite::find(requests);
@@ -159,7 +159,7 @@ pub fn explain(nodes: &NodeNames, history: &History, requests: Vec<ServiceReques
     Explanation { reasons, unexplained: unexplained.into_iter().collect(), outages: vec![] }
 }
 
-/// A reply about a message: the offset, if known, the message, and the operation.
+/// A reply that mentions a message, as `(offset if known, message, operation)`.
 type Sighting<'a> = (Option<i64>, &'a LogMessage, &'a LogOperation<'a>);
 
 /// The replies that prove an anomaly.
@@ -185,7 +185,8 @@ fn answers<'a>(anomaly: &LogAnomaly<'a>, log: &KnownLog<'a>) -> Vec<Sighting<'a>
         }
         LogFault::WrongCommit(_) => vec![],
         LogFault::LostWrite { message, writer, max_read, .. } => {
-            // Use this poll's entries: other polls may have seen other messages at that offset.
+            // Take the message from the reply to `max_read`, because other polls may have seen a different message at
+            // the same offset.
             let polled =
                 if let LogAction::Poll(polled) = &max_read.action { &**polled } else { &[] };
             let entries = polled

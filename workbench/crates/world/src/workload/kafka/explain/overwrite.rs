@@ -48,7 +48,7 @@ pub fn find(requests: Vec<ServiceRequest>) -> Vec<Overwrite> {
     overwrites
 }
 
-/// Indexes the overwrites by each word in their keys, since one of the words may name a log.
+/// Indexes the overwrites by each word of their keys, so that a log's name finds the overwrites in that log.
 pub fn by_word(overwrites: &[Overwrite]) -> BTreeMap<String, Vec<&Overwrite>> {
     let mut by_word: BTreeMap<String, Vec<&Overwrite>> = BTreeMap::new();
     for overwrite in overwrites {
@@ -65,9 +65,8 @@ pub fn words(name: &str) -> impl Iterator<Item = &str> {
 }
 
 impl Overwrite {
-    /// Whether this write destroyed a message of the log `key`. Two layouts are recognised: a list
-    /// under a service key that contains `key`, and a single message under a service key that also
-    /// contains `offset`.
+    /// Whether this write destroyed `message` in the log named `key`. Two storage layouts are recognised: the whole log
+    /// as a list under a key such as `logs/9`, and each message under its own key, such as `logs/9/OFFSET`.
     pub fn loses(&self, key: &str, offset: i64, message: &str) -> bool {
         let name = self.key.to_string();
         let mut words = words(&name);

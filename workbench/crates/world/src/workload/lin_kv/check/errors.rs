@@ -1,4 +1,4 @@
-//! Compares the errors 20 (`key-does-not-exist`) and 22 (`precondition-failed`) with the history of their key.
+//! Checks each error 20 (`key-does-not-exist`) and 22 (`precondition-failed`) against the history of its key.
 //!
 //! Maelstrom takes these errors to mean only that the operation had no effect. But they also say
 //! something about the key's value. This check needs no search, because it only reports errors that
@@ -8,8 +8,7 @@ use super::key_history::{KeyAction, KeyOperation};
 use crate::error_code::ErrorCode;
 use crate::record::history::Kind;
 
-/// Yields each operation that got error 20 or 22, with an earlier operation that disproves the
-/// error, if there is one.
+/// Yields each operation that got error 20 or 22, with an earlier operation that disproves the error, if there is one.
 pub fn judge<'a, 'h>(
     operations: &'a [KeyOperation<'h>],
 ) -> impl Iterator<Item = (&'a KeyOperation<'h>, Option<&'a KeyOperation<'h>>)> {

@@ -14,7 +14,7 @@ pub struct KeyOperation<'a> {
     /// The index of the node that received the request.
     pub node: usize,
     pub invocation: &'a Event,
-    /// `None` if the run ended first.
+    /// The completion event, or `None` if the run ended before the operation did.
     pub completion: Option<&'a Event>,
     pub action: KeyAction,
 }
@@ -26,7 +26,7 @@ pub enum KeyAction {
     /// A read that returned this value. `None` means that the read failed or returned null. As in
     /// Knossos, such a read matches any value.
     Read(Option<JsonValue>),
-    /// A read that found the key empty (`--no-cas` or `--consensus`).
+    /// A read that found no value. Such reads are only checked under `--no-cas` or `--consensus`.
     ReadNothing,
     /// A write of this value.
     Write(JsonValue),
@@ -75,8 +75,8 @@ impl KeyAction {
         self.writes().or_else(|| self.needs())
     }
 
-    /// Applies the action to a key whose value is `held`, and returns the key's new value. The
-    /// outer `None` means that the action is impossible.
+    /// Applies the action to a key whose value is `held`. Returns `None` if the action is impossible with that value.
+    /// Otherwise returns the key's new value, which is `Some(None)` if the key is still empty.
     pub fn apply<'a>(&'a self, held: Option<&'a JsonValue>) -> Option<Option<&'a JsonValue>> {
         match self {
             KeyAction::Read(None) => Some(held),

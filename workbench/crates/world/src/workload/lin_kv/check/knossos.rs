@@ -89,7 +89,7 @@ fn invocation(operation: &KeyOperation) -> Edn {
     jepsen::operation(operation.invocation, value)
 }
 
-/// The value of an event without its key.
+/// The second element of an event's `[key, value]` pair.
 fn value(event: &Event) -> Edn {
     let value = event.value.json();
     let value = value.as_ref().and_then(JsonValue::parse::<(IgnoredAny, &RawValue)>);

@@ -13,15 +13,13 @@
 //! Either read alone would be legal, because it overlaps the second write. But the first read shows
 //! that the write has already taken effect, so the second read is stale.
 //!
-//! Linearizability is a local property: a history is linearizable if the history of each key is. So
-//! the checker splits the history by key (`key_history`), and looks for an order for each key
-//! (`search`). An operation that ended `fail` never took effect. A write or compare-and-set that
-//! ended `info` may take effect at any time after its invocation, or never. As in Knossos, a read
-//! that returned null matches any value. With `--no-cas` or `--consensus`, such a read, or one that
-//! got error 20, matches only a key that has not been written.
+//! Linearizability is a local property: a history is linearizable if the history of each key is. So the checker splits
+//! the history by key (`key_history`), and looks for an order for each key (`search`). An operation that ended `fail`
+//! never took effect. A write or compare-and-set that ended `info` may take effect at any time after its invocation, or
+//! never. As in Knossos, a read that returned null matches any value. `--no-cas` and `--consensus` are stricter: a read
+//! that returned null or `key-does-not-exist` is then legal only before the key's first write.
 //!
-//! The problem is NP-complete in general, so a key's verdict is unknown if its search exceeds
-//! `--max-search-steps`.
+//! The problem is NP-complete in general, so a key's verdict is unknown if its search exceeds `--max-search-steps`.
 //!
 //! The verdicts and their format (`knossos`) follow Knossos, which Jepsen also runs on each key
 //! separately. The definition is from Herlihy and Wing, "Linearizability: A Correctness Condition
@@ -53,9 +51,9 @@ pub struct LinKvResults {
 /// Whether one key is linearizable.
 #[derive(Debug, Clone, PartialEq)]
 pub struct KeyResults {
-    /// Unknown if the search took too many steps.
+    /// Whether the key is linearizable. The verdict is unknown if the search took too many steps.
     pub verdict: Verdict,
-    /// How many operations there are.
+    /// The number of operations on the key.
     pub operations: usize,
     /// The analysis in Knossos's format.
     pub analysis: Edn,

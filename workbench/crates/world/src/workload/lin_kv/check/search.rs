@@ -1,8 +1,8 @@
 //! Searches for a linearization: an order in which each operation on a key takes effect between its
 //! invocation and its completion.
 //!
-//! This is depth-first, just-in-time linearization (Lowe 2017): an operation takes effect only when
-//! a completion requires it, and no configuration is visited twice.
+//! This is depth-first, just-in-time linearization (Lowe 2017): the search applies a write only when it can't get past
+//! the next completion event otherwise. It never visits the same state (a `Configuration`) twice.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -63,8 +63,7 @@ struct Configuration<'a> {
 }
 
 impl Configuration<'_> {
-    /// Whether this configuration can continue in every way that `other` can, so `other` adds
-    /// nothing.
+    /// Whether this configuration can continue in every way that `other` can. If so, the search can skip `other`.
     fn covers(&self, other: &Configuration) -> bool {
         self.held == other.held
             && self.writes == other.writes
@@ -84,7 +83,7 @@ struct OrderSearch<'a> {
     operations: &'a [KeyOperation<'a>],
     /// Writes of unknown outcome, in the order of their invocations.
     in_doubt: Vec<usize>,
-    /// Operations that took effect in some configuration, each with the index of its predecessor.
+    /// The orders of all configurations, as linked lists. An entry is an operation and the previous entry's index.
     effects: Vec<(usize, Option<usize>)>,
 }
 
@@ -97,7 +96,7 @@ pub fn search<'a>(operations: &'a [KeyOperation<'a>], max_steps: u64) -> SearchO
     let in_doubt = (0..operations.len()).filter(is_in_doubt).collect();
     let mut search = OrderSearch { operations, in_doubt, effects: vec![] };
     let moments = moments(operations);
-    // For each completion event, the visited configurations in which that operation was pending.
+    // For each completion event, the configurations that reached the event before its operation had taken effect.
     let mut seen: BTreeMap<usize, Vec<Configuration>> = BTreeMap::new();
     let mut open = vec![(0, Configuration::default())];
     let mut steps = 0;
@@ -159,8 +158,8 @@ impl<'a> OrderSearch<'a> {
         }
     }
 
-    /// Every configuration that results from applying one more write before `event`. The most
-    /// promising comes last, so that the search pops it first.
+    /// Every configuration that results from applying one more write before `event`. The search pops the last
+    /// configuration first, so the most promising one comes last.
     fn next(&mut self, configuration: &Configuration<'a>, event: usize) -> Vec<Configuration<'a>> {
         let operations = self.operations;
         let started =

@@ -8,7 +8,8 @@ use crate::record::history::Kind;
 use crate::workload::lin_kv::check::key_history::{KeyAction, KeyOperation};
 use crate::workload::lin_kv::check::search::{SearchOutcome, search};
 
-/// The step limit for testing whether a result can be removed. At the limit, the result is kept.
+/// The step limit of each search that tests whether some results can be dropped from the set. If a search reaches the
+/// limit, those results stay in the set.
 const MAX_STEPS: u64 = 2_000;
 
 /// Results for a key that can't all be true. Operations are indices into the key's history.

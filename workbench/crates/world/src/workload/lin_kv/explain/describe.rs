@@ -11,7 +11,7 @@ use crate::time::Time;
 use crate::workload::explanation::{Bar, Bars, Focus, FocusMessages, Paragraph, Reason};
 use crate::workload::lin_kv::check::key_history::KeyAction;
 
-/// The limit on described indeterminate operations, and separately on rejected operations.
+/// An explanation describes at most this many indeterminate operations, and at most this many rejected operations.
 const MAX_DOUBTS: usize = 3;
 
 impl ShownOperation {
@@ -89,7 +89,8 @@ impl Reason for ImpossibleAnswers {
         Focus { words, messages: FocusMessages::Answers(answers.collect()) }
     }
 
-    /// A node can lose a write at any time until the failing operation.
+    /// The nodes whose outages may explain the contradiction. Outages matter up to the failing operation, because a
+    /// node can lose a write at any time until then.
     fn suspects(&self) -> Vec<(String, Time)> {
         let spans =
             self.shown().map(|operation| (&operation.node, [operation.asked, self.failing.asked]));

@@ -1,8 +1,8 @@
 //! Chooses a few operations to represent a contradiction that is too long to read.
 //!
-//! Contradictions get long because clients write only five different values. To prove a read stale,
-//! a contradiction must include every earlier write of the value that was read. It includes even
-//! more if the search for a smaller contradiction gave up.
+//! Contradictions get long because clients write only five different values. To prove a read stale, a contradiction
+//! must include every earlier write of the value that was read. A contradiction is longer still if the search that
+//! shrinks it reached its step limit.
 
 use crate::compact::SortCompact;
 use crate::record::history::Kind;
@@ -24,7 +24,7 @@ pub enum Excerpt<T> {
     Recent(Vec<T>),
 }
 
-/// Chooses what to show next to the `failing` operation, or `None` if all `answers` fit.
+/// Chooses the operations to show alongside `failing`. Returns `None` if `answers` is short enough to show in full.
 pub fn choose<T>(
     operations: &[KeyOperation],
     answers: &[usize],

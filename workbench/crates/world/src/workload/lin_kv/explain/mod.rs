@@ -19,7 +19,7 @@ use crate::workload::explanation::{MAX_EXPLAINED, got};
 /// How many operations are shown from the end of an order.
 const MAX_SHOWN: usize = 10;
 
-/// How many extra writes of an observed value are added to the contradiction as context.
+/// Other writes of the observed values are added to a contradiction as context, unless there are more than this many.
 const MAX_SOURCES: usize = 2;
 
 /// Results for a key that can't all be true, whatever the other operations did.
@@ -35,14 +35,14 @@ pub struct ImpossibleAnswers {
     pub only_source: Option<JsonValue>,
     /// Indeterminate writes of an observed value. They may have taken effect at any time, or never.
     pub in_doubt: Vec<ShownOperation>,
-    /// Rejected writes of an observed value that no other operation wrote.
+    /// Writes that were rejected, although their value was observed and no other operation wrote that value.
     pub refused: Vec<ShownOperation>,
     /// The last few operations of the longest order that explains the results before `failing`.
     pub order: Vec<ShownOperation>,
     /// The first result that no order explains.
     #[serde(skip)]
     failing: ShownOperation,
-    /// The operations to show next to `failing`, if there are too many to show all.
+    /// The operations to show alongside `failing`, if `answers` is too long to show in full.
     #[serde(skip)]
     excerpt: Option<Excerpt<ShownOperation>>,
 }
@@ -53,7 +53,7 @@ pub struct ImpossibleAnswers {
 pub struct ShownOperation {
     /// The node that received the request.
     pub node: String,
-    /// The request or, for a read, the result.
+    /// What the operation wrote or, for a read, what it returned.
     pub action: KeyAction,
     /// When the client sent the request.
     pub asked: Time,
@@ -93,7 +93,7 @@ impl ImpossibleAnswers {
         let last = answers.iter().map(|index| operations[*index].end()).max().unwrap_or_default();
         let needed: Vec<&JsonValue> =
             answers.iter().filter_map(|index| operations[*index].action.needs()).collect();
-        // Finds the writes of these values that have the outcome `kind` and start before `last`.
+        // Finds the operations that write one of the given values, have the outcome `kind`, and start before `last`.
         let writers = |value: &[&JsonValue], kind: Kind| -> Vec<usize> {
             let is_writer = |index: &usize| {
                 let operation = &operations[*index];

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use crate::names::NodeNames;
 use crate::record::history::{Event, History, Kind, Value};
 
-/// For each node, the values that were acknowledged before its last final read started, but are
-/// missing from that read. Nodes without a successful final read are omitted.
+/// For each node, the values that are missing from the node's last final read, although they were acknowledged before
+/// that read started. Nodes without a successful final read are omitted.
 pub fn find(history: &History, nodes: &NodeNames, add: &str) -> Vec<(String, Vec<usize>)> {
     let mut final_reads: BTreeMap<usize, (&Event, &Event)> = BTreeMap::new();
     let mut acknowledged: Vec<(usize, usize)> = vec![];

@@ -19,8 +19,7 @@ pub struct ValuesResults {
     /// The acknowledged values missing from each node's final read, sorted by node and value. Nodes
     /// that miss nothing are omitted.
     pub incomplete: Vec<(String, Vec<usize>)>,
-    /// Whether missing or made-up values make the run invalid (`--strict`). Maelstrom doesn't check
-    /// this.
+    /// Whether missing or made-up values make the run invalid (`--strict`). Maelstrom doesn't check for them.
     pub strict: bool,
     /// Whether any node was down or paused. If so, every node's final read must be complete, even without `--strict`.
     pub had_outages: bool,
@@ -31,8 +30,9 @@ pub struct ValuesResults {
 }
 
 impl ValuesResults {
-    /// Invalid if a value was lost. With `--strict`, missing and made-up values are invalid too.
-    /// After outages, so are missing values and failed final reads.
+    /// The run is invalid if a value was lost. With `--strict`, it is also invalid if a final read is missing a value,
+    /// or a read returned a made-up value. If the run had outages, it is also invalid if a final read is missing a
+    /// value, or all of a node's final reads failed.
     pub fn verdict(&self) -> Verdict {
         let is_exact = self.incomplete.is_empty() && !self.has_made_up_values();
         let has_recovered = self.incomplete.is_empty() && self.unread.is_empty();

@@ -1,6 +1,5 @@
-//! Finds duplicate, mistyped and unknown values in reads. A mistyped value counts as missing, and a
-//! duplicate counts once. A value that no client sent makes the run invalid with `--strict`;
-//! otherwise these findings don't affect the verdict.
+//! Finds duplicate, mistyped and unknown values in reads. A mistyped value counts as missing, and a duplicate counts
+//! once. An unknown value is one that no client sent, and makes the run invalid only with `--strict`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -34,7 +33,7 @@ impl OddReads {
     }
 }
 
-/// Finds the odd reads of each node, in node order. Nodes without any are omitted.
+/// Finds the duplicate, mistyped and unknown values that each node returned. Nodes that returned none are omitted.
 pub fn find(history: &History, nodes: &NodeNames, add: &str) -> Vec<(String, OddReads)> {
     let pairs = || history.pairs();
     let added = pairs().filter(|(_, invocation, _)| invocation.f == add).count();

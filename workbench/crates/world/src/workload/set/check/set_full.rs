@@ -1,11 +1,10 @@
 //! The set-full checker: classifies each value added to a set as stable, lost or never read.
 //!
-//! A value is *known* once its add is acknowledged or a read returns it. The checker considers the
-//! successful reads that completed after the add was invoked, ordered by invocation. Only two of
-//! them matter: the last read with the value, and the last read without it. The value is *stable*
-//! if the very last read contains it, and *lost* if that read started after the value was known and
-//! omits it. Otherwise it is *never read*. A stable value is also *stale* if a read omitted it a
-//! millisecond or more after it was known.
+//! A value is *known* once its add is acknowledged or a read returns it. The checker considers the successful reads
+//! that completed after the add was invoked, ordered by invocation. Only two of them matter: the last read with the
+//! value, and the last read without it. The value is *stable* if the very last read contains it, and *lost* if that
+//! read started after the value was known and omits it. Otherwise it is *never read*. A stable value is also *stale* if
+//! a read omitted it a millisecond or more after it was known.
 //!
 //! ```text
 //!   0 ms  add 0, 1 and 2: ok     value 0: stable
@@ -23,8 +22,7 @@
 //! To find each value's two reads, the checker goes through the reads once, backwards. With bit
 //! sets, it processes a whole machine word of values at a time.
 //!
-//! The rules follow Jepsen's `jepsen.checker/set-full`, which Maelstrom uses for the `broadcast`
-//! and `g-set` workloads.
+//! The rules follow Jepsen's `jepsen.checker/set-full`, which Maelstrom uses for the `broadcast` and `g-set` workloads.
 
 use fixedbitset::FixedBitSet;
 
@@ -52,10 +50,11 @@ pub enum Outcome {
 pub struct Element {
     /// The value. Clients add the values 0, 1, 2, … in that order.
     pub value: usize,
-    /// Its outcome.
+    /// The value's outcome.
     pub outcome: Outcome,
-    /// The milliseconds from `known` to `last_absent` for a stable value, or to `last_present` for
-    /// a lost value. 0 if that read doesn't exist or started earlier. `None` if never read.
+    /// For a stable value, the milliseconds from `known` to `last_absent`. For a lost value, the milliseconds from
+    /// `known` to `last_present`. The latency is 0 if that read doesn't exist or started before `known`, and `None` if
+    /// the value was never read.
     pub latency: Option<u64>,
     /// The first event that proved the value was in the set: an acknowledgement or a read.
     pub known: Option<usize>,
@@ -145,7 +144,7 @@ pub fn check(history: &History, add: &str) -> SetFullResults {
 struct Read<'a> {
     invoked: usize,
     completed: usize,
-    /// How many adds were invoked before the read completed. Later values are ignored.
+    /// How many adds were invoked before the read completed. The read says nothing about values that were added later.
     eligible: usize,
     elements: &'a ValueSet,
 }
@@ -215,8 +214,8 @@ fn all(length: usize) -> FixedBitSet {
     all
 }
 
-/// Removes values from `waiting`, and calls `found` with each. If `present` is true, these are the
-/// eligible values that `read` contains. Otherwise they are the eligible values that it omits.
+/// Removes from `waiting` the values that `read` contains (if `present` is true) or omits (if `present` is false), and
+/// calls `found` with each. Values that were added after the read completed stay in `waiting`.
 fn take(waiting: &mut FixedBitSet, read: &Read, present: bool, mut found: impl FnMut(usize)) {
     const BITS: usize = usize::BITS as usize;
     let contained = read.elements.issued().as_slice();
@@ -262,7 +261,7 @@ fn judge(
     Element { value, outcome, latency, known, last_present, last_absent }
 }
 
-/// Among equally stale values, the newer comes first, as in Jepsen.
+/// The stale values with the longest latencies. If latencies are equal, the newer value comes first, as in Jepsen.
 fn worst_stale(history: &History, elements: &[Element]) -> Vec<StaleElement> {
     let mut stale: Vec<&Element> = elements.iter().filter(|e| e.is_stale()).collect();
     stale.sort_compact_by_key(|element| (element.latency, element.value));

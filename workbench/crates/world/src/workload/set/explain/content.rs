@@ -1,4 +1,4 @@
-//! Finds the values that a message may carry: as integers, inside strings, or as floats.
+//! Finds the numbers in a message, whether they are written as integers, as floats or inside strings.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +10,7 @@ use crate::compact::SortCompact;
 use crate::names::NodeNames;
 use crate::record::values_in::values_in;
 
-/// The numbers in a message, any of which may be a value.
+/// The numbers in a message between nodes. Any of them may be a value that a client added to the set.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct MessageContent {
     /// The integers in ascending order, each with the field that holds it.
@@ -52,7 +52,7 @@ impl MessageContent {
         const ANY: &str = "{}";
         let mut content = MessageContent::default();
         let Ok(Json::Object(whole)) = serde_json::from_str(body.get()) else {
-            // The body is nested too deeply to parse.
+            // The body is nested too deeply to parse, so collect its numbers without tracking their fields.
             content.numbers.extend(values_in(body).into_iter().map(|number| (number, 0)));
             return content.in_order();
         };

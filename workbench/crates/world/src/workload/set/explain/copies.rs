@@ -20,14 +20,14 @@ use crate::workload::explanation::keep_ends;
 /// A copy of a value, sent to a node by another node or by a service.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct SentCopy {
-    /// The ID of its message. Messages are numbered in the order in which they were sent.
+    /// The ID of the message that carried the copy. Messages are numbered in the order in which they were sent.
     pub id: u64,
     /// Whether this is a duplicate made by the network (`--duplicate`).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub duplicate: bool,
     /// The name of the node or the service that sent it.
     pub from: String,
-    /// Whether the match is uncertain, because the value is inside a string or a float.
+    /// Whether the value appeared only inside a string or a float, in which case the message may not be a real copy.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub hidden: bool,
     /// When it was sent.
@@ -41,9 +41,9 @@ pub struct SentCopy {
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Copies {
     pub sent: usize,
-    /// How many were delivered before the node was read.
+    /// How many copies were delivered before the read that missed the value.
     pub delivered: usize,
-    /// How many were delivered later.
+    /// How many copies were delivered after that read started.
     pub late: usize,
     /// The first few and the last few copies.
     pub ends: Vec<SentCopy>,
@@ -72,9 +72,8 @@ impl Holder {
 
 /// The values that were sent to each node.
 ///
-/// The workbench doesn't know the nodes' protocol, so any number could be a value. But if a field
-/// ever holds a number that no client has sent yet, the field must be for something else, such as a
-/// sequence number.
+/// The workbench doesn't know the nodes' protocol, so any number could be a value. But if a field ever holds a number
+/// that no client has sent yet, the field must be for something else, such as a sequence number.
 pub struct SentValues<'a> {
     nodes: &'a NodeNames,
     /// When clients sent each value.
@@ -84,20 +83,20 @@ pub struct SentValues<'a> {
     others: BTreeSet<FieldId>,
     /// The time of the read that missed each value.
     misses: BTreeMap<Miss, Time>,
-    /// The copies of each missing value, grouped by the fields that held the value. Uncertain
-    /// copies have no fields.
+    /// The copies of each missing value, grouped by the fields that held the value. If the value appeared only inside a
+    /// string or a float, the set of fields is empty.
     copies: BTreeMap<(Miss, BTreeSet<FieldId>), Copies>,
     /// The values that each node received in each field.
     named: BTreeMap<(usize, FieldId), FixedBitSet>,
     /// When each node was last sent a string that looks encoded.
     opaque: BTreeMap<usize, Time>,
-    /// The watched values for which no message from their holder has been found so far.
+    /// The values that their holder has not been seen to forward. Starts as the `watched` argument of `read`.
     pub unsent: BTreeMap<usize, Holder>,
 }
 
 impl SentValues<'_> {
-    /// Scans the journal for copies of the values in `misses`, and checks whether each `watched`
-    /// value's holder may have forwarded it. `added_at` says when clients sent each value.
+    /// Scans the journal for copies of the values in `misses`. Also checks, for each value in `watched`, whether its
+    /// holder sent a message that may have carried the value. `added_at` says when clients sent each value.
     pub fn read<'a>(
         nodes: &'a NodeNames,
         added_at: &'a [Time],
@@ -186,7 +185,7 @@ impl SentValues<'_> {
         }
     }
 
-    /// Whether we found a field that holds values. Also true if messages have no numbers at all.
+    /// Whether some message field appears to carry values. Also true if no message contains any number.
     pub fn has_value_field(&self) -> bool {
         let mut fields = self.named.keys().map(|(_, field)| field);
         self.others.is_empty() || fields.any(|field| !self.others.contains(field))

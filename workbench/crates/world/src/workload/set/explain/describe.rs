@@ -96,8 +96,9 @@ impl Reason for MissingValue {
         paragraph
     }
 
-    /// If no copy was sent, an earlier outage of the sender or the receiver may be the cause. If a
-    /// node may have received an encoded copy, any outage before its read may be the cause.
+    /// The nodes whose outages may explain the missing value. If a node was sent no copy, the cause may be an earlier
+    /// outage of that node, or of the node that the client contacted. If the node may have been sent an encoded copy,
+    /// the cause may be any outage of that node before its read.
     fn suspects(&self) -> Vec<(String, Time)> {
         let unsent = self
             .lacking
@@ -117,7 +118,7 @@ impl Reason for MissingValue {
 }
 
 impl MissingValue {
-    /// The end of a sentence that says when the acknowledging node was killed. Empty if it wasn't.
+    /// A clause such as ` and was killed at 2.000 s`, or an empty string if the acknowledging node wasn't killed.
     fn and_was_killed(&self) -> String {
         let unsent = if self.unsent { ", before it had sent a copy" } else { "" };
         self.killed.map_or_else(String::new, |time| format!(" and was killed at {time}{unsent}"))
@@ -184,7 +185,7 @@ impl MissingOn {
         }
     }
 
-    /// Describes the copies sent to this node. `receivers` names all nodes in the same group.
+    /// Describes the copies sent to this node. `receivers` lists every node whose copies had the same fate.
     fn copies(&self, receivers: &str, partitions: &[PartitionRecord]) -> Vec<String> {
         let words = |index| self.copy(index, receivers, partitions);
         match self.copies.len() {
@@ -230,7 +231,7 @@ impl MissingOn {
         }
     }
 
-    /// Returns a remark if this copy is known to be the sender's last attempt.
+    /// Returns `; never sent again` if this copy is known to be the sender's last attempt. Otherwise returns `""`.
     fn again(&self, index: usize) -> &'static str {
         let copy = &self.copies[index];
         let mut since = self.copies[index..].iter();

@@ -37,7 +37,7 @@ pub struct MissingValue {
     pub lost: bool,
     /// The node to which a client sent the value, and when.
     pub asked: NodeAt,
-    /// The node that acknowledged the value, and when, if one did.
+    /// The node that acknowledged the value, and when. `None` if the value was never acknowledged.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub acknowledged: Option<NodeAt>,
     /// When the acknowledging node was next killed, if it was.
@@ -71,14 +71,14 @@ pub struct MissingOn {
     pub node: String,
     /// When the node's last successful read started.
     pub read: Time,
-    /// The value with the wrong type, if the read returned that instead.
+    /// What the read returned in place of the value, if it returned the value with the wrong type, such as `"7"` for 7.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mistyped: Option<JsonValue>,
     /// Evidence that the node had the value, or that a client sent it there.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub forgot: Option<Proof>,
-    /// The kill that may have erased the value: the node's first kill between the last evidence
-    /// that it had the value and the read.
+    /// The kill that may have erased the value. This is the node's first kill after the node was last known to have the
+    /// value, provided that the kill came before the read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kill: Option<Outage>,
     /// How many copies were sent to the node or, if there were none, how many messages may have
@@ -96,8 +96,7 @@ pub struct MissingOn {
     pub opaque: bool,
 }
 
-/// Evidence that a node had a value, or that a client sent it there. For copies from other nodes,
-/// see [`SentCopy`].
+/// Evidence that a node had a value, or that a client sent it there. For copies from other nodes, see [`SentCopy`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "proof", content = "time", rename_all = "kebab-case")]
 pub enum Proof {
@@ -234,7 +233,7 @@ impl<'a> ValueReads<'a> {
         explained.collect()
     }
 
-    /// Scans the journal for copies of each missing value, sent to the nodes that are missing it.
+    /// For each missing value, scans the journal for the copies that were sent to the nodes that are missing it.
     fn follow_copies(
         &self,
         nodes: &NodeNames,
@@ -260,7 +259,7 @@ impl<'a> ValueReads<'a> {
             watched.collect_compact(),
             journal,
         )?;
-        // If a node knows a value that we never saw reach it, the nodes use their own encoding.
+        // If a node returned a value that we never saw reach it, the nodes must use an encoding that we can't read.
         let is_named = self.reads.iter().all(|(&node, reads)| {
             let from_client =
                 self.adds.iter().enumerate().filter(|(_, (add, ..))| add.node == node);

@@ -21,7 +21,7 @@ pub struct Analysis {
     pub contradiction: Option<Contradiction>,
 }
 
-/// Finds the anomalies in `history`. If `order` is given, cycles may include its edges.
+/// Finds the anomalies in `history`. If `order` is given, cycles may also include process or real-time edges.
 pub fn analyse(history: &History, objects: Objects, order: Option<TransactionOrder>) -> Analysis {
     let transactions = Transactions::of(history, objects == Objects::Lists);
     let findings = match objects {
@@ -50,7 +50,7 @@ struct Dependencies<'a> {
 }
 
 impl Dependencies<'_> {
-    /// Adds the cycles to `anomalies`, and reports an empty graph or an unfinished search.
+    /// Adds the cycles to `anomalies`. Also adds an anomaly if the graph is empty, or if the search reached its limit.
     fn check(&self, anomalies: &mut BTreeMap<Anomaly, Vec<Evidence>>) {
         let all = &self.transactions.all;
         let graph = graph::build(all, &self.versions, self.objects, self.order);
@@ -84,8 +84,7 @@ impl Dependencies<'_> {
         cycle.iter().zip(next).filter_map(|(before, after)| self.link(*before, *after)).collect()
     }
 
-    /// The dependency from `before` to `after`, if any. If there are several, picks the same
-    /// dependency as Elle.
+    /// The dependency from `before` to `after`, if any. If there are several, picks the same dependency as Elle.
     fn link(&self, before: usize, after: usize) -> Option<Dependency> {
         let mut links = vec![];
         for (step, operation) in self.transactions.all[before].steps().iter().enumerate() {

@@ -31,17 +31,16 @@ pub enum Anomaly {
     Cycle(CycleKind, Option<TransactionOrder>),
     /// A cycle of this kind must exist, but the search found no example of it.
     CycleExists(CycleKind, Option<TransactionOrder>),
-    /// A reply whose keys or writes differ from its request. Maelstrom doesn't check for this, for
-    /// unwritten values or for missing writes.
+    /// A reply whose keys or writes differ from its request. Maelstrom doesn't check for this anomaly.
     AlteredReply,
-    /// A read of a value that no client wrote.
+    /// A read of a value that no client wrote. Maelstrom doesn't check for this anomaly.
     UnwrittenValue,
-    /// A read of null, though a write of the key had been acknowledged.
+    /// A read of null after a write of the key had been acknowledged. Maelstrom doesn't check for this anomaly.
     MissingWrite,
     /// A key whose final reads differ between nodes. Maelstrom makes no final reads.
     Diverged,
-    /// An acknowledged write that the final reads don't reflect. They return an older value, which
-    /// the writing node had already seen.
+    /// An acknowledged write that is missing from the final reads. Those reads return an older value, which the writing
+    /// node had already seen before the write.
     LostWrite,
     /// No transaction depends on another, so there is nothing to check.
     EmptyGraph,
@@ -49,7 +48,7 @@ pub enum Anomaly {
     SearchLimit,
 }
 
-/// The kinds of edge in a cycle, the most serious first.
+/// The kinds of cycle, classified by their edges. The most serious kind comes first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum CycleKind {
     /// Only write-write edges.
@@ -69,7 +68,7 @@ pub enum CycleKind {
 pub enum TransactionOrder {
     /// The order within each client process.
     Process,
-    /// Real-time order: one completed before the other started.
+    /// Real-time order: one transaction completed before the other started.
     Realtime,
 }
 
@@ -224,7 +223,7 @@ impl Anomaly {
         }
     }
 
-    /// Elle's name in brackets, to follow the noun: ` (G1a)`. Empty if it would repeat the noun.
+    /// Elle's name in brackets, to append to the common name: ` (G1a)`. Empty if the two names are alike.
     pub fn name_in_brackets(self) -> String {
         let name = self.name();
         let is_redundant = self.noun().starts_with(&name.replace('-', " "));

@@ -21,8 +21,8 @@ pub type CycleName = (CycleKind, Option<TransactionOrder>);
 /// The cycles of a graph.
 #[derive(Debug, Default)]
 pub struct Cycles {
-    /// The shortest cycle of each kind in each component, as a list of transactions. A kind is
-    /// skipped if a more serious cycle in the same component implies it.
+    /// The shortest cycle of each kind in each strongly connected component, as a list of transactions. A kind is
+    /// skipped if the component has a more serious cycle that also counts as this kind.
     pub found: Vec<Vec<usize>>,
     /// The kinds of cycle that are proven to exist, with or without an example.
     pub exist: BTreeSet<CycleName>,
@@ -30,8 +30,8 @@ pub struct Cycles {
     pub is_cut_short: bool,
 }
 
-/// Finds the cycles in `graph`. Its first `transactions` nodes are transactions, and it includes
-/// the edges of `order`. `name` classifies a cycle, which is needed because two transactions may be
+/// Finds the cycles in `graph`, which includes the edges of `order`. `transactions` is the number of transactions,
+/// which are the graph's first nodes. The caller classifies each cycle with `name`, because two transactions may be
 /// linked by several kinds of edge.
 pub fn find(
     graph: &Graph,
@@ -41,8 +41,8 @@ pub fn find(
 ) -> Cycles {
     let mut cycles = Cycles::default();
     let mut components = kosaraju_scc(graph);
-    // No path through junctions alone leads a transaction back to itself, so a component with
-    // several nodes has at least two transactions.
+    // Junctions (the nodes that aren't transactions) never lead a transaction straight back to itself. So a component
+    // with several nodes has at least two transactions.
     components.retain(|nodes| nodes.len() > 1);
     components.iter_mut().for_each(|nodes| nodes.sort_compact());
     components.sort_compact();
@@ -158,8 +158,8 @@ impl<'a> Component<'a> {
         edges.filter(is_on_a_cycle).map(|(from, _, _)| from).collect_compact()
     }
 
-    /// The transactions on the path that ends at `trail[at]`, or `None` if the path visits one
-    /// twice. Such a path contains a more serious cycle, which has already been found.
+    /// The transactions on the path that ends at `trail[at]`, or `None` if the path visits a transaction twice. Such a
+    /// path contains a more serious cycle, which has already been found.
     fn along(&self, trail: &[Stop], mut at: usize) -> Option<Vec<usize>> {
         let mut nodes = vec![trail[0].node];
         while at > 0 {
@@ -173,8 +173,8 @@ impl<'a> Component<'a> {
     }
 }
 
-/// A search for cycles of one kind. At each node, the search has a state: 1 if the next edge must
-/// not be a read-write edge because the last one was, and otherwise 0.
+/// A search for cycles of one kind. The search carries a state from node to node, because some cycles must not have two
+/// read-write edges in a row. In state 1, the next edge must not be a read-write edge. Otherwise the state is 0.
 struct Walk {
     kind: CycleKind,
     order: Option<TransactionOrder>,
@@ -194,8 +194,8 @@ struct Stop {
 }
 
 impl Walk {
-    /// The state after the first edge, or `None` if the cycle can't start with that edge. A cycle
-    /// that needs a [`Relation::ReadWrite`] edge must start with one.
+    /// The state after the first edge, or `None` if the cycle can't start with that edge. A cycle that needs a
+    /// [`Relation::ReadWrite`] edge must start with such an edge.
     fn first(&self, by: Option<Relation>) -> Option<usize> {
         match by {
             Some(Relation::ReadWrite) => match self.kind {
@@ -223,7 +223,7 @@ impl Walk {
         }
     }
 
-    /// Searches breadth first for the shortest cycle through `start` with fewer than `below` transactions.
+    /// Searches breadth first for the shortest cycle through `start`. Ignores cycles of `below` or more transactions.
     fn cycle(&mut self, component: &Component, start: usize, below: usize) -> Option<Vec<usize>> {
         let mut trail = vec![Stop { node: start, state: 0, before: 0 }];
         let mut level = vec![0];

@@ -92,7 +92,7 @@ impl Writer<'_> {
         }
     }
 
-    /// Formats a transaction as Jepsen does, which shows only its completion event.
+    /// Formats a transaction as Jepsen does: as its completion event, or as its invocation if it never completed.
     fn transaction(&self, transaction: usize) -> Edn {
         let transaction = &self.transactions.all[transaction];
         let event = transaction.completed.unwrap_or(transaction.invoked);

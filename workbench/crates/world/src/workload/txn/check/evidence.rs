@@ -12,8 +12,8 @@ pub enum Evidence {
     Cycle(Vec<Dependency>),
     /// A read of an aborted or intermediate value, and the transaction that wrote it.
     Seen { read: StepId, value: ValueId, writer: usize },
-    /// A read that contradicts its transaction's earlier steps. It should have returned `expected`
-    /// or, with `is_end`, a list that ends with `expected`.
+    /// A read that contradicts its transaction's earlier steps. The read should have returned `expected`. If `is_end`
+    /// is true, any list that ends with `expected` would have been correct.
     Unexpected { read: StepId, expected: Vec<ValueId>, is_end: bool },
     /// A read of an element that its own transaction appends later.
     Early { read: StepId, element: ValueId },
@@ -31,16 +31,16 @@ pub enum Evidence {
     Altered(usize),
     /// A read of a value that no client wrote.
     Unwritten(StepId),
-    /// A read of null, although `writer` had written the key. `since` is when the reader's node
-    /// could first have known of the write. That is the time of the acknowledgement or, for a write
-    /// at another node, the end of the last partition or outage if that is later.
+    /// A read of null, although `writer` had written the key. `since` is when the reader's node could first have known
+    /// of the write, which is normally when the write was acknowledged. If another node took the write, and a partition
+    /// or an outage ended after the acknowledgement, `since` is that end.
     Missing { read: StepId, writer: usize, since: Time },
-    /// The node `reader` returned many values, but none that the node `writer` had acknowledged.
+    /// The node `reader` returned many values, but none that was written at the node `writer`.
     NeverShown { writer: usize, reader: usize },
     /// Each node's final read of a key on which the nodes disagree.
     Diverged { key: KeyId, reads: Vec<StepId> },
-    /// An acknowledged write that the final `reads` don't reflect. `known` is the step in which the
-    /// writing node had already seen the final value. Lists and nulls need no such step.
+    /// An acknowledged write, `lost`, that the final `reads` don't reflect. `known` is an earlier step that shows that
+    /// the writing node had already seen the final value. It is `None` for lists, and if the final value is null.
     LostWrite { key: KeyId, lost: StepId, known: Option<StepId>, reads: Vec<StepId> },
     /// The anomaly must exist, but there is no example.
     Certain,

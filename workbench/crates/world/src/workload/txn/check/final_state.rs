@@ -105,7 +105,8 @@ struct EndedRun<'a> {
     writes: Vec<Vec<Write>>,
     /// The step that wrote each value, or `None` unless exactly one step did.
     writers: Vec<Option<StepId>>,
-    /// For each transaction, the earliest completion of another transaction that read its writes.
+    /// For each transaction, when its writes were first read by another transaction: the index of the reader's
+    /// completion.
     seen: Vec<Option<usize>>,
     /// For each final value and each node, the first step in which that node returned the value or
     /// acknowledged its write.
@@ -203,13 +204,12 @@ impl<'a> EndedRun<'a> {
             || self.seen[transaction].is_some_and(|seen| seen <= event)
     }
 
-    /// The completion events of these reads.
     fn ends(&self, reads: &[StepId]) -> impl Iterator<Item = usize> {
         reads.iter().filter_map(|read| self.transactions.all[read.transaction].completed)
     }
 
-    /// Whether a difference between these reads is conclusive. It isn't if an indeterminate
-    /// transaction may have executed between them.
+    /// Whether a difference between these reads proves that the nodes diverged. The difference proves nothing if an
+    /// indeterminate transaction may have executed between the reads.
     fn is_certain(&self, reads: &[StepId]) -> bool {
         let first = self.ends(reads).min().unwrap_or_default();
         let mut writers = reads.iter().flat_map(|read| self.shown(*read));
@@ -218,15 +218,16 @@ impl<'a> EndedRun<'a> {
         })
     }
 
-    /// Finds the latest acknowledged write that the final `reads` should reflect but don't. For a
-    /// register, the write must have started after its node already knew the final value.
+    /// Finds the latest acknowledged write that the final `reads` should reflect but don't. A write to a register may
+    /// just have been overwritten, so it counts as lost only if its node had seen the final value before the write
+    /// started.
     fn lost_write(&self, key: KeyId, reads: Vec<StepId>) -> Option<Evidence> {
         let all = &self.transactions.all;
         let kept = self.shown(reads[0]);
         let writes = self.writes[key].iter().rev();
         let mut writes = writes.filter(|write| all[write.id.transaction].kind == Kind::Ok);
         let (lost, known) = match (self.objects, kept) {
-            // Any acknowledged write rules out null, and a list must keep all its elements.
+            // A list must keep every acknowledged element, and a register can't be null after an acknowledged write.
             (Objects::Lists, _) | (_, []) => {
                 (writes.find(|write| !kept.contains(&write.value))?.id, None)
             }
@@ -247,7 +248,7 @@ impl<'a> EndedRun<'a> {
         Some(Evidence::LostWrite { key, lost, known, reads })
     }
 
-    /// Whether `event` is strictly earlier than `other`. Nodes can't order simultaneous events.
+    /// Whether `event` has an earlier time than `other`. Equal times don't count, because nodes can't order them.
     fn is_earlier(&self, event: usize, other: usize) -> bool {
         let events = self.history.events();
         events[event].time < events[other].time
@@ -272,7 +273,6 @@ impl<'a> EndedRun<'a> {
     }
 }
 
-/// Finds cycles of write-write dependencies.
 fn write_cycles(transactions: &Transactions, orders: Vec<Dependency>) -> Vec<Evidence> {
     let transactions = transactions.all.len();
     let mut graph = Graph::new();

@@ -33,9 +33,8 @@ pub enum Relation {
     Ordered(TransactionOrder),
 }
 
-/// The dependency graph. Its first nodes are the transactions, by index. The rest are junctions:
-/// extra nodes that link n transactions to m others with n + m edges instead of n × m. Edges that
-/// leave a junction have no relation.
+/// The dependency graph. Its first nodes are the transactions, by index. The rest are junctions: extra nodes that link
+/// n transactions to m others with about n + m edges instead of n × m. Edges that leave a junction have no relation.
 pub type Graph = DiGraph<(), Option<Relation>>;
 
 /// Builds the graph of `transactions` from the `versions` of all keys, plus the edges of `order`.
@@ -86,8 +85,8 @@ fn link_all(graph: &mut Graph, before: &[StepId], after: &[StepId], relation: Re
         }
         return;
     }
-    // Add a junction for each prefix and each suffix of `after`. A transaction that is itself in
-    // `after` links to the prefix before it and the suffix after it, which avoids a self-loop.
+    // Add a junction for each prefix and each suffix of `after`. If a transaction is in both lists, it must not get a
+    // path to itself. So it links to the prefix that ends just before it, and to the suffix that starts just after it.
     let mut chain = |after: &mut dyn Iterator<Item = NodeIndex>| {
         let mut junctions: Vec<NodeIndex> = vec![];
         for to in after {

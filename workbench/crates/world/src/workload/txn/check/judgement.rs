@@ -24,7 +24,7 @@ pub struct Judgement {
     pub also_ruled_out: BTreeSet<Model>,
 }
 
-/// The order (process or real-time), if any, whose edges are needed to check all `models`.
+/// Which edges the graph needs in order to check all `models`: real-time edges, process edges, or neither (`None`).
 pub fn order(models: &[Model]) -> Option<TransactionOrder> {
     let any_implies = |weakest| models.iter().any(|model| model.implies(weakest));
     match () {

@@ -22,11 +22,11 @@ use crate::workload::txn::objects::Objects;
 pub struct Levels {
     /// The strongest models that the history satisfies.
     pub kept: BTreeSet<Model>,
-    /// The serial models for which the search found no valid order, although no anomaly rules them out.
+    /// The serializable models that the history violates without any anomaly: the search found no valid serial order.
     pub unexplained: BTreeSet<Model>,
     /// Whether `kept` is only a lower bound, so that the history may satisfy a stronger model too.
     pub is_least: bool,
-    /// Why the search for a serial order gave no answer, if it didn't.
+    /// Why the search for a serial order was skipped or gave up. `None` if neither happened.
     pub undecided: Option<&'static str>,
 }
 
@@ -37,8 +37,8 @@ const SERIAL: [(Model, Option<TransactionOrder>); 3] = [
     (Serializable, None),
 ];
 
-/// The models that allow reads of overwritten values. These need no search: if there is no anomaly,
-/// the order in which transactions read from each other explains the history.
+/// The models that allow reads of overwritten values. These models need no search. If there is no anomaly, putting each
+/// writer before its readers gives a valid order.
 const WITHOUT_SNAPSHOTS: [Model; 6] = [
     ReadUncommitted,
     ReadCommitted,
@@ -49,7 +49,7 @@ const WITHOUT_SNAPSHOTS: [Model; 6] = [
 ];
 
 impl Levels {
-    /// Computes the levels of a history that was checked against `models`.
+    /// Finds the strongest models that a history satisfies, after the history has been checked against `models`.
     pub fn of(analysis: &Analysis, objects: Objects, models: &[Model]) -> Levels {
         let Analysis { transactions, anomalies, contradiction } = analysis;
         let is_ruled_out =
@@ -96,7 +96,7 @@ impl Levels {
         self.kept.iter().any(|kept| kept.implies(model))
     }
 
-    /// Whether the search ruled out `model`, or a weaker model that it implies.
+    /// Whether the search ruled out `model`, or a weaker model that `model` implies.
     pub fn is_unexplained(&self, model: Model) -> bool {
         self.unexplained.iter().any(|unexplained| model.implies(*unexplained))
     }

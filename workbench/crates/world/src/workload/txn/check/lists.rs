@@ -1,5 +1,5 @@
-//! Checks transactions on lists, as Elle's list-append does under Maelstrom. The longest list read
-//! from a key shows the order in which its elements were appended.
+//! Checks transactions on lists, as Elle's list-append checker does in Maelstrom. For each key, the longest list that
+//! any read returned shows the order in which the elements were appended.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -67,7 +67,7 @@ fn order(lists: &[&[ValueId]]) -> Vec<ValueId> {
     longest.copied().filter(|element| seen.insert(*element)).collect()
 }
 
-/// The transaction that appended each element, according to its reply or, if it didn't succeed, its request.
+/// The transaction that appended each element. We use a transaction's reply if it succeeded, and otherwise its request.
 fn writers(transactions: &Transactions) -> Vec<Option<usize>> {
     let mut writers = vec![None; transactions.known.values.len()];
     for (index, transaction) in transactions.all.iter().enumerate() {
@@ -80,8 +80,8 @@ fn writers(transactions: &Transactions) -> Vec<Option<usize>> {
     writers
 }
 
-/// The versions of each list, identified by their last element or by null. An append that no read
-/// returned is placed after all appends that were read.
+/// The versions of each list. A version is identified by its last element, or by null if the list is empty. An append
+/// that no read returned is placed after all appends that were read.
 fn versions(transactions: &Transactions, orders: &[Vec<ValueId>]) -> Vec<Version> {
     let known = &transactions.known;
     let mut before: Vec<Option<ValueId>> = vec![None; known.values.len()];

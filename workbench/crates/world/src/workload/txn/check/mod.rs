@@ -1,31 +1,28 @@
 //! The transaction checker: finds the anomalies that a consistency model forbids.
 //!
-//! Clients write each value at most once per key, so a read identifies its writer. The checker
-//! infers what it can about the order of each key's versions (`registers`, `lists`), and builds a
-//! dependency `graph`. An edge from A to B means that B read A's write (wr), overwrote A's write
-//! (ww), or overwrote what A read (rw). Some models add edges for process order or real-time order.
-//! A cycle proves that no serial order explains the history, and its edges name the anomaly:
+//! Clients write each value at most once per key, so a read identifies its writer. The checker infers what it can about
+//! the order of each key's versions (`registers`, `lists`), and builds a dependency `graph`. An edge from A to B means
+//! that B read A's write (wr), overwrote A's write (ww), or overwrote what A read (rw). Some models add edges for
+//! process order or real-time order. A cycle proves that no serial order explains the history, and the types of its
+//! edges determine the anomaly's name:
 //!
 //! ```text
 //! T1: read x = null, write y = 1      T1 -rw-> T2, because T2 overwrote the x that T1 read
 //! T2: read y = null, write x = 1      T2 -rw-> T1, because T1 overwrote the y that T2 read
 //! ```
 //!
-//! This cycle is write skew (`G2-item`), which serializability forbids and snapshot isolation
-//! allows. Other anomalies need no cycle, such as reading an aborted write (`G1a`) or an
-//! intermediate write (`G1b`). The history is invalid if a model in `--consistency-models` forbids
-//! an anomaly that was found (`judgement`). Finding none does not prove that the history satisfies
-//! the model, because the order of versions is only partly known.
+//! This cycle is write skew (`G2-item`), which serializability forbids and snapshot isolation allows. Other anomalies
+//! need no cycle, such as reading an aborted write (`G1a`) or an intermediate write (`G1b`). The history is invalid if
+//! a model in `--consistency-models` forbids an anomaly that was found (`judgement`). Finding no anomaly does not prove
+//! that the history satisfies the model, because the order of versions is only partly known.
 //!
-//! Two further checks go beyond Maelstrom, and affect the verdict only if flags ask for them.
-//! `replication` checks that replies match requests (`--strict`) and that nodes return each other's
-//! writes (`--max-staleness`). `final_state` checks that the final reads agree and that no write was
-//! lost (`--final-reads`).
+//! Two further checks go beyond Maelstrom, and affect the verdict only if flags ask for them. `replication` checks that
+//! replies match requests (`--strict`) and that nodes return each other's writes (`--max-staleness`). `final_state`
+//! checks that the final reads agree and that no write was lost (`--final-reads`).
 //!
-//! The dependency analysis follows Elle, which Maelstrom uses: see Kingsbury and Alvaro, "Elle:
-//! Inferring Isolation Anomalies from Experimental Observations" (2020). The graph and the `G`
-//! names come from Adya's thesis, "Weak Consistency: A Generalized Theory and Optimistic
-//! Implementations for Distributed Transactions" (1999).
+//! The dependency analysis follows Elle, which Maelstrom uses: see Kingsbury and Alvaro, "Elle: Inferring Isolation
+//! Anomalies from Experimental Observations" (2020). The graph and the `G` names come from Adya's thesis, "Weak
+//! Consistency: A Generalized Theory and Optimistic Implementations for Distributed Transactions" (1999).
 
 pub mod analysis;
 pub mod anomaly;
@@ -60,7 +57,7 @@ use super::objects::Objects;
 use crate::edn::Edn;
 use crate::workload::Input;
 
-/// How many entries of each anomaly are in `results.edn`.
+/// The maximum number of examples of each anomaly in `results.edn`.
 const MAX_ENTRIES: usize = 32;
 
 /// The results of the transaction checker.

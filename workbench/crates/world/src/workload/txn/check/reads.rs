@@ -17,8 +17,8 @@ pub struct Hidden {
 #[derive(Debug, Clone, Copy)]
 pub struct HiddenWriter {
     transaction: usize,
-    /// Whether the writer itself may read the value. False if the request overwrites the value but
-    /// the reply omits that write, because Elle then treats the read as another transaction's.
+    /// Whether the writer itself may read the value, as it normally may. The exception is a request that overwrites the
+    /// value in a step that the reply omits: Elle then treats the writer's read like a read by another transaction.
     may_read: bool,
 }
 
@@ -46,7 +46,7 @@ impl Hidden {
     }
 }
 
-/// Finds reads of values that have an entry in `writers`. `part` selects the elements to check.
+/// Finds reads of values that have an entry in `writers`. `part` selects which elements of a read's result to check.
 pub fn seen(
     transactions: &Transactions,
     writers: &[Option<HiddenWriter>],

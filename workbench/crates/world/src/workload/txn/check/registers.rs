@@ -1,6 +1,6 @@
-//! Checks transactions on registers, as Elle's rw-register does under Maelstrom. Only two facts
-//! about a key's version order are known: null comes first, and a value that a transaction writes
-//! follows the value that it read.
+//! Checks transactions on registers, as Elle's rw-register checker does in Maelstrom. Only two facts about a key's
+//! version order are known: null comes first, and a value that a transaction writes follows the value that the same
+//! transaction read.
 
 use std::collections::BTreeMap;
 
@@ -35,7 +35,7 @@ pub fn check(transactions: &Transactions) -> Result<Findings, Contradiction> {
     }
     let cycles = cycles(transactions, orders);
     if !cycles.is_empty() {
-        // After a cycle, distrust the version order of every key, except that null comes first.
+        // If any key's versions form a cycle, discard the version order of every key. Keep only that null comes first.
         for (value, version) in versions.iter_mut().enumerate() {
             if !transactions.known.is_initial(value) {
                 version.overwriters.clear();
@@ -54,8 +54,8 @@ pub fn check(transactions: &Transactions) -> Result<Findings, Contradiction> {
     Ok(Findings { anomalies, versions })
 }
 
-/// A transaction's external read and write of one key (those that interact with other
-/// transactions), each with the index of its step.
+/// A transaction's external read and external write of one key, each with the index of its step. An external read sees
+/// another transaction's write, and an external write is visible to other transactions.
 #[derive(Default)]
 struct External {
     /// The value that the transaction read, if its first access to the key was a read.
@@ -80,8 +80,7 @@ fn external(transaction: &Transaction) -> BTreeMap<KeyId, External> {
     keys
 }
 
-/// The versions that successful transactions used, and the pairs of non-null values whose order is
-/// known.
+/// The versions that successful transactions used, and the pairs of non-null values whose order is known.
 fn versions(transactions: &Transactions) -> (Vec<Version>, Vec<(ValueId, ValueId)>) {
     let mut versions = vec![Version::default(); transactions.known.values.len()];
     let mut orders = vec![];
@@ -107,7 +106,6 @@ fn versions(transactions: &Transactions) -> (Vec<Version>, Vec<(ValueId, ValueId
     (versions, orders)
 }
 
-/// Finds cycles in the version order of a key.
 fn cycles(transactions: &Transactions, orders: Vec<(ValueId, ValueId)>) -> Vec<Evidence> {
     let graph = DiGraph::<(), (), usize>::from_edges(orders);
     let mut cycles: Vec<Vec<ValueId>> = vec![];

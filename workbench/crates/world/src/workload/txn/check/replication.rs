@@ -15,8 +15,7 @@ use crate::record::outages::outages;
 use crate::time::Time;
 use crate::workload::txn::objects::Objects;
 
-/// The default for how long the network must be healthy before a node should return other nodes'
-/// writes.
+/// The default for `--max-staleness`: how long a healthy network may take to spread a write to the other nodes.
 const MAX_STALENESS: Duration = Duration::from_secs(1);
 
 /// A node must return this many values on a healthy network before we conclude that it never
@@ -34,8 +33,8 @@ pub struct Replication {
     pub never_shown: Vec<(usize, usize)>,
 }
 
-/// Compares replies with requests. A read of null is wrong if the node could have known of a write
-/// for longer than `max_staleness`.
+/// Checks that replies match their requests, and that reads return the values that clients wrote. A read of null is
+/// wrong if the node could have known of a write to the key for longer than `max_staleness`.
 pub fn check(
     history: &History,
     transactions: &Transactions,
@@ -129,10 +128,9 @@ pub fn first_mismatch(requested: &[MicroOperation], replied: &[MicroOperation]) 
 
 /// A summary of the reads that are their transaction's first access to a key.
 struct Reads {
-    /// The reads that returned null after a write was acknowledged, with the fields of
-    /// [`Evidence::Missing`].
+    /// The reads that returned null after a write was acknowledged, with the fields of [`Evidence::Missing`].
     missing: Vec<(StepId, usize, Time)>,
-    /// For each node, how many reads returned a value after the network had been healthy for long enough.
+    /// For each node, how many reads returned a value once the network had been healthy for over `max_staleness`.
     settled: BTreeMap<usize, usize>,
 }
 

@@ -53,7 +53,8 @@ pub fn search(
                 search.undo(executed);
             }
         } else if let Some(executed) = path.pop() {
-            // Executing a read-only transaction early is never wrong, so skip its alternatives.
+            // Executing a read-only transaction early is never wrong. So if that led to a dead end, every other
+            // candidate for this position would too, and the search backtracks further.
             next = if executed.before.is_empty() { usize::MAX } else { executed.index + 1 };
             search.undo(executed);
         } else {
@@ -84,7 +85,7 @@ struct SerialSearch<'a> {
     first: usize,
     /// The completion events of the successful transactions that have not been executed.
     ends: BTreeSet<usize>,
-    /// The random numbers behind `fingerprint`: one per value, and one per transaction.
+    /// The random numbers that `fingerprint` combines: a number for each value, and a number for each transaction.
     numbers: [Vec<u128>; 2],
     /// A Zobrist hash of the executed transactions and the keys' values.
     fingerprint: u128,
@@ -162,7 +163,7 @@ impl<'a> SerialSearch<'a> {
         None
     }
 
-    /// Executes a transaction next, if the current state matches its reads.
+    /// Executes a transaction. Returns `None`, and changes nothing, if its reads don't match the current state.
     fn execute(&mut self, index: usize) -> Option<Executed> {
         let mut executed = Executed { index, before: vec![] };
         self.mark(index, true);

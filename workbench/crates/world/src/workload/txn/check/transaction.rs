@@ -27,7 +27,7 @@ pub struct Known {
 #[derive(Debug)]
 pub struct KnownKey {
     pub name: Datum,
-    /// The ID of its initial value, null.
+    /// The ID of the key's initial value, which is null.
     pub initial: ValueId,
     values: Numbering,
 }
@@ -37,7 +37,7 @@ pub struct KnownKey {
 pub struct KnownValue {
     pub key: KeyId,
     pub name: Datum,
-    /// The transaction whose request writes it, if any.
+    /// The transaction whose request writes this value, if any.
     pub writer: Option<usize>,
 }
 
@@ -76,7 +76,7 @@ pub struct MicroOperation {
 /// What a micro-operation does.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Access {
-    /// A read of a register's value or a list's elements. Null has the ID of the initial value.
+    /// A read of a register's value or a list's elements. A read of null holds one ID: that of the key's initial value.
     Read(Vec<ValueId>),
     /// A write or an append of this value.
     Write(ValueId),
@@ -153,11 +153,12 @@ impl Transaction {
     }
 }
 
-/// Parses `[["r",1,null],["w",2,5]]`. Other shapes are skipped, since clients reject them.
+/// Parses steps such as `[["r",1,null],["w",2,5]]`. Malformed steps are skipped: clients have already rejected any
+/// reply that contains one.
 fn micro_operations(known: &mut Known, event: &Event, lists: bool) -> Vec<MicroOperation> {
     let json = match &event.value {
         Value::Json(json) => Cow::Borrowed(json),
-        // Huge integers become floats here, which is harmless: clients write neither kind.
+        // Huge integers become floats here. That is harmless, because clients write neither huge integers nor floats.
         Value::Text(text) => {
             Cow::Owned(serde_json::from_str(&text.to_string()).unwrap_or_default())
         }
@@ -184,7 +185,7 @@ fn micro_operations(known: &mut Known, event: &Event, lists: bool) -> Vec<MicroO
 }
 
 impl Known {
-    /// The ID of a key, which is assigned on first use.
+    /// Returns the ID of a key, and assigns an ID if the key is new.
     fn key(&mut self, key: &Json) -> KeyId {
         let name = Datum::from(key);
         if let Some(key) = self.by_name.get(&name) {
@@ -203,7 +204,7 @@ impl Known {
         self.value(key, name)
     }
 
-    /// The ID of a value of `key`, which is assigned on first use.
+    /// Returns the ID of a value of `key`, and assigns an ID if the value is new.
     fn value(&mut self, key: KeyId, name: Datum) -> ValueId {
         let values = &mut self.keys[key].values;
         if let Some(value) = values.get(&name) {

@@ -17,7 +17,7 @@ const MAX_FAILURES: u32 = 3;
 /// How long to wait before rereading the keys on which nodes differ.
 const ROUND_DELAY: Duration = Duration::from_secs(10);
 
-/// The maximum number of rereads. A node that replicates writes one at a time may have a long backlog.
+/// The maximum number of rereads. The limit is high because a node that replicates slowly may have a long backlog.
 const MAX_ROUNDS: u32 = 12;
 
 /// Each node's most recent result for each key.
@@ -30,7 +30,7 @@ pub struct FinalReads {
     length: usize,
     /// For each node, the transactions that no worker has started.
     unread: Vec<VecDeque<Json>>,
-    /// The last transaction of each worker, and how many have failed in a row.
+    /// For each worker, its current transaction, and how many of the worker's transactions have failed in a row.
     in_flight: BTreeMap<usize, (Json, u32)>,
     returned: Returned,
     /// The keys on which the nodes differed after the last round.

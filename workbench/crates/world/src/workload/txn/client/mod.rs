@@ -48,7 +48,7 @@ impl TransactionSession {
         loop {
             let is_read = is_read_only || rng.random_bool(0.5);
             let index = std::iter::repeat_with(|| rng.random_bool(0.5)).position(|is_here| is_here);
-            // If the choice falls outside the pool, choose again.
+            // `index` counts from the end of the pool, and has no upper limit. If it is too large, choose again.
             let Some(index) = index.and_then(|index| self.pool.len().checked_sub(index + 1)) else {
                 continue;
             };
@@ -164,7 +164,7 @@ impl Exchange for Objects {
             }
         }
         let text = JsonValue::read(raw(transaction)).map_err(|error| unreadable("txn", &error))?;
-        // Ignore whitespace, but keep the text if serde would change a number.
+        // Store the parsed JSON, unless parsing changed a number. In that case, store the node's own text.
         let json: Json = serde_json::from_str(transaction).unwrap_or_default();
         Ok(if JsonValue::of(&json) == text { Value::Json(json) } else { Value::from(text) })
     }

@@ -1,5 +1,5 @@
-//! The transactions that probe lists during a liveness check. Their reads also reveal whether the
-//! faults lost any recent appends.
+//! The transactions that a liveness check sends in the list-append workload. Their reads also reveal whether faults
+//! made the cluster lose any recent appends.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::workload::session::possible_effects;
 
 const MAX_KEYS: usize = 4;
 
-/// Builds probe `number`, which reads the latest keys and appends a new element to one of them.
+/// Builds probe `number`, which reads the keys with the latest appends, and appends a new element to one of those keys.
 pub fn probe(main_phase: &History, number: usize) -> Request {
     let appends = appends(main_phase);
     let keys = latest_keys(&appends);

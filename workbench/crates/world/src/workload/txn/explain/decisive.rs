@@ -10,8 +10,8 @@ use crate::workload::txn::check::transaction::{
 };
 
 impl Transactions {
-    /// The elements that `evidence` is about, plus the first elements at which any two of its lists
-    /// differ. `named` are the transactions that the explanation shows.
+    /// The elements that `evidence` is about. For any two lists of the same key, this also includes the elements at the
+    /// first position where the lists differ. `named` are the transactions that the explanation shows.
     pub(super) fn decisive(&self, evidence: &Evidence, named: &[usize]) -> BTreeSet<ValueId> {
         let mut steps: Vec<&MicroOperation> =
             named.iter().flat_map(|index| self.all[*index].steps()).collect();

@@ -7,7 +7,7 @@ use super::check::evidence::Evidence;
 use super::check::transaction::{Access, MicroOperation, StepId, Transactions, ValueId};
 
 impl Transactions {
-    /// The transactions in the `evidence`, in the order in which the sentences name them.
+    /// The transactions in the `evidence`, in the order in which an explanation numbers them: T1, T2, and so on.
     pub fn involved(&self, evidence: &Evidence) -> Vec<usize> {
         let reader = |list: &[ValueId]| self.reads().find(|(_, _, shown)| *shown == list);
         match evidence {

@@ -1,5 +1,5 @@
-//! Describes an anomaly in a log. A poll succeeds only when its commit is acknowledged, so the
-//! poll's messages are reported with that time. Messages from failed polls don't count.
+//! Describes an anomaly in a log. A poll succeeds only when the node acknowledges the commit that follows it, so a
+//! polled message is reported with the time of that acknowledgement. Messages from failed polls are ignored.
 
 mod commit;
 pub mod offsets;
@@ -58,7 +58,8 @@ impl Reason for BrokenLog {
         paragraph
     }
 
-    /// A message can be lost at any time before the final polls, so all outages count.
+    /// The nodes whose outages may explain the anomaly, each with the latest time that matters. For a missing message
+    /// that time is `Time::MAX`, because a node can lose a message at any point before the final polls.
     fn suspects(&self) -> Vec<(String, Time)> {
         let mut suspects: Vec<_> =
             self.answers.iter().map(|answer| (answer.node.clone(), answer.at)).collect();

@@ -170,7 +170,7 @@ impl Explainer<'_> {
         ))
     }
 
-    /// A title for anomalies whose noun alone would be unclear.
+    /// A title for anomalies whose common name would be unclear as a heading. `None` for all other anomalies.
     fn title(&self, evidence: &Evidence) -> Option<String> {
         let Evidence::Diverged { reads, .. } = evidence else { return None };
         let key = self.transactions().micro_operation(*reads.first()?).key;
@@ -225,7 +225,7 @@ impl Explainer<'_> {
 
     /// Describes why the transaction named `before` must precede the one named `after`.
     fn link(&self, link: &Dependency, before: &str, after: &str) -> String {
-        // Lazy, because the transactions of a process or real-time edge may have no steps.
+        // These are closures because the transactions of a process or real-time edge may have no steps to describe.
         let (first, next) = (|| self.did(link.before), || self.did(link.after));
         let written = |step: StepId| match &self.transactions().micro_operation(step).access {
             Access::Write(value) => self.value(*value),

@@ -41,14 +41,14 @@ pub struct StoryTransaction {
     pub node: String,
     /// When the client sent the request.
     pub asked: Time,
-    /// How it ended: `ok`, `fail` or `info`.
+    /// How the transaction ended: `ok`, `fail` or `info`.
     pub outcome: &'static str,
     /// A description of each step, in order: `read key 5 = 2`.
     pub did: Vec<String>,
 }
 
 impl AnomalyStory {
-    /// Creates an explanation. `title` says what is wrong, and defaults to the anomaly's noun.
+    /// Creates an explanation. `title` says what is wrong, and defaults to the anomaly's common name.
     pub fn new(
         anomaly: Anomaly,
         title: Option<String>,
@@ -129,7 +129,7 @@ impl Reason for AnomalyStory {
             };
             paragraph.line(format!("{}: {did}", transaction.title()));
         }
-        // Each sentence labels the arrow to the next transaction. In a cycle, the last leads to the first.
+        // Each sentence labels the arrow to the next box. In a cycle, the last arrow leads back to the first box.
         let mut arrows = self.sentences.iter().cloned();
         let boxes = self.transactions.iter().map(|transaction| TextBox {
             title: transaction.title(),
