@@ -60,10 +60,10 @@ enum Command {
     Remove(RemoveArguments),
     #[command(hide = true)]
     Outcomes(Box<ProcessOutcomesArguments>),
-    /// Kills the nodes of a workbench that was killed
+    /// Kills the node processes that a killed workbench has left behind
     #[command(name = reaper::ARGUMENT, hide = true)]
     Reap {
-        /// The mark of its nodes
+        /// The mark that identifies those processes
         mark: String,
     },
 }

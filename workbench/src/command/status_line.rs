@@ -7,14 +7,14 @@ use std::time::Duration;
 use indicatif::ProgressBar;
 use runner::console::{Console, print_stderr, progress_bar};
 
-/// The time between two plain lines is a tenth of the elapsed time, but between this and [`MAX_INTERVAL`].
+/// The minimum time between two plain lines. The interval is a tenth of the elapsed time, up to [`MAX_INTERVAL`].
 const MIN_INTERVAL: Duration = Duration::from_secs(5);
 const MAX_INTERVAL: Duration = Duration::from_secs(60);
 
-/// Shows the latest message until this value is dropped. A separate thread prints it, so it updates during slow work.
+/// Shows the latest message until this value is dropped. A separate thread keeps the line updated during slow work.
 pub(super) struct StatusLine {
     bar: ProgressBar,
-    /// The thread ends when the sender is dropped.
+    /// The thread that prints the line. Dropping the sender ends the thread.
     ticker: Option<(Sender<()>, JoinHandle<()>)>,
 }
 
@@ -29,8 +29,8 @@ impl StatusLine {
         StatusLine::start(ProgressBar::hidden().with_message(message.to_owned()))
     }
 
-    /// A line with a progress bar for `total` steps. If `is_regular`, the steps take equally long, and the line shows
-    /// an estimate of the remaining time.
+    /// A line with a progress bar for `total` steps. Set `is_regular` if all steps take about the same time. The line
+    /// then shows an estimate of the remaining time.
     pub fn counting(total: u64, is_regular: bool) -> StatusLine {
         let time = if is_regular { "{eta} left" } else { "{elapsed}" };
         StatusLine::start(progress_bar(Some(total), &format!("{{bar:10}} {time}  {{wide_msg}}")))

@@ -39,7 +39,7 @@ impl TraceArguments {
         let store = Store::open(&self.store)?;
         read_with_whole_journal(&store)?;
         let mut messages = MessageWindow::open(&store, Some(window), usize::MAX)?;
-        // The history is optional. It is only needed to mark the violation.
+        // The history is only needed to mark the violation in the trace, so continue if it can't be read.
         if let Ok(run) = FinishedRun::read(&store) {
             messages = messages.with_violation(&run, &run.explain()?);
         }

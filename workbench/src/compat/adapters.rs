@@ -66,7 +66,7 @@ pub fn node_name(index: usize) -> String {
     format!("n{index}")
 }
 
-/// Numbered nodes, up to the last node that received a client request.
+/// The nodes from `n0` up to the highest-numbered node that received a client request.
 fn nodes_of(history: &History) -> NodeNames {
     NodeNames::numbered(
         history.operations().iter().map(|operation| operation.node + 1).max().unwrap_or(1),
@@ -82,7 +82,8 @@ pub fn explain(
     results.explain(&nodes_of(history), history, journal)
 }
 
-/// Calls [`history_files::write_text`]. The three original workloads format their values alike.
+/// Calls [`history_files::write_text`]. No workload is needed, because the first release's three workloads all format
+/// their values in the same way.
 pub fn write_text(history: &History, out: &mut impl Write) -> io::Result<()> {
     history_files::write_text(history, WorkloadKind::Broadcast, out)
 }

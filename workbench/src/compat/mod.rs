@@ -249,7 +249,7 @@ pub mod net {
     pub use super::adapters::node_name;
 }
 
-/// The values that a message carries.
+/// Finds the broadcast values that a message carries.
 pub mod carried {
     pub use world::record::values_in::values_in as carried;
 }
@@ -277,7 +277,7 @@ pub mod scene {
     };
 }
 
-/// No longer used: shrinking limits its work, not its time.
+/// No longer used, because shrinking is now limited by the work that it does, instead of by time.
 pub const MAX_SHRINKING_TIME: std::time::Duration = std::time::Duration::from_secs(30);
 
 /// Renamed to [`JudgedRun`].

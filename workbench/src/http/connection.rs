@@ -1,5 +1,5 @@
-//! Handles each connection on its own thread, with one request per connection, so that a slow
-//! client never blocks the others.
+//! Handles each connection on its own thread, so that a slow client never blocks the others. A connection carries only
+//! one request.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::{Shutdown, TcpListener, TcpStream};
@@ -11,13 +11,13 @@ use super::HttpResponse;
 use super::guard::Guard;
 use super::request::{Incoming, RequestHead};
 
-/// The maximum number of open connections. A new one evicts the oldest, because browsers open idle ones in advance.
+/// The maximum number of open connections. At the limit, a new connection evicts the oldest connection, because
+/// browsers open connections in advance and leave them idle.
 const CONNECTIONS: usize = 64;
 
 /// How long to wait after `accept` fails, for example because too many files are open.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// The read-only HTTP methods.
 const READING: &[&str] = &["GET", "HEAD"];
 
 /// Handles the body of a POST request.
@@ -36,7 +36,7 @@ impl Site {
     /// Accepts connections until the program exits.
     pub fn serve(self, listener: &TcpListener) {
         let site = Arc::new(self);
-        // Weak, because each connection is owned by its thread.
+        // These references are weak, so that a connection closes as soon as its thread ends.
         let mut open: VecDeque<Weak<TcpStream>> = VecDeque::new();
         for stream in listener.incoming() {
             let Ok(stream) = stream.map(Arc::new) else {
@@ -56,7 +56,6 @@ impl Site {
         }
     }
 
-    /// Answers the one request of a connection.
     fn answer(&self, stream: &TcpStream) {
         let mut incoming = Incoming::on(stream);
         let head = incoming.head();
@@ -68,7 +67,7 @@ impl Site {
         // Ignore write errors: the browser may no longer want the response.
         let sent = answer.send(stream, allowed, with_content);
         if sent.and_then(|()| stream.shutdown(Shutdown::Write)).is_ok() {
-            // Closing with unread input would reset the connection, and the client might lose the response.
+            // Drain the input. Closing with unread input resets the connection, which could lose the response.
             Incoming::on(stream).ignore();
         }
     }

@@ -4,8 +4,8 @@
 //! Another site can point its own name at this machine, so that its pages share an origin with ours (*DNS rebinding*).
 //! The browser then sends that name in the `Host` header, so we accept only names that no other site can own.
 //!
-//! A request that changes something can do harm even if its response is hidden. So it must come
-//! from one of this server's pages, and carry a token that only those pages can read.
+//! A request that changes something can do harm even if its response is hidden. Such a request must therefore come from
+//! one of this server's pages, and carry a token that only those pages can read.
 
 use super::HttpResponse;
 use super::host::HostName;
@@ -68,8 +68,8 @@ impl Guard {
         Ok(())
     }
 
-    /// Whether the request's origin is this server. Some port forwarders rewrite `Host` to a local
-    /// name, but leave `Origin` unchanged.
+    /// Whether the `Origin` header names this server. The origin may also be the allowed name instead of matching
+    /// `Host`, because some port forwarders rewrite `Host` to a local name but leave `Origin` unchanged.
     fn is_own_origin(&self, head: &RequestHead) -> bool {
         let &[origin] = head.all("Origin").as_slice() else { return false };
         let own = head.all("Host").first().and_then(|host| HostName::with_port(host));

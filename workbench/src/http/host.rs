@@ -61,7 +61,7 @@ impl Display for HostName {
     }
 }
 
-/// Also accepts a URL, as copied from a browser's address bar.
+/// Parses a host name, or extracts the name from a URL that was copied from a browser's address bar.
 impl FromStr for HostName {
     type Err = Error;
 

@@ -1,10 +1,9 @@
 //! A small local web server, used by `make watch` and `make book-serve`.
 //!
-//! Its own pages can read everything that it serves, and request changes. Other sites can do neither.
+//! The server's own pages can read everything that it serves, and can request changes. Other sites can do neither.
 //!
-//! Only the parser is a library: httparse, which hyper uses too. hyper and axum would add several
-//! seconds to a reader's first build, and the small servers that we tried do not limit the size of a
-//! body or the duration of a request.
+//! The only library used is httparse, which is also hyper's parser. hyper and axum would add several seconds to a
+//! reader's first build, and the small servers that we tried limit neither a body's size nor a request's duration.
 
 mod connection;
 mod guard;
@@ -36,8 +35,8 @@ pub struct LocalServer {
     post_handlers: BTreeMap<&'static str, PostHandler>,
 }
 
-// Released programs rely on these traits, which the compiler cannot infer through `dyn Fn`. They hold because
-// the handlers run on the server's threads, where a panic in the caller cannot interrupt them.
+// Existing programs rely on these traits, which the compiler cannot infer through `dyn Fn`. Implementing them is safe,
+// because the handlers run on the server's threads, where a panic in the caller cannot interrupt them.
 impl UnwindSafe for LocalServer {}
 impl RefUnwindSafe for LocalServer {}
 
@@ -61,8 +60,7 @@ impl LocalServer {
         Ok(LocalServer { listener, address, guard, post_handlers: BTreeMap::new() })
     }
 
-    /// Accepts `host` in addition to `localhost`, `127.0.0.1` and `[::1]`, for a forwarded port
-    /// that has its own name.
+    /// Accepts `host` as well as `localhost`, `127.0.0.1` and `[::1]`. Use this if a forwarded port has its own name.
     ///
     /// Fails if `host` is one of those three.
     pub fn allow(mut self, host: Option<HostName>) -> Result<LocalServer, Error> {

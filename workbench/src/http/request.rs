@@ -12,7 +12,7 @@ use super::HttpResponse;
 /// How long a client may take to send a request, or to close the connection.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// The size limit for a request's head, in bytes. It is generous, because all local servers share their cookies.
+/// The size limit for a request's head, in bytes. It is large because a browser sends every local server's cookies.
 const HEAD_LIMIT: usize = 32 << 10;
 
 const HEADERS: usize = 100;
@@ -22,7 +22,6 @@ const BODY_LIMIT: usize = 256 << 10;
 /// The request line and the headers.
 #[derive(Debug)]
 pub struct RequestHead {
-    /// `GET`, `POST`, …
     pub method: String,
     /// The requested path, without the query string.
     pub path: String,

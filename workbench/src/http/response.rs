@@ -4,7 +4,7 @@ use std::io::{self, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
-/// The write timeout.
+/// How long a write to the client may take.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 /// Headers that are sent with every response. They turn off caching, content sniffing and referrers, and stop
@@ -38,7 +38,7 @@ impl HttpResponse {
         HttpResponse { status, kind: "text/plain; charset=utf-8", bytes }
     }
 
-    /// Sends the response, or only its headers. `methods` goes in the `Allow` header.
+    /// Sends the response, omitting the body unless `with_content` is set. The `Allow` header lists `methods`.
     pub(super) fn send(
         &self,
         mut stream: &TcpStream,
@@ -53,7 +53,7 @@ impl HttpResponse {
         );
         let content = if with_content { bytes.as_slice() } else { &[] };
         stream.set_write_timeout(Some(PATIENCE))?;
-        // Otherwise Nagle's algorithm would delay the body until the head is acknowledged.
+        // Turn off Nagle's algorithm, which would delay the body until the head is acknowledged.
         stream.set_nodelay(true)?;
         stream.write_all(head.as_bytes())?;
         stream.write_all(content)

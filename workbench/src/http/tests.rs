@@ -218,7 +218,7 @@ fn the_server_survives_idle_clients_unread_responses_and_panics() {
         .unwrap();
     let get = |path| format!("GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n");
     let mut open = vec![];
-    // The first batches exceed the connection limit.
+    // Each of the first two batches has more connections than the server keeps open.
     for (count, prefix) in [(80, ""), (80, "GET"), (8, &*get("/large")), (8, &get("/panic"))] {
         for _ in 0..count {
             let mut stream = connect(&server);

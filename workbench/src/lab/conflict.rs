@@ -1,12 +1,13 @@
 //! Describes two conflicting claims in plain words.
 //!
 //! The checker only knows that two values of one key differ. For the keys of the book's Raft, the lab is more specific:
-//! two claims of `term of entry 2` become "n2 and n0 committed different entries at index 2". Any other key is quoted.
+//! two claims of `term of entry 2` become "n2 and n0 committed different entries at index 2". For any other key, the
+//! description just quotes the key.
 
 use world::json::value::JsonValue;
 use world::record::claims::Conflict;
 
-/// What the lab says about a [`Conflict`]. No text ends with a full stop.
+/// What the lab says about a [`Conflict`]. None of the fields ends with a full stop.
 pub struct ConflictWords {
     /// The guarantee that is broken.
     pub guarantee: String,

@@ -21,10 +21,10 @@ use super::step::{Intervention, LabStep, Links, no_node, node_index, time};
 use super::{extra_steps, limits};
 use crate::options::{Concurrency, Options};
 
-/// The latency of a new experiment if its challenge has none. Without latency, messages would never be seen in flight.
+/// The latency of a new experiment if the challenge's latency is zero, which would never show a message in flight.
 const LATENCY: Duration = Duration::from_millis(100);
 
-/// The maximum number of nodes in a new experiment. With more, messages overlap in the picture.
+/// The maximum number of nodes in a new experiment. With more nodes, messages overlap in the picture.
 const NODES: usize = 5;
 
 /// The scenario's name in error messages.
@@ -33,7 +33,8 @@ const NAME: &str = "the scenario";
 /// A cluster's settings, and the requests and faults that are applied to it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Experiment {
-    /// The scenario's top-level keys, with values as on a command line. Clock steps and holds are stored here too.
+    /// The scenario's top-level keys, with values as on a command line. Two extra entries store the steps that change a
+    /// clock or hold back a link's messages (see `extra_steps`).
     pub settings: Vec<(String, String)>,
     /// The order of the final operations. By default, the seed decides.
     pub final_order: Option<Vec<usize>>,
@@ -44,7 +45,7 @@ pub struct Experiment {
 impl Experiment {
     /// An experiment without steps, on a cluster like that of a challenge.
     pub fn blank(challenge: &Options) -> Experiment {
-        // One client per node is enough: if it is busy, the run adds another.
+        // One client per node is enough, because the run adds a client whenever a node's clients are all busy.
         let mut options = Options { concurrency: Concurrency::PerNode(1), ..challenge.clone() };
         if options.latency.is_zero() {
             options.latency = LATENCY;
@@ -52,10 +53,10 @@ impl Experiment {
         if options.nodes.count() > NODES {
             options.nodes = NodeNames::numbered(NODES);
         }
-        // Cost targets only make sense for long runs, and a killed node can't be expected to reply.
+        // Drop the cost targets, which only suit long runs. Excuse outages, because a killed node can't reply.
         let max_failures = options.targets.max_failures;
         options.targets = Targets { max_failures, excuse_outages: true, ..Targets::default() };
-        // An experiment has only the faults and requests that you add.
+        // An experiment should contain only the user's faults and requests, but the liveness check would add its own.
         options.remove_cost_limits();
         options.remove_liveness_check();
         Experiment::of(&options, &Scenario::default())
@@ -102,7 +103,7 @@ impl Experiment {
         Ok(self.prepare(&self.cluster()?)?.text)
     }
 
-    /// The settings that become keys of the scenario file: all but the clock steps and holds.
+    /// The settings that become keys of the scenario file. This excludes the two settings of `extra_steps`.
     fn keys(&self) -> Vec<(String, String)> {
         let is_key = |name: &str| !extra_steps::SETTINGS.contains(&name);
         self.settings.iter().filter(|(name, _)| is_key(name)).cloned().collect()
@@ -179,7 +180,7 @@ impl Translator<'_> {
                     Assignment::Node(node) => (node, None),
                     Assignment::Turn(worker) => (worker % nodes.count(), Some(worker)),
                 };
-                // Omit the value: values are numbered in the order of the steps, which the user may change.
+                // Omit a numbered value, because its number changes if the user reorders the steps.
                 let value = value.clone().filter(|_| workload.values().is_none());
                 Intervention::Ask { node: name(node), worker, op: (*f).to_owned(), value }
             }
@@ -245,7 +246,7 @@ impl Translator<'_> {
         if pairs.is_empty() {
             return Ok(Action::Heal);
         }
-        // Partitions are numbered when the scenario is read.
+        // The partition's number, 0, is a placeholder. Partitions are numbered when the scenario is read.
         Ok(Action::Partition(Partition::blocking(0, &self.options.nodes, pairs)))
     }
 

@@ -1,7 +1,8 @@
-//! The clock steps and holds of an experiment.
+//! Two extra kinds of step in an experiment: a *clock step* changes a node's clock, and a *hold* delays the messages on
+//! one link until a given time.
 //!
-//! `Experiment` and `Intervention` are released types, so they can't get new fields or variants. Clock steps and holds
-//! are therefore each stored in a setting, as a JSON list. The page shows them among the other steps.
+//! `Experiment` and `Intervention` are released types, so they can't get new fields or variants. Each kind is therefore
+//! stored as a JSON list in one of the experiment's settings. The page shows these steps among the other steps.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -20,7 +21,7 @@ const HOLDS: &str = "holds";
 /// The names of the two settings. Unlike other settings, they are not keys of a scenario file.
 pub const SETTINGS: [&str; 2] = [CLOCKS, HOLDS];
 
-/// `{"at":2.0,"node":"n1","offset":-0.25,"drift":0.01}`
+/// A clock step as the page sees it: `{"at":2.0,"node":"n1","offset":-0.25,"drift":0.01}`.
 #[derive(Serialize, Deserialize)]
 struct LabClockStep {
     at: f64,
@@ -29,7 +30,7 @@ struct LabClockStep {
     drift: f64,
 }
 
-/// `{"at":1.0,"until":2.5,"from":"n1","to":"n0"}`
+/// A hold as the page sees it: `{"at":1.0,"until":2.5,"from":"n1","to":"n0"}`.
 #[derive(Serialize, Deserialize)]
 struct LabHold {
     at: f64,

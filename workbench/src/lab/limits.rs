@@ -1,4 +1,4 @@
-//! Size limits for experiments. A URL can contain any experiment, and the lab runs it as soon as the URL is opened.
+//! Size limits for experiments. They are needed because opening a URL runs whatever experiment the URL contains.
 
 use world::error::Error;
 use world::plan::scenario::Scenario;
@@ -15,19 +15,18 @@ const MAX_TRIES: usize = 200;
 /// How many messages of a run are shown.
 pub const MAX_MESSAGES: usize = 20_000;
 
-/// Fails if the cluster has too many nodes. Clients don't count: a shrunk run may keep hundreds of idle ones.
+/// Fails if the cluster has too many nodes. Clients are not limited, because a shrunk run may have hundreds of them.
 pub fn check_cluster(options: &Options) -> Result<(), Error> {
     at_most(MAX_NODES, options.nodes.count(), "nodes")
 }
 
-/// Fails if the run is too long.
+/// Fails if the scenario has too many steps or lasts too long.
 pub fn check_scenario(scenario: &Scenario) -> Result<(), Error> {
     at_most(MAX_STEPS, scenario.step_count() + scenario.faults.places().count(), "steps")?;
     let end = scenario.final_time.unwrap_or(scenario.end());
     at_most(MAX_SECONDS, end.seconds().ceil() as usize, "seconds")
 }
 
-/// Fails if `count` exceeds [`MAX_TRIES`].
 pub fn check_tries(count: usize) -> Result<(), Error> {
     at_most(MAX_TRIES, count, "faults to try")
 }

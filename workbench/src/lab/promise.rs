@@ -10,7 +10,7 @@ use crate::output::run_info::RunOutcome;
 use crate::run::FinishedRun;
 use crate::shrink::FailureKind;
 
-/// Describes the guarantee that a run has broken. If it has broken none, lists all guarantees that its flags require.
+/// Describes the guarantee that a run has broken. If the run broke none, lists every guarantee that was checked.
 pub fn promise(options: &Options, run: &FinishedRun) -> String {
     if let RunOutcome::NoVerdict(_) = run.info.outcome {
         return "No node crashes, hangs or floods the network.".to_owned();

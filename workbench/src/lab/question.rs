@@ -19,7 +19,7 @@ pub enum Question {
     Run(Experiment),
     /// Runs the experiment, but answers only with its [`LabVerdict`].
     Judge(Experiment),
-    /// Runs the experiment once per step, with that step added. The answer is a [`LabVerdict`] for each step.
+    /// Runs the experiment once per given step, adding only that step. The answer is a [`LabVerdict`] per step.
     Try(Experiment, Vec<LabStep>),
     /// Shrinks the experiment. The answer has the smallest failing `experiment`, and its number of `nodes`.
     Shrink(Experiment),
@@ -75,7 +75,7 @@ fn smallest(program: &Program, experiment: &Experiment) -> Result<serde_json::Va
     let Prepared { options, seed, .. } = experiment.prepare(&experiment.cluster()?)?;
     let shrunk = shrink_briefly(program, &options, seed, || true)?;
     let Case { options: small, seed, scenario } = shrunk.case;
-    // Shrinking drops requirements unrelated to the failure. Restore them for the next click.
+    // Shrinking drops the checks that are unrelated to the failure. Restore them, for the user's next edit.
     let Options { strict, availability, targets, .. } = options;
     let small = Options { seed: Some(seed), strict, availability, targets, ..small };
     Ok(json!({"experiment": Experiment::of(&small, &scenario), "nodes": small.nodes.count()}))

@@ -41,7 +41,7 @@ pub struct LabRun {
     pub verdict: LabVerdict,
     /// The run's [`trace`], for the replay.
     pub trace: Box<RawValue>,
-    /// Each message's position on its link, by which a scenario identifies it. 0 for a client's messages.
+    /// Each message's position on its link, which is how a scenario identifies it. Client messages get 0.
     nth: Vec<usize>,
     /// The guarantee that was broken, or else all guarantees.
     promise: String,
@@ -65,11 +65,10 @@ pub struct LabVerdict {
     pub details: String,
 }
 
-/// An operation and its reply.
 #[derive(Debug, Serialize)]
 struct LabReply {
     at: f64,
-    /// When the reply reached the client, or the client gave up; none if the run ended first.
+    /// When the reply reached the client, or when the client gave up. `None` if the run ended first.
     until: Option<f64>,
     node: String,
     asked: String,
@@ -108,7 +107,7 @@ impl LabRun {
             MessageWindow::of(run, all, MAX_MESSAGES)?.with_violation(run, &explanation);
         window.held = held;
         let (mut verdict, mut why) = (verdict(run), why(run, &explanation));
-        // "Why key 0 is not linearizable" is more specific than the checker's count of violations.
+        // Use the first explanation as the headline, because the checker's headline only counts violations.
         if run.results.as_ref().is_some_and(|all| all.workload.verdict() == Verdict::Invalid)
             && let Some(first) = why.first_mut()
             && let Some(violation) = first.violation.take()
@@ -138,13 +137,13 @@ pub(super) fn verdict(run: &FinishedRun) -> LabVerdict {
     LabVerdict { kind: sign.class.to_owned(), points, details }
 }
 
-/// A headline for conflicting claims or missing values that is more specific than the report's.
+/// A more specific headline than the report's, if the run has conflicting claims or missing values.
 fn plain_headline(run: &FinishedRun) -> Option<String> {
     let conflict = run.history.conflict().filter(|_| run.results.is_some());
     conflict.map(|conflict| ConflictWords::of(conflict).headline).or_else(|| missing_values(run))
 }
 
-/// Lists the missing values, as in `n3 ends without value 0`, if they make the run invalid. Reports only count them.
+/// If missing values make the run invalid, lists them, as in `n3 ends without value 0`. The report only counts them.
 fn missing_values(run: &FinishedRun) -> Option<String> {
     let workload = &run.results.as_ref()?.workload;
     let mut nodes = BTreeMap::<_, Vec<_>>::new();
@@ -175,7 +174,7 @@ fn why(run: &FinishedRun, explanation: &Explanation) -> Vec<LabReason> {
     reasons.zip(paragraphs).map(reason).collect()
 }
 
-/// Turns a heading into a statement of what happened. `None` if it only classifies, as for a transaction anomaly.
+/// Turns a heading into a statement of what happened. `None` if the heading only names a category, such as an anomaly.
 fn statement(heading: &str) -> Option<&str> {
     heading.strip_prefix("Why ").or_else(|| heading.strip_suffix(" (not checked by Maelstrom)"))
 }
@@ -191,7 +190,7 @@ fn replies(run: &FinishedRun) -> Vec<LabReply> {
         let told = match completed {
             Some(Event { failure: Some(failure), .. }) => truncate(&failure.in_words(), MAX_CHARS),
             None | Some(Event { kind: Kind::Info, .. }) => "no reply".into(),
-            // If request and reply both contain null, the client read a missing value. Show that instead of "ok".
+            // A reply that repeats the request is shown as "ok", unless it contains null, which marks a missing value.
             Some(event) if event.value == invoked.value && !asked.contains("null") => "ok".into(),
             Some(event) => words(event),
         };

@@ -14,7 +14,7 @@ pub type Links = BTreeSet<(String, String)>;
 /// An intervention and its time. Each click adds one step.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct LabStep {
-    /// The time in seconds. It is ignored for a message, which is identified by its position on its link.
+    /// The time in seconds. A `Message` step ignores the time, and identifies its message by position on the link.
     pub at: f64,
     /// Whether the step is disabled: it stays in the list, but is not run.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -33,13 +33,13 @@ impl LabStep {
 
 /// A request or a fault that the user applies to a cluster.
 ///
-/// In a scenario, each partition replaces the previous one. Here cuts add up, so that any step can
-/// be disabled without changing the meaning of the others.
+/// In a scenario, each partition replaces the previous partition. In the lab, cuts accumulate instead, so that any step
+/// can be disabled without changing the meaning of the other steps.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "do", rename_all = "lowercase")]
 #[expect(missing_docs, reason = "the fields are named as in a scenario")]
 pub enum Intervention {
-    /// Sends a request to a node, from `worker` or else from any of the node's clients.
+    /// Sends a request to a node. `worker` selects the client. If it is `None`, any of the node's clients is used.
     Ask { node: String, worker: Option<usize>, op: String, value: Option<Json> },
     /// Cuts these links, in addition to the links that are already cut.
     Cut { links: Links },

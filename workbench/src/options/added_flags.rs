@@ -17,16 +17,17 @@ use world::workload::WorkloadKind;
 use super::names::Name;
 use super::{CHECKS, FAULTS, KEYS, Options, settings};
 
-/// The workloads that have probes for `--liveness`, for error messages.
+/// The workloads that support `--liveness`, as error messages list them.
 pub(super) const LIVENESS_WORKLOADS: &str = "lin-kv, txn-list-append and unique-ids";
 
 /// The range of `--liveness`, in seconds. A shorter check could not try every kind of operation.
 const LIVENESS_SECONDS: std::ops::RangeInclusive<f64> = 1.0..=600.0;
 
-/// The smallest `--max-downtime`. If only the leader accepts requests, probes can't succeed more often than this.
+/// The smallest allowed `--max-downtime`. If only the leader accepts requests, successful probes are this far apart.
 const MIN_DOWNTIME_MILLIS: u64 = PROBE_INTERVAL.as_millis() as u64;
 
-// A scenario may set any flag that serde doesn't skip. (A doc comment would become the commands' description.)
+// A scenario file may set any of these flags, except those marked `serde(skip)`. This is not a doc comment, because
+// clap would use a doc comment as the description of every command that has these flags.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct AddedFlags {
@@ -36,14 +37,15 @@ pub(crate) struct AddedFlags {
     #[serde(skip)]
     pub churn: bool,
 
-    /// With --churn, make one seed in four a race between requests and faults. --write-free-reads and
-    /// --max-disk-overhead each add one in eight. In lin-kv, also require that a read finds a key once it has been
-    /// written. --consensus=false overrides a challenge (not in Maelstrom)
+    /// With --churn, run a race between requests and faults on a quarter of the seeds. --write-free-reads and
+    /// --max-disk-overhead each add a race on another eighth. In lin-kv, also require that a read finds a key once it
+    /// has been written. --consensus=false overrides a challenge (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true", help_heading = FAULTS)]
     pub consensus: bool,
 
-    /// With --consensus, make one more seed in four one of these races, separated by commas (not in Maelstrom)
+    /// With --consensus, run the named races on another quarter of the seeds. Separate the names with commas (not in
+    /// Maelstrom)
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = Name::<Race>::new(),
         conflicts_with = "scenario", hide_possible_values = true, help_heading = FAULTS)]
     #[serde(skip)]
@@ -61,14 +63,14 @@ pub(crate) struct AddedFlags {
     #[serde(serialize_with = "settings::in_seconds")]
     pub liveness: Option<Duration>,
 
-    /// Make --liveness connect all nodes and require an answer from one of them, in twice the time. A cluster in which
-    /// only the leader accepts requests passes (not in Maelstrom)
+    /// Make --liveness connect all nodes, allow twice the time, and require an answer from only one node. This lets a
+    /// cluster pass even if only its leader accepts requests (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true", help_heading = CHECKS)]
     pub probe_one_node: bool,
 
-    /// After --liveness, the maximum number of bytes on a disk, beyond twice the size of the clients' data (not in
-    /// Maelstrom)
+    /// After --liveness, require that no disk holds more than twice the size of the clients' data plus this many bytes
+    /// (not in Maelstrom)
     #[arg(long, value_name = "BYTES", value_parser = whole(0..=u64::MAX), help_heading = CHECKS)]
     pub max_disk_overhead: Option<u64>,
 
@@ -78,8 +80,8 @@ pub(crate) struct AddedFlags {
         default_missing_value = "true", help_heading = CHECKS)]
     pub write_free_reads: bool,
 
-    /// After --liveness, give a minority faulty links. Once the majority has had time to recover, this is the maximum
-    /// time without a successful operation, in milliseconds (not in Maelstrom)
+    /// After --liveness, make the links of a minority of the nodes faulty. Once the majority has had time to recover,
+    /// allow at most this many milliseconds without a successful operation (not in Maelstrom)
     #[arg(long, value_name = "MS", value_parser = whole(MIN_DOWNTIME_MILLIS..=u64::MAX), help_heading = CHECKS)]
     pub max_downtime: Option<u64>,
 
@@ -96,8 +98,8 @@ pub(crate) struct AddedFlags {
     #[arg(long, value_name = "N", value_parser = whole(0..=u64::MAX), help_heading = CHECKS)]
     pub max_bytes_per_op: Option<u64>,
 
-    /// Only read and write in lin-kv, and require that a read finds a key once it has been written. --no-cas=false
-    /// overrides a challenge (not in Maelstrom)
+    /// In lin-kv, send only reads and writes, and require that a read finds a key once it has been written.
+    /// --no-cas=false overrides a challenge (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true", help_heading = KEYS)]
     pub no_cas: bool,
@@ -117,7 +119,7 @@ pub(crate) struct AddedFlags {
     #[serde(skip)]
     pub(super) has_clock_faults: bool,
 
-    /// Whether `--draw` has made this seed a churn run.
+    /// Whether `--draw` has turned this seed's run into a short run with rapid faults, as `--churn` asks.
     #[arg(skip)]
     #[serde(skip)]
     pub(super) is_churn_run: bool,
@@ -186,7 +188,8 @@ impl Options {
         plan
     }
 
-    /// Whether `--consensus` makes reads fail if they miss a written key. `--no-cas` already includes this rule.
+    /// Whether `--consensus` adds the rule that a read must find a written key. With `--no-cas`, which already includes
+    /// that rule, this is false.
     pub(super) fn requires_keys(&self) -> bool {
         self.added().consensus && self.workload == WorkloadKind::LinKv && !self.added().no_cas
     }

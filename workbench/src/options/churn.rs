@@ -21,7 +21,7 @@ use super::sample::pick;
 /// The maximum number of operations and faults in a run. There is a limit because they are all planned in advance.
 pub(super) const MAX_STEPS: f64 = 1e6;
 
-/// Cost limits apply only to the unchanged challenge, so one seed in this many runs the challenge without churn.
+/// One seed in this many runs the unchanged challenge if it has cost limits, because churn runs don't check them.
 const SEEDS_PER_WHOLE_RUN: u64 = 200;
 
 impl Options {
@@ -30,7 +30,7 @@ impl Options {
         self.added().churn && !self.has_fault_flag()
     }
 
-    /// Chooses the seed's settings, except for flags that follow `--draw`.
+    /// Chooses the seed's settings. Flags that come after `--draw` on the command line keep their values.
     pub(super) fn draw_churn(&mut self, seed: u64) {
         let limits_costs =
             self.added().max_bytes_per_op.is_some() || self.targets.max_msgs_per_op.is_some();
@@ -72,7 +72,7 @@ impl Options {
             if self.may_draw("latency_dist") {
                 self.latency_dist = Some(distribution).filter(|chosen| *chosen != Constant);
             }
-            // End the latency with the main phase, because messages as slow as a server's timeouts can stall it.
+            // Turn latency off after the main phase, because a latency near a server's timeouts can stall the server.
             if scale > 1 || distribution == Spiky {
                 self.latency_until.get_or_insert(self.time_limit);
             }
@@ -103,7 +103,7 @@ impl Options {
         Ok(Plan::written(&scenario, self.workers(), seed))
     }
 
-    /// Fails if `--churn` has no faults to inject, or would blame correct servers.
+    /// Fails if `--churn` doesn't support the workload, has no faults to inject, or is missing `--liveness`.
     pub(super) fn check_churn(&self) -> Result<(), Error> {
         let why = if !self.draws_churn() {
             return Ok(());

@@ -11,7 +11,7 @@ use crate::options::settings::given;
 use crate::options::{Drawing, MAX_WORKERS, Options};
 
 impl Options {
-    /// Fails if the scenario is invalid, or if a flag that Maelstrom doesn't have would have no effect.
+    /// Fails if the scenario or a combination of flags is invalid, or if a workbench-only flag would have no effect.
     pub fn check(&self) -> Result<(), Error> {
         self.check_added_flags(self.scenario()?.as_ref())?;
         self.check_churn()?;

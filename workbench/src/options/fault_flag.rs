@@ -1,4 +1,5 @@
-//! Declares and parses `--faults`, which also accepts `clock`. The released enum `FaultChoice` can't gain that variant.
+//! Declares and parses `--faults`. It accepts the values of `FaultChoice`, and also `clock`, which can't be added to
+//! that enum without breaking existing programs.
 
 use std::sync::LazyLock;
 

@@ -43,7 +43,7 @@ pub enum FaultChoice {
 }
 
 impl FaultChoice {
-    /// Every choice except `Any`. The first two also work on a single node, which has no network.
+    /// Every choice except `Any`. Kills and pauses come first, because only they work on a single node.
     const EACH: [FaultChoice; 5] =
         [Self::Kill, Self::Pause, Self::Partition, Self::Loss, Self::Duplicate];
 
@@ -72,7 +72,7 @@ impl Options {
         if self.faults.contains(&FaultChoice::Any) {
             let rng = &mut random::generator(seed, "faults");
             let possible = &FaultChoice::EACH[..if self.nodes.count() == 1 { 2 } else { 5 }];
-            // One fault can hide a bug that another would reveal, so give every combination the same probability.
+            // Choose a random non-empty subset of the faults, because one fault can hide another fault's effects.
             let mix: u32 = rng.random_range(1..1 << possible.len());
             let drawn = possible.iter().enumerate().filter(|(bit, _)| mix >> bit & 1 == 1);
             self.faults.retain(|fault| *fault != FaultChoice::Any);
@@ -89,10 +89,10 @@ impl Options {
         self.nemesis = self.faults.iter().filter_map(|fault| fault.of_nemesis()).collect();
         self.nemesis_interval = (!self.nemesis.is_empty() || self.added().has_clock_faults)
             .then_some(interval.max(Duration::from_millis(1)));
-        // A server can't answer while it is down, or meet limits that assume a healthy cluster.
+        // Relax the checks: a server can't answer while it is down, and cost limits assume a healthy cluster.
         self.targets.excuse_outages |= !self.outage_kinds().is_empty();
         self.remove_cost_limits();
-        // Message loss lasts until the run ends, and would cause downtime even with a correct server.
+        // Skip the downtime check, because message loss lasts until the run ends and would fail even a correct server.
         if self.faults.contains(&FaultChoice::Loss) {
             self.remove_downtime_check();
         }
@@ -142,7 +142,7 @@ impl Options {
             || steps.any(|step| matches!(step.action, Action::Nodes(_)))
     }
 
-    /// The kinds of outage that the nemesis causes, regardless of their order on the command line.
+    /// The kinds of outage that the nemesis causes. Their order is fixed, whatever the order on the command line.
     pub(super) fn outage_kinds(&self) -> Vec<OutageKind> {
         let all = [(Fault::Kill, OutageKind::Killed), (Fault::Pause, OutageKind::Paused)];
         let requested = all.into_iter().filter(|(fault, _)| self.nemesis.contains(fault));
@@ -155,7 +155,7 @@ impl Options {
         if self.faults.contains(&FaultChoice::Any) {
             return format!(", any faults{clocks}");
         }
-        // Without `any`, the seed makes no difference.
+        // Any seed will do here, because only `--faults any` depends on the seed.
         let Options { nemesis, faults, loss, duplicate, .. } = self.clone().with_faults_of(0);
         let all =
             [(Fault::Partition, "partitions"), (Fault::Kill, "kills"), (Fault::Pause, "pauses")];

@@ -43,7 +43,7 @@ pub(super) fn reset_flags() -> [Arg; LISTS.len()] {
         let name = reset.trim_start_matches('-');
         let arg = Arg::new(name).long(name).action(ArgAction::SetTrue).help(help);
         let arg = arg.overrides_with_all(discarded).help_heading(heading);
-        // A scenario's steps define its faults, so there is no list of faults to reset.
+        // `--scenario` defines all the faults itself, so it can't be combined with a flag that resets faults.
         if heading == FAULTS { arg.conflicts_with("scenario") } else { arg }
     })
 }

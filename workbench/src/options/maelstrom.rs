@@ -1,5 +1,4 @@
-//! Maelstrom's flags that have no effect here. They are accepted with a note, so that existing
-//! command lines work.
+//! Maelstrom's flags that have no effect here. They are accepted with a note, so that existing command lines work.
 
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, Error, FromArgMatches};
@@ -11,7 +10,6 @@ use super::{fault_flag, lists};
 /// The flags that take a value. They configure SSH access to remote machines.
 const WITH_VALUE: [&str; 3] = ["username", "password", "ssh-private-key"];
 
-/// The flags that take no value.
 const SWITCHES: [&str; 4] =
     ["no-ssh", "strict-host-key-checking", "leave-db-running", "logging-json"];
 

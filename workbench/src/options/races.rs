@@ -17,15 +17,15 @@ use super::{Drawing, Options};
 /// One seed in this many is a race from [`TURNS`].
 const SEEDS_PER_RACE: u64 = 4;
 
-/// For each of `--write-free-reads` and `--max-disk-overhead`, one more seed in this many runs a race that targets fast
-/// reads or snapshots.
+/// `--write-free-reads` adds a race that tests reads, and `--max-disk-overhead` adds a race that tests snapshots. Each
+/// of those races runs on one seed in this many.
 const SEEDS_PER_FEATURE_RACE: u64 = 8;
 
-/// The seeds with this remainder, after division by [`SEEDS_PER_RACE`], are for the races that `--races` names.
+/// A seed runs one of the races that `--races` names if `seed % SEEDS_PER_RACE` has this value.
 const NAMED_RACE_REMAINDER: u64 = 3;
 
-/// Seeds cycle through this list, so that even a short sweep includes every race. A race that has to guess the leader
-/// and its timeouts finds a bug less often, so it is listed more than once.
+/// Seeds cycle through this list, so that even a short sweep includes every listed race. Some races appear more than
+/// once, because they must guess the leader and its timeouts, and so find a bug less often.
 const TURNS: [Race; 14] = [
     Blackout,
     Duel,
@@ -47,7 +47,7 @@ const TURNS: [Race; 14] = [
 const TIMEOUTS: [u64; 6] = [200, 300, 400, 600, 1_000, 2_000];
 
 impl Options {
-    /// Whether some seeds run races. A race needs partitions and three nodes, and can't keep to a fixed `--rate`.
+    /// Whether some seeds run races. Races need partitions and three nodes, and are turned off by a fixed `--rate`.
     pub(super) fn draws_races(&self) -> bool {
         self.added().consensus
             && self.draws_churn()
@@ -70,14 +70,14 @@ impl Options {
         }
     }
 
-    /// The race whose `turn` it is, among the `races` that the nemesis has the faults for.
+    /// Picks the race for `turn` by cycling through `races`. Skips races that need kills if the run has no kills.
     fn race_in_turn(&self, races: &[Race], turn: u64) -> Option<Race> {
         let may_kill = self.outage_kinds().contains(&OutageKind::Killed);
         let races: Vec<&Race> = races.iter().filter(|race| may_kill || !race.has_kills()).collect();
         Some(*races[turn.checked_rem(races.len() as u64)? as usize])
     }
 
-    /// Fails if `--races` can have no effect.
+    /// Fails if `--races`, or a race that it names, would have no effect.
     pub(super) fn check_races(&self) -> Result<(), Error> {
         let why = if !self.added().races.is_empty() && !self.added().churn {
             "--races has no effect without --churn: add --churn --consensus"
@@ -92,7 +92,8 @@ impl Options {
         Err(Error::Asked(why.into()))
     }
 
-    /// A note if other flags rule out a race of `--races`. That is no error, because they may override a challenge.
+    /// A note if other flags rule out a race that `--races` names. This is not an error, because `--races` may come
+    /// from a challenge that the user is overriding on purpose.
     pub(super) fn note_on_races(&self) -> Option<String> {
         let races = &self.added().races;
         if races.is_empty() || !self.draws_churn() || !self.is_drawing() {
@@ -106,12 +107,12 @@ impl Options {
         }
     }
 
-    /// Chooses the race's settings, except for flags that follow `--draw`.
+    /// Chooses the race's settings. Flags that come after `--draw` on the command line keep their values.
     pub(super) fn draw_race(&mut self, race: Race, seed: u64) {
         self.added_mut().race = Some(race);
         self.added_mut().probe_one_node |= race == Straggler;
         let guess = pick(&TIMEOUTS, &mut random::generator(seed, "race conditions"));
-        // All in milliseconds. A duel needs the most latency, because a restart must fit between two messages.
+        // Times are in milliseconds. `Duel` needs a high latency, so that a restart fits between two messages.
         let (latency, timeout, length) = match race {
             ConcurrentWrites | RestartedWriter => (10, 400, 4_000),
             Duel => (40, 400, 12_000),
@@ -124,7 +125,7 @@ impl Options {
             SlowLink => (2, guess, (60 * guess).clamp(30_000, 60_000)),
             _ => (2, guess, (16 * guess).max(8_000)),
         };
-        // Their bursts of requests and restarts would leave more on the disks than a challenge's own load does.
+        // Skip the disk limit for these races. Their bursts of requests and restarts use more disk than usual.
         if matches!(race, InterruptedSaves | LateDuplicate) && self.may_draw("max_disk_overhead") {
             self.added_mut().max_disk_overhead = None;
         }
@@ -148,7 +149,7 @@ impl Options {
     }
 
     pub(super) fn race_plan(&self, race: Race, draw: &Draw, seed: u64) -> Result<Plan, Error> {
-        // A race has at most two steps per millisecond.
+        // A race has at most two steps per millisecond, so this time limit keeps it within `MAX_STEPS`.
         let max_seconds = MAX_STEPS / 2_000.0;
         if self.time_limit.as_secs_f64() > max_seconds {
             return Err(Error::Asked(format!(

@@ -9,7 +9,7 @@ use world::text::quoted;
 use super::words::{add_flags, has, without_flags};
 use super::{Drawing, Options};
 
-/// Flags that take a value, and either select seeds or belong to `watch`. The command for a single run omits them.
+/// Flags that select seeds or configure `watch`. The command for a single run omits these flags and their values.
 const SEARCH_FLAGS: [&str; 6] =
     ["--seed", "--seeds", "--test-count", "--watch", "--port", "--allowed-host"];
 

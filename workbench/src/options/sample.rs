@@ -1,8 +1,11 @@
 //! `--draw`: each seed randomises a challenge's latency, rate, length and clients.
 //!
-//! Sampling must expose bugs without failing correct nodes. A run is therefore never longer than its challenge. It has
-//! more operations than the challenge only if they cause no messages between nodes. Latency ends before the recovery
-//! phase, so that a slow node can catch up. Cost limits apply only to the unchanged challenge.
+//! The random choices must expose bugs without failing correct nodes, so they follow these rules:
+//!
+//! - A run is never longer than its challenge.
+//! - A run has more operations than its challenge only if operations cause no messages between nodes.
+//! - Added latency ends before the recovery phase, so that a slow node can catch up.
+//! - Cost limits apply only to the unchanged challenge.
 
 use std::time::Duration;
 
@@ -33,7 +36,7 @@ pub enum Drawing {
 /// The kinds of run. Seeds cycle through the kinds, so any ten consecutive seeds cover nearly all of them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum RunKind {
-    /// The challenge's length and partitions, with fewer operations if it has many.
+    /// A run with the challenge's length and partitions, but with at most `FEW_OPERATIONS` operations.
     Light,
     /// A short run in which messages take time, and overtake each other.
     Delayed,
@@ -71,11 +74,11 @@ type ShortRun = (f64, u64, Distribution);
 const FOR_REQUESTS: [ShortRun; 5] =
     [(0.5, 5, Uniform), (1.0, 2, Exponential), (0.5, 2, Spiky), (1.0, 2, Spiky), (2.0, 2, Spiky)];
 
-/// Short runs for nodes that forward values. Latency is low, because without faults a correct node may wait for each
-/// peer's acknowledgement in turn.
+/// Short runs for workloads such as broadcast, whose nodes forward values to each other. Latency is low, because
+/// without faults a correct node may wait for each peer's acknowledgement in turn.
 const FOR_VALUES: [ShortRun; 3] = [(1.0, 20, Uniform), (2.0, 10, Exponential), (4.0, 20, Uniform)];
 
-/// Short runs for nodes that forward values under faults. Latency can be high, because such nodes must handle timeouts.
+/// Like `FOR_VALUES`, for runs with faults. Latency can be high, because the nodes must already handle timeouts.
 const FOR_VALUES_WITH_FAULTS: [ShortRun; 4] =
     [(2.0, 20, Uniform), (2.0, 100, Exponential), (5.0, 100, Uniform), (10.0, 100, Exponential)];
 
@@ -130,8 +133,8 @@ impl Options {
         format!(", {}, as drawn", joined(parts, "and"))
     }
 
-    /// Whether `--draw` takes effect. It doesn't if there is a latency limit, because latency depends on every option.
-    /// Nor does it if a message or byte limit comes after `--draw`, because that limit must hold in every run.
+    /// Whether `--draw` takes effect. A scenario turns it off. So does a latency limit, because every option affects
+    /// latency. So does a message or byte limit after `--draw`, because that limit must hold in every run.
     pub(super) fn is_drawing(&self) -> bool {
         let limits_latency = self.targets.max_latency.or(self.targets.max_median_latency).is_some();
         self.may_draw("max_msgs_per_op")
@@ -197,7 +200,8 @@ impl Options {
         }
     }
 
-    /// Sometimes allows only two writes per key. Final reads see only a key's last write, so they then check more.
+    /// Sometimes allows only two writes per key. Final reads only see each key's last write, so this lets them check a
+    /// larger share of the writes.
     fn draw_writes_per_key(&mut self, rng: &mut StdRng) {
         if self.workload_options.final_reads && self.may_draw("max_writes_per_key") && rng.random()
         {
@@ -222,8 +226,8 @@ impl Options {
         }
     }
 
-    /// Whether a correct node must answer every request. If it may reject some, for example during an election, it
-    /// could reject all requests of a short run, and wrongly fail.
+    /// Whether a correct node must answer every request. If not, the run must not be shortened: a correct node could
+    /// reject all the requests of a short run, for example during an election, and the run would then fail.
     fn must_answer_all(&self) -> bool {
         let is_required =
             self.availability == Some(Availability::Total) || self.targets.max_failures == Some(0);

@@ -11,7 +11,7 @@ use world::plan::scenario::{DEFAULT_SEED, Scenario, ScenarioFile, render};
 
 use crate::options::{Drawing, Options};
 
-/// The only required flag. Adding it lets any other flags be parsed on their own.
+/// `--workload` is the only required flag, so adding these words lets any other flags be parsed on their own.
 const ANY_WORKLOAD: [&str; 2] = ["--workload", "echo"];
 
 impl Options {
@@ -63,7 +63,7 @@ impl Options {
     pub(crate) fn settings(&self, seed: u64) -> Vec<(String, String)> {
         let seed = (seed != DEFAULT_SEED).then_some(seed);
         let mut options = Options { seed, ..self.clone() };
-        // A scenario has no races, so `--consensus` matters only if it makes reads require keys.
+        // A scenario has no races, so keep `--consensus` only if it adds the rule that a read must find a written key.
         options.added_mut().consensus = self.requires_keys();
         let mut given = given(&options);
         let settings = keys().into_iter().filter_map(|flag| {
@@ -85,8 +85,7 @@ fn keys() -> Vec<Arg> {
     command.get_arguments().filter(is_key).cloned().collect()
 }
 
-/// The flags that were given, with their values as on a command line. A switch has the value
-/// `true`.
+/// The flags that were given, with their values as on a command line. A switch has the value `true`.
 pub(super) fn given(flags: &impl Serialize) -> BTreeMap<String, String> {
     let Ok(Json::Object(flags)) = serde_json::to_value(flags) else { return BTreeMap::new() };
     let given = flags.into_iter().filter_map(|(name, value)| Some((name, word(&value)?)));
@@ -98,7 +97,7 @@ fn word(value: &Json) -> Option<String> {
     match value {
         Json::Null | Json::Bool(false) => None,
         Json::String(text) => Some(text.clone()),
-        // 30.0 becomes 30.
+        // Format a float without a trailing `.0`, so that 30.0 becomes 30.
         Json::Number(number) if !number.is_u64() => {
             number.as_f64().map(|number| number.to_string())
         }

@@ -1,4 +1,5 @@
-//! The steady-state checks, which follow `--liveness`: `--max-disk-overhead`, `--write-free-reads`, `--max-downtime`.
+//! The steady-state checks, which run after the liveness check. Their flags are `--max-disk-overhead`,
+//! `--write-free-reads` and `--max-downtime`.
 
 use world::checker::Finding;
 use world::error::Error;
@@ -12,7 +13,7 @@ use super::added_flags::AddedFlags;
 /// The smallest cluster that has a minority.
 const MIN_NODES: usize = 3;
 
-/// A downtime check is longer than most churn runs, so only one seed in this many has it.
+/// Only one churn run in this many has a downtime check, because the check takes longer than most churn runs.
 const SEEDS_PER_DOWNTIME_CHECK: u64 = 3;
 
 impl Options {
@@ -36,8 +37,8 @@ impl Options {
         (self.added_mut().max_downtime, self.added_mut().minority_links) = (None, None);
     }
 
-    /// Decides whether a churn run or a race keeps the downtime check. If it does, random latency ends with the main
-    /// phase, because a few slow messages in a row would count as downtime.
+    /// Decides whether a churn run or a race keeps the downtime check. If the check stays, random latency is turned off
+    /// after the main phase, because a few slow messages in a row would count as downtime.
     pub(super) fn draw_downtime_check(&mut self, seed: u64) {
         let is_chosen = match self.added().race {
             Some(race) => race == Race::SlowElection,

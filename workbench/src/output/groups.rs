@@ -97,7 +97,7 @@ impl RunGroups {
             && !outcome.findings.iter().any(|name| name == UNTRIED_RESTARTS);
     }
 
-    /// The runs with each warning, largest group first. Omits untried restarts if any run has tested a restart.
+    /// The runs with each warning, largest group first. Omits `untried-restarts` if any run tested a restart.
     pub(crate) fn warned(&self) -> Vec<&FailedRuns> {
         let warned = self.warned.iter();
         let warned =
@@ -154,8 +154,7 @@ impl RunGroups {
     }
 
     /// A sentence on why a `group` may have passed, or an empty string if that doesn't help to explain the failures.
-    /// For example, a route around a partition is irrelevant if the other runs missed a target or lost values in a
-    /// kill.
+    /// For example, a route around a partition is irrelevant if the failed runs lost values because of a kill.
     pub(crate) fn why_passed(&self, group: &PassedRuns) -> String {
         let is_relevant = group.incomplete > 0 || self.blames_partitions == Some(true);
         if is_relevant { group.luck() } else { String::new() }
@@ -235,7 +234,7 @@ fn describe(failure: &str) -> String {
         "invalid-output" => "invalid output",
         PANICS => "panics or uncaught exceptions",
         OVERLOAD => "too much load to be judged",
-        // Elle's names for cycles, such as G1b, stay as they are.
+        // Keep the names that the Elle checker gives to anomalies, such as G1b, unchanged.
         other if other.starts_with(char::is_uppercase) || other.contains("PL-") => other,
         other if other.ends_with('s') => return other.replace('-', " "),
         other => return plural(&other.replace('-', " ")),

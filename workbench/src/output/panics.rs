@@ -12,8 +12,8 @@ use crate::store::Store;
 /// How much of a node's log is searched, in bytes.
 const MAX_SEARCHED: u64 = 10_000_000;
 
-/// The first panic or exception in each node's log, and how many more followed. For example, `n2: a
-/// background task panicked at src/lib.rs:31:18: no luck`.
+/// The first panic or exception in each node's log, and how many more followed. An example is
+/// `n2: a background task panicked at src/lib.rs:31:18: no luck`.
 pub fn panics(store: &Store, nodes: &NodeNames) -> Vec<String> {
     let of_node = |node| {
         let name = format!("node-logs/{node}.log");
@@ -55,10 +55,10 @@ pub(crate) fn first_panic(node: &str, lines: impl IntoIterator<Item = String>) -
 /// Finds panics and exceptions in one node's log, by the stack traces that runtimes print.
 #[derive(Default)]
 pub(crate) struct PanicSearch {
-    /// The last unindented line outside a report. If a stack frame follows, this line is the error's message.
+    /// The last unindented line that isn't part of a stack trace. If a stack frame follows, this is the error message.
     previous: Option<String>,
     awaited: Option<Awaited>,
-    /// Whether Python's next traceback continues the previous one.
+    /// Whether Python's next traceback is chained to the previous traceback, and so doesn't count as a new exception.
     is_chained: bool,
 }
 
@@ -75,7 +75,7 @@ enum Awaited {
 impl PanicSearch {
     /// Reads the next line. Returns the message of the panic or exception that this line completes, if any.
     pub(crate) fn read(&mut self, line: &str) -> Option<String> {
-        // Python draws a border beside a group of exceptions.
+        // Strip the indentation, and the border that Python prints beside an exception group.
         let text = line.trim_start_matches([' ', '|', '+']);
         let indent = line.len() - text.len();
         if text.is_empty() {
@@ -123,7 +123,7 @@ fn is_exception(line: &str) -> bool {
         && name.chars().all(|character| character.is_alphanumeric() || "._<>".contains(character))
 }
 
-/// Whether a line reports an uncaught error, with or without a stack trace: in Go, Elixir, PHP or Java.
+/// Whether this line alone shows an uncaught error in Go, Elixir, PHP or Java, even if no stack trace follows.
 fn is_whole_report(line: &str) -> bool {
     ["panic: ", "** (", "PHP Fatal error: ", "Exception in thread \""]
         .iter()

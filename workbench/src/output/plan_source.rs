@@ -10,10 +10,11 @@ use super::upgrade;
 use crate::options::Options;
 use crate::store::Store;
 
-/// A scenario with fewer operations, not counting final reads, is too small for checks that rely on statistics.
+/// A scenario needs this many operations, not counting final reads, for the checks that rely on statistics.
 const MIN_OPERATIONS: usize = 20;
 
-/// Where a run's operations and faults came from. [`RunInfo`] can't gain a field, so `run.json` has an extra key.
+/// Where a run's operations and faults came from. `run.json` stores this beside the fields of [`RunInfo`], because
+/// adding a field to that struct would break existing programs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum PlanSource {
@@ -35,7 +36,7 @@ impl PlanSource {
         if options.scenario.is_some() { PlanSource::Scenario } else { PlanSource::Seed }
     }
 
-    /// The fallback for stored runs and released functions that don't provide the source.
+    /// Infers the source from the run's introduction, for old stored runs and old functions that don't provide it.
     pub fn inferred(info: &RunInfo) -> PlanSource {
         let is_scenario = upgrade::is_scenario(&info.introduction);
         if is_scenario { PlanSource::Scenario } else { PlanSource::Seed }
@@ -52,8 +53,8 @@ impl PlanSource {
         Ok(plan_source.unwrap_or_else(|| PlanSource::inferred(info)))
     }
 
-    /// Checks a run. Only a small scenario gets the lenient rules of [`check_scenario`], so the scenario of a whole
-    /// run has the same verdict as the run's seed.
+    /// Checks a run. Only a small scenario gets the lenient rules of [`check_scenario`]. A scenario that was saved from
+    /// a full-size run therefore gets the same verdict as that run.
     pub fn check(self, input: &Input) -> Results {
         let operations = input.history.pairs().filter(|(_, invoked, _)| !invoked.is_final);
         let is_small = self == PlanSource::Scenario && operations.count() < MIN_OPERATIONS;

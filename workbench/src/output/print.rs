@@ -11,8 +11,7 @@ use super::rows::Rows;
 use super::run_info::RunInfo;
 use super::summary::{outage_entry, panic_entry, summary};
 
-/// Renders the summary. `store` and `report` are the paths to print, and `style` colours the
-/// verdict.
+/// Renders the summary. `store` and `report` are the paths to print, and `style` colours the verdict.
 pub fn render_summary(
     info: &RunInfo,
     results: &Results,

@@ -141,7 +141,7 @@ impl StoredEvent<'_> {
     }
 }
 
-/// Deserialises a field that is present as `Some`, even if it is `null`.
+/// Deserialises a field as `Some` whenever the field is present, even if its value is `null`.
 fn some<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<&'de RawValue>, D::Error> {
     Deserialize::deserialize(deserializer).map(Some)
 }

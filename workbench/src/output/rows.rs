@@ -24,7 +24,6 @@ impl Rows {
 
     /// Adds a row without wrapping it, so that a path or a command can be copied or clicked.
     pub fn add_whole(&mut self, label: &str, words: impl Display) {
-        // Writing to a String cannot fail.
         let _ = writeln!(self.0, "{label:<LABELS$}{words}");
     }
 }

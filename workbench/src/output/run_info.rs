@@ -73,7 +73,7 @@ pub struct RunInfo {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RunOutcome {
-    /// Everything looks good.
+    /// All checks passed.
     Valid,
     /// A check failed.
     Invalid,

@@ -1,4 +1,4 @@
-//! `summary.json`: a run's main statistics, small enough to load for a thousand runs at once.
+//! `summary.json`: a run's main statistics. The file is small, so that a thousand runs can be loaded at once.
 
 use serde::{Deserialize, Serialize};
 use world::error::Error;
@@ -24,7 +24,7 @@ pub struct RunNumbers {
     pub ok: usize,
     /// Messages per operation, including client messages. `None` if there were no operations.
     pub msgs_per_op: Option<f64>,
-    /// Statistics about values, if the workload has any.
+    /// Statistics about the values that clients added, for workloads such as broadcast. `None` for other workloads.
     pub values: Option<ValueNumbers>,
 }
 
@@ -36,9 +36,9 @@ pub struct ValueNumbers {
     pub values: usize,
     /// The number of lost values.
     pub lost: usize,
-    /// The median stable latency, in milliseconds; none if no value was stable.
+    /// The median time until a value appeared in all later reads, in milliseconds. `None` if no value ever did.
     pub median_latency: Option<u64>,
-    /// The longest stable latency, in milliseconds.
+    /// The longest time until a value appeared in all later reads, in milliseconds.
     pub max_latency: Option<u64>,
 }
 

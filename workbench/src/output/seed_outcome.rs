@@ -49,20 +49,19 @@ pub struct SeedOutcome {
     /// How many compare-and-set requests failed because the value had changed.
     #[serde(default)]
     pub failed_comparisons: usize,
-    /// The longest time, in milliseconds, that a value took to reach the last node, measured from
-    /// the last heal or its broadcast, whichever is later. `None` if some node never got a value,
-    /// or the workload has no values.
+    /// The longest time, in milliseconds, that a value took to reach every node, counted from its broadcast or from the
+    /// last heal, whichever is later. `None` if some node never got a value, or if no values were broadcast.
     pub converged_millis: Option<u64>,
-    /// The median stable latency of its values, in milliseconds; none if no value was stable.
+    /// The median time until a value appeared in all later reads, in milliseconds. `None` if no value ever did.
     pub stable_median_millis: Option<u64>,
-    /// The highest stable latency of a value, in milliseconds; none if no value was stable.
+    /// The longest time until a value appeared in all later reads, in milliseconds. `None` if no value ever did.
     pub stable_max_millis: Option<u64>,
     /// The partitions.
     pub partitions: Vec<PartitionOutcome>,
-    /// How often a node was killed.
+    /// How many times a node was killed.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub kills: usize,
-    /// How often a node was paused.
+    /// How many times a node was paused.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub pauses: usize,
     /// How long the nodes blocked the simulation, in real time. Zero unless they blocked it for almost the whole run.
@@ -73,7 +72,7 @@ pub struct SeedOutcome {
 /// The [`SeedOutcome::failure`] of a real run on a machine that was too busy. Such a run's verdict is unknown.
 pub(crate) const OVERLOAD: &str = "overload";
 
-/// The finding for a valid run in which no kill could have revealed that a node loses its state.
+/// The finding for a valid run whose kills could not have revealed whether a node loses its state on a restart.
 pub(crate) const UNTRIED_RESTARTS: &str = "untried-restarts";
 
 /// The finding for a run with a panic or an uncaught exception in a node's log.
@@ -120,7 +119,7 @@ impl SeedOutcome {
         self.verdict.is_some() && self.error.is_none()
     }
 
-    /// Whether the run has a verdict, and therefore statistics about its values.
+    /// Whether the run has statistics about broadcast values. That needs a verdict and at least one value.
     pub fn has_values(&self) -> bool {
         self.verdict.is_some() && self.values > 0
     }
@@ -139,8 +138,8 @@ impl SeedOutcome {
         self.has_failed() && earlier.is_none_or(|earlier| self.severity() > earlier.severity())
     }
 
-    /// Ranks failures by how much they say about the nodes: 2 for a violation or a crash, 1 for
-    /// failed operations, and 0 for a run that can't be shrunk.
+    /// Ranks failures by how much they say about the nodes: 2 for a violation or a crash, 1 for failed operations, and
+    /// 0 for a run that can't be shrunk.
     pub(crate) fn severity(&self) -> u8 {
         if self.is_shrinkable() { 1 + u8::from(self.has_violation()) } else { 0 }
     }
@@ -179,7 +178,7 @@ impl SeedOutcome {
     }
 
     /// Details that the findings' names don't give: the error, the number of lost values, or the missed targets.
-    /// Returns `None` for any other violation, which must not be hidden by consequences such as a missed target.
+    /// Returns `None` for any other violation, because a missed target would distract from that violation.
     pub fn details(&self) -> Option<String> {
         if let Some(error) = &self.error {
             return error.lines().next().map(str::to_owned);

@@ -104,7 +104,7 @@ impl Summary {
             );
         }
         let unanswered = results.stats.failures.get(&Failure::Timeout.name());
-        // Ask about flushing only if no message at all has arrived from a node.
+        // Suggest flushing only if no message at all has arrived from any node.
         if total.count() > unreachable.count()
             && results.verdict != Verdict::Valid
             && results.net.traffic.servers.messages == 0

@@ -16,7 +16,7 @@ use crate::store::Store;
 /// The name of the file.
 pub const SWEEP: &str = "sweep.json";
 
-/// The placeholder for the seed in a command. It contains no shell metacharacters.
+/// The placeholder for the seed in a command. It has no shell metacharacters, so quoting the command leaves it intact.
 const ANY_SEED: &str = "@seed@";
 
 /// The contents of `sweep.json`.
@@ -25,13 +25,13 @@ const ANY_SEED: &str = "@seed@";
 pub struct SweepInfo {
     /// The workload.
     pub workload: WorkloadKind,
-    /// A one-line description of each run.
+    /// A one-line description that applies to all the runs.
     pub introduction: String,
     /// The command that reproduces one of the sweep's runs, with [`ANY_SEED`] in place of the seed.
     reproduce: String,
     /// The first seed.
     pub first_seed: u64,
-    /// How many seeds were requested. An interrupted sweep has judged fewer.
+    /// How many seeds were requested. If the sweep was interrupted, fewer seeds were judged.
     pub seeds: u64,
     /// The sweep's statistics.
     pub numbers: SweepNumbers,

@@ -15,11 +15,11 @@ pub struct SweepNumbers {
     pub runs: u64,
     /// How many runs were valid.
     pub valid: u64,
-    /// How many were invalid.
+    /// How many runs were invalid.
     pub invalid: u64,
     /// How many runs were inconclusive.
     pub unknown: u64,
-    /// How many did not finish.
+    /// How many runs did not finish.
     pub no_verdict: u64,
     /// How many values were lost, over all runs.
     pub lost: u64,
@@ -27,12 +27,11 @@ pub struct SweepNumbers {
     pub findings: BTreeMap<String, u64>,
     /// Messages per operation.
     pub msgs_per_op: Option<Spread>,
-    /// The time from the last heal until every node had every value, in milliseconds, for runs that
-    /// converged.
+    /// The time from the last heal until every node had every value, in milliseconds, for runs that converged.
     pub converged_millis: Option<Spread>,
     /// The number of runs that never converged.
     pub never_converged: u64,
-    /// The median stable latency of each run, in milliseconds.
+    /// Each run's median stable latency, in milliseconds. That is the time until a value appears in all later reads.
     pub stable_median_millis: Option<Spread>,
     /// The longest stable latency of each run, in milliseconds.
     pub stable_max_millis: Option<Spread>,

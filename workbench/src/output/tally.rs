@@ -225,13 +225,13 @@ impl Tally {
         }
     }
 
-    /// The runs' costs: messages per operation, and the latency of values.
+    /// The rows about the runs' costs: messages per operation, and how long values took to reach the nodes.
     pub fn costs(&self) -> String {
         let mut rows = Rows::default();
         if let Some(spread) = describe(&self.msgs_per_op, 2, "") {
             rows.add("Messages", format!("per op: {spread}"));
         }
-        // Omit times that are all zero, as they are without latency or partitions.
+        // Omit a row if its times are all zero, which happens when the runs have no latency or partitions.
         let time = |times: &[f64]| {
             describe(times, 0, " ms").filter(|_| times.iter().any(|time| *time > 0.0))
         };

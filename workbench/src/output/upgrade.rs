@@ -16,7 +16,7 @@ use world::json::file::{read_list, read_value};
 
 use crate::store::Store;
 
-/// An upper bound on the node count of a damaged file. It exceeds the largest cluster, so parsing rejects it.
+/// Caps the node count that is read from a damaged file. No cluster is this large, so parsing rejects the file.
 const TOO_MANY_NODES: u64 = 1001;
 
 /// The fields of `results.json` that the upgrade needs. The other fields, which may be long, are skipped.
@@ -126,8 +126,8 @@ pub fn is_scenario(introduction: &str) -> bool {
     introduction.contains(": a scenario of ")
 }
 
-/// The required availability, parsed from the command. The command doesn't show a value that came from a challenge. In
-/// that case, this returns a value that leads to the same verdict.
+/// The required availability, parsed from the run's command. If a challenge set the availability, the command doesn't
+/// contain it, so this function returns a value that leads to the same verdict.
 fn demanded(command: &str, results: &FirstResults) -> Option<String> {
     let value = command
         .rsplit_once("--availability")
@@ -167,7 +167,6 @@ pub fn summary(store: &Store) -> Result<Json, Error> {
     }))
 }
 
-/// Whether the first version wrote the run in `store`.
 pub fn is_first_version(store: &Store) -> Result<bool, Error> {
     store.read("run.json", |file| Ok(is_first(&read_value(file)?)))
 }
@@ -184,7 +183,7 @@ pub fn history(file: impl BufRead) -> io::Result<String> {
         }
         let is_known = |value: &Json| value.as_u64().is_some_and(|value| value < broadcast);
         if let (true, Some(values)) = (event["f"] == "read", event["value"].as_array()) {
-            // Values that had been broadcast come first.
+            // The read lists the values that had been broadcast first, so the remaining values were never broadcast.
             let others = values.len() - values.iter().take_while(|value| is_known(value)).count();
             event["never-broadcast"] = others.into();
         }
@@ -198,8 +197,8 @@ pub fn history(file: impl BufRead) -> io::Result<String> {
     Ok(format!("[{}]", events.join(",\n")))
 }
 
-/// Upgrades a line of `runs.jsonl`, if it is from the first version, which had no operation counts
-/// or stable latencies.
+/// Upgrades a line of `runs.jsonl`, or returns `None` if the line isn't from the first version. That version recorded
+/// no operation counts or stable latencies.
 pub fn seed_outcome(mut line: Json) -> Option<Json> {
     line.get("settled_millis")?;
     rename(&mut line, &[("settled_millis", "converged_millis")]);

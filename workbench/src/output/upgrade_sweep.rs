@@ -8,8 +8,8 @@ use world::json::file::read_lines;
 use super::seed_outcome::SeedOutcome;
 use super::tally::Tally;
 
-/// Builds a `sweep.json` from `runs.jsonl`, or returns `None` if that isn't from the first version.
-/// The sweep's flags and command are unknown.
+/// Builds a `sweep.json` from `runs.jsonl`, or returns `None` if `runs.jsonl` isn't from the first version. That file
+/// doesn't record the sweep's flags, so the workload is guessed and the command is left empty.
 pub fn sweep(runs: impl BufRead) -> io::Result<Option<Json>> {
     let mut tally = Tally::default();
     let mut first = None;

@@ -16,13 +16,12 @@ pub(crate) const CONFLICT: &str = "conflict.json";
 
 /// Reads a stored run's settings and history, and checks that its journal is complete.
 ///
-/// Fails if a file is missing or damaged. Truncation is detected from the counts in the other
-/// files.
+/// Fails if a file is missing or damaged. A truncated file is detected from the counts in the other files.
 pub fn read_whole_run(store: &Store) -> Result<(RunInfo, History), Error> {
     let info = read_with_whole_journal(store)?;
     let history = read_stored_history(store, &info.nodes, info.workload)?;
     let mut has_conflict = store.has(CONFLICT);
-    // A run without a verdict has no summary, and a damaged summary can be regenerated.
+    // Skip this check if the summary can't be read. It may be damaged, and a run without a verdict has no summary.
     if let Ok(numbers) = RunNumbers::read(store) {
         let ended = history.operations().iter().filter(|operation| operation.completed.is_some());
         expect(numbers.operations as u64, ended.count() as u64, "operation")

@@ -6,7 +6,7 @@
 //!   files. Each run is charged for its usage in the latest half second. Until a run has been
 //!   measured, it is charged an estimate that is based on earlier runs.
 //! - **Few nodes are starting.** A program can need a hundred times more processor time to start than to run.
-//! - **Few runs are starved of processor time.** Starvation reveals the load from other programs.
+//! - **Few runs are starved of processor time.** Starved runs show that other programs are loading the machine.
 //!
 //! With a budget of 1.2 processors, and runs that turn out to need 0.05 each:
 //!
@@ -41,8 +41,8 @@ const FIRST_ESTIMATE: f64 = 0.3;
 /// uses almost none. Without the cap, runs of a JVM program could only start one at a time.
 const MAX_ESTIMATED_SHARE: f64 = 0.6;
 
-/// A run is starved if one of its threads waits for a processor for this fraction of the time. The
-/// run's clock then slows down.
+/// A run is starved if one of its threads waits for a processor for at least this fraction of the time. The run's clock
+/// excludes such waits, so a starved run takes longer.
 const STARVED: f64 = 0.5;
 
 /// An amount of each resource: processors, bytes of memory, threads and open files.
@@ -51,7 +51,7 @@ type Resources = [f64; 4];
 /// Identifies a run. Earlier runs have lower numbers.
 pub type Ticket = u64;
 
-/// Tracks the waiting and the running runs, and decides when the next one may start.
+/// Tracks which runs are queued and which are running, and decides when the next run may start.
 pub struct Admission {
     processors: usize,
     budget: Resources,
@@ -63,7 +63,7 @@ pub struct Admission {
 
 /// The assumed resource usage of a run that has not been measured yet.
 struct Estimate {
-    /// Processors per run. It rises at once after a more expensive run, and falls gradually after cheaper runs.
+    /// Processors per run. The estimate rises at once after an expensive run, and falls gradually after cheaper runs.
     processors: f64,
     /// The highest average memory per node, in bytes, that any run has used.
     memory_per_node: Option<f64>,
@@ -74,7 +74,7 @@ struct Estimate {
 #[derive(Default)]
 struct Run {
     nodes: usize,
-    /// The share of the processor budget that the run is charged even if it uses less.
+    /// The run is charged at least this share of the processor budget, even if it uses less.
     reserved: f64,
     is_set_up: bool,
     usage: Option<Usage>,
@@ -148,7 +148,7 @@ impl Admission {
         [
             processors.max(run.reserved * self.budget[0]),
             nodes * self.estimate.memory_per_node.unwrap_or(FIRST_MEMORY),
-            // One more for the reaper, the process that cleans up after the run.
+            // Add one thread for the reaper, the process that cleans up after the run.
             nodes * self.estimate.threads_per_node.unwrap_or(FIRST_THREADS) + 1.0,
             Processes::max_open_files(run.nodes) as f64,
         ]
@@ -169,11 +169,11 @@ impl Admission {
         }
     }
 
-    /// Removes a run that has ended, or no longer waits.
+    /// Removes a run that has ended, or that was cancelled while it was queued.
     pub fn remove(&mut self, ticket: Ticket) {
         self.waiting.remove(&ticket);
         let ended = self.running.remove(&ticket);
-        // A run that ends before its first measurement was cheap, unless this system can't measure runs at all.
+        // Count a run that ended before its first measurement as cheap, unless this system can't measure runs at all.
         let can_measure = self.estimate.memory_per_node.is_some();
         if can_measure && ended.is_some_and(|run| run.is_set_up && run.usage.is_none()) {
             self.estimate.add_processors(0.0);
@@ -181,7 +181,8 @@ impl Admission {
     }
 }
 
-/// How many processors a run would have used if it had never waited. Otherwise runs look cheap on a busy machine.
+/// How many processors a run would have used if it had never had to wait for one. The measured usage alone would make
+/// runs look cheap on a busy machine.
 fn processors_wanted(usage: Usage) -> f64 {
     const MAX_STARVED: f64 = 0.9;
     usage.processors / (1.0 - usage.starved.min(MAX_STARVED))

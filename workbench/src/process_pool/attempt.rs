@@ -28,8 +28,8 @@ const MAX_LOG_BYTES: u64 = 4_000_000;
 
 /// Runs a seed on this thread, and judges the run.
 ///
-/// Periodically calls `observe` with whether the nodes are set up, and any new measurement. If it
-/// returns false, the run is interrupted.
+/// Calls `observe` periodically, passing whether the nodes are set up and any new measurement of their resource usage.
+/// If `observe` returns false, the run is interrupted.
 ///
 /// Fails if the nodes can't be started.
 pub fn attempt(

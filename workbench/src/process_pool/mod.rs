@@ -1,7 +1,7 @@
 //! Many runs of real processes at once.
 //!
-//! Nodes mostly wait, so a machine can handle dozens of runs. Each caller uses its own thread, and the pool
-//! decides when it may start:
+//! Nodes mostly wait, so a machine can handle dozens of runs. Each run is executed on its caller's thread, and the pool
+//! decides when the run may start:
 //!
 //! ```text
 //! wait for capacity ──> run ──> could load explain a failure? ── no ──> the verdict
@@ -41,13 +41,13 @@ const RESERVED_SHARES: [f64; 2] = [0.25, 1.0];
 
 /// Runs a program as the nodes of many clusters. Clones share the machine, and are cancelled together.
 ///
-/// This works only in the `workbench` program, because each run starts that program again as its clean-up process.
+/// The pool works only in the `workbench` executable, which each run starts again to clean up the run's processes.
 #[derive(Clone)]
 pub(crate) struct ProcessPool {
     command: Arc<NodeCommand>,
     admission: Arc<Mutex<Admission>>,
     has_called_service: Arc<AtomicBool>,
-    /// The scopes that this handle is in, outermost first.
+    /// The scopes that this handle is in, outermost first. Cancelling any of them cancels this handle's runs.
     scopes: Vec<Arc<Scope>>,
 }
 
@@ -84,7 +84,7 @@ impl ProcessPool {
         self.has_called_service.load(Ordering::Relaxed)
     }
 
-    /// A child handle, whose runs can be cancelled separately. Cancelling this handle cancels them too.
+    /// Returns a child handle, whose runs can be cancelled separately. Cancelling `self` also cancels the child's runs.
     pub fn scope(&self) -> ProcessPool {
         let mut inner = self.clone();
         inner.scopes.push(Arc::default());
@@ -112,9 +112,9 @@ impl ProcessPool {
         self.scopes.iter().any(|scope| scope.is_cancelled.load(Ordering::SeqCst))
     }
 
-    /// Starts one cluster, and stops it once it is set up. A program that can't finish the set-up would fail every run.
+    /// Checks that the program can set up one cluster, because otherwise every run would fail. Then stops the cluster.
     ///
-    /// Fails if the set-up fails, with the node's last output in the error, or once `is_interrupted` returns true.
+    /// Fails once `is_interrupted` returns true, or if the set-up fails. A set-up error quotes the node's last output.
     pub fn check_start(
         &self,
         options: &Options,
@@ -129,8 +129,7 @@ impl ProcessPool {
         if has_started { Ok(()) } else { run.outcome.map(drop) }
     }
 
-    /// Waits for capacity, runs the operations and faults of a seed, and judges the run. Repeats a run that load may have
-    /// spoiled.
+    /// Waits for capacity, then runs a seed and judges it. Repeats the run if the machine's load may have made it fail.
     ///
     /// Fails if the program can't be started, or if the run is cancelled.
     pub fn run_seed(&self, options: &Options, seed: u64) -> Result<ProcessRun, Error> {

@@ -1,4 +1,4 @@
-//! A finished run of real processes. It can't be reproduced exactly, so it keeps everything needed to store it later.
+//! A finished run of real processes. Such a run can't be reproduced exactly, so its data is kept for storing later.
 
 use std::borrow::Cow;
 use std::io::Write;
@@ -69,7 +69,6 @@ impl ProcessRun {
         }
     }
 
-    /// The first panic or exception in each node's log.
     pub fn panics(&self) -> Vec<String> {
         let logs = self.options.nodes.iter().zip(&self.logs);
         logs.filter_map(|(node, log)| first_panic(node, log_lines(&log[..]))).collect()

@@ -1,15 +1,15 @@
 //! Decides whether the machine's load, rather than the nodes, may have made a run of real processes fail.
 //!
-//! The run's clock excludes the time during which the workbench or a node could not run, but the nodes' own
-//! clocks don't. After a long delay, a correct node may have timed out on its peers, failed some operations
-//! and sent retries. So availability, liveness and targets can't be judged. The workload's own check still
-//! applies: to a node, a delay looks like a slow network, which never excuses a wrong result.
+//! The run's clock excludes the time during which the workbench or a node could not run, but the nodes' own clocks
+//! include that time. After a long delay, a correct node may have timed out on its peers, failed some operations and
+//! sent retries. So availability, liveness and targets can't be judged. The workload's own check still applies: to a
+//! node, a delay looks like a slow network, which never excuses a wrong result.
 //!
 //! A backlog of messages in the workbench is worse, because the run's clock keeps running. Clients
 //! time out, and values that are still queued appear to be lost, so nothing can be judged.
 //!
-//! Load raises latencies long before a run counts as delayed. If a thread waited for a processor 10% of the
-//! time, that may explain a latency of 440 ms against a target of 400 ms, but not a latency of 500 ms.
+//! Load raises latencies long before a run counts as delayed. For example, if a thread spent 10% of the time waiting
+//! for a processor, load may explain why a target of 400 ms was missed with 440 ms, but not with 500 ms.
 
 use std::io;
 
@@ -56,8 +56,8 @@ fn cannot_judge(what: &str, cause: &str) -> Error {
     Error::System { doing: "judge the run".into(), source: io::Error::other(why) }
 }
 
-/// Returns the error that replaces `outcome`, if load may have caused the outcome. `starved` is the highest
-/// fraction of a measurement interval for which one of the run's threads waited for a processor.
+/// Returns the error that replaces `outcome`, if load may have caused the outcome. `starved` is the fraction of the
+/// time that one of the run's threads waited for a processor, in the worst measurement interval.
 pub(super) fn by_load(
     outcome: &Result<Results, Error>,
     delay: Option<Delay>,

@@ -33,7 +33,7 @@ pub(crate) fn conclude_with(
     console: &Console,
 ) -> Result<String, Error> {
     run.write_record_with(source, store)?;
-    // Write the story now: without a verdict, the report is rendered later from files that omit node activity.
+    // Write the story now. Without a verdict, a later report is rendered from the files, which omit node activity.
     let Some(results) = &run.results else { return store_story(run, store).map(|_| String::new()) };
     let explanation = console.patiently("explaining the results", || run.explain())?;
     run.write_results(&explanation, store)?;
@@ -56,7 +56,7 @@ pub fn judge_again(path: &Path, console: &Console) -> Result<(Results, String), 
              It ended with:\n\n{why}"
         )));
     }
-    // Two concurrent checks of the same run would write to the same files.
+    // Take a lock, because two concurrent checks of the same run would write to the same files.
     let _lock = Lock::wait(&store.path().join("journal.jsonl"));
     let mut run = FinishedRun::read(&store)?;
     let source = PlanSource::read(&store, &run.info)?;

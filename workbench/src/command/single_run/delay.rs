@@ -1,4 +1,5 @@
-//! Adjusts the verdict of a real run if a busy machine delayed the workbench. `process_pool::spoiled` has the rules.
+//! Adjusts the verdict of a run of real processes if a busy machine delayed the workbench. The rules are in
+//! `process_pool::spoiled`.
 
 use runner::cluster::watchdog::Delay;
 use world::checker::Verdict;

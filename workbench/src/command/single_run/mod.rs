@@ -61,7 +61,7 @@ pub(crate) struct RunExit {
 }
 
 impl RunExit {
-    /// Prints why there is no verdict.
+    /// Prints why the run has no verdict, and returns the exit status for `error`.
     pub fn without_verdict(error: &Error, seed: u64) -> RunExit {
         RunExit { status: no_verdict(error, seed), is_shrinkable: false }
     }
@@ -97,7 +97,7 @@ pub(crate) struct PreparedRun {
 }
 
 impl PreparedRun {
-    /// Plans and announces the run, and creates its folder. Writes the scenario now, so that an aborted run has one.
+    /// Plans and announces the run, and creates its folder. Also writes `scenario.toml`, in case the run is aborted.
     pub fn new(options: &Options, console: Arc<Console>) -> PreparedRun {
         let seed = options.seed_or_random();
         let options = options.for_seed(seed);
@@ -181,7 +181,7 @@ async fn execute(
 
 struct EndedRun {
     recording: Recording,
-    /// An error means that the run gets no verdict.
+    /// An error here means that the run gets no verdict.
     outcome: Result<(), Error>,
     watchdog: Watchdog,
 }
@@ -194,7 +194,7 @@ fn write_and_judge(
     console: &Console,
     caveats: FindCaveats,
 ) -> Result<RunExit, Error> {
-    // After a failed write, the journal is incomplete.
+    // A system error may be a failed write, so don't mark the journal as complete after such an error.
     if !matches!(outcome, Err(Error::System { .. })) {
         store.complete("journal.jsonl")?;
     }
@@ -207,7 +207,7 @@ fn write_and_judge(
     // A run that ended early gets no verdict, but its record is still stored.
     if let Err(error) = outcome {
         run.write_record_with(PlanSource::of(options), store)?;
-        // The report is rendered from the stored files. They omit node activity, so write the story now.
+        // Write the story now, because the report is rendered from the stored files, which omit node activity.
         store_story(&run, store)?;
         print_what_is_left(store, &error, options, console);
         let is_shrinkable =

@@ -9,7 +9,7 @@ use world::plan::scenario::ScenarioFile;
 use crate::options::Options;
 use crate::store::Store;
 
-/// The maximum number of operations, or of faults, in a stored scenario. Nobody edits a longer file.
+/// The maximum number of operations, and of faults, in a stored scenario. A longer file would be too long to edit.
 const MAX_STEPS: f64 = 40_000.0;
 
 /// Writes the scenario of the run with `seed`. If the file would be too large, prints a note instead.
@@ -38,7 +38,7 @@ pub(crate) fn write_scenario(options: &Options, seed: u64, store: &Store) -> Res
 mod tests {
     use super::*;
 
-    /// The size of a run's stored scenario, if it has one. Panics if the file can't be opened again.
+    /// The size of a run's stored scenario, or `None` if no scenario was stored. Panics if the file can't be read back.
     fn reopened_bytes(flags: &str) -> Option<u64> {
         let root = tempfile::tempdir().unwrap();
         let store = Store::create(root.path(), "echo").unwrap();

@@ -1,4 +1,4 @@
-//! Several runs, one after the other (`--test-count`), and how they ended.
+//! Counts the verdicts of the consecutive runs that `--test-count` asks for.
 
 use std::fmt;
 

@@ -28,7 +28,7 @@ pub(super) fn answer(program: &Program) -> Result<u8, Error> {
     }
 }
 
-/// The process enforces the limit itself, so that it ends even if `make watch` has died.
+/// Makes this process exit after `TIME_LIMIT`. Enforcing the limit here works even if `make watch` has died.
 fn exit_after_time_limit() -> Result<(), Error> {
     let started = thread::Builder::new().name("time limit".into()).spawn(|| {
         thread::sleep(TIME_LIMIT);

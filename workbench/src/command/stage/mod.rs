@@ -46,7 +46,7 @@ enum SimulateCommand {
     Outcomes(Box<OutcomesArguments>),
     #[command(hide = true)]
     Lab,
-    // Lets `make prune` use a simulation that is already built, instead of building the workbench.
+    // Lets `make prune` use a `simulate` example that is already built, instead of building the workbench.
     #[command(hide = true)]
     Prune(PruneArguments),
 }
@@ -62,9 +62,8 @@ struct SimulateArguments {
     options: Options,
 }
 
-/// The `main` function of a `simulate` example: simulates servers of type `H`. It takes the flags
-/// of `workbench test` except `--bin`. The exit status is that of the run, or of a sweep's worst
-/// run.
+/// The `main` function of a `simulate` example: simulates servers of type `H`. It takes the flags of `workbench test`
+/// except `--bin`. The exit status reports the verdict of the run, or of a sweep's worst run.
 pub fn simulate<H: Handler>() -> ExitCode {
     Program::of::<H>().main(simulate_program)
 }
@@ -102,7 +101,7 @@ fn test(program: Program, mut options: Options) -> Result<u8, Error> {
     let mut ctrl_c = CtrlC::of_process()?;
     let (same_program, same_options) = (program.clone(), options.clone());
     let caveats = Box::new(move |store: &Store, seed| {
-        // The determinism check simulates the seed again. Discard its output, which would be a duplicate.
+        // The determinism check simulates the seed again. Discard what the servers print then, which is a duplicate.
         let _stdout = OwnStdout::take();
         let compared = store.read("journal.jsonl", |journal| {
             Ok(compare(&same_program, &same_options, seed, journal))
@@ -136,7 +135,7 @@ fn test(program: Program, mut options: Options) -> Result<u8, Error> {
     let advice: Vec<_> = match Verdict::of_exit_status(ended.status) {
         Some(Verdict::Valid) => clock_hint(&program, &options).into_iter().collect(),
         Some(_) => real_clock_hint().into_iter().collect(),
-        // A run with a verdict has its warnings in its summary.
+        // Warnings normally appear in the summary, but a run without a verdict has no summary.
         None => warnings(&program, &[]).iter().map(|warning| wrap("", "", warning)).collect(),
     };
     advice.iter().for_each(|advice| print_stderr(&format!("\n{}", advice.trim_end())));

@@ -32,15 +32,14 @@ pub struct ShrinkArguments {
     options: Options,
 }
 
-/// How many seeds to search for a failure, without `--seed`.
+/// How many seeds to search for a failure if `--seed` is not given.
 const SEEDS: u64 = 1_000;
 
 impl ShrinkArguments {
-    /// Shrinks the run, and prints the smallest run's story and scenario. Returns that run's
-    /// options.
+    /// Shrinks the run, and prints the smallest run's story and scenario. Returns the smallest run's options.
     ///
-    /// Fails if the run is valid or, without `--seed`, if none of the first 1,000 seeds fails. Also fails after Ctrl-C
-    /// if the smallest run so far would take too long to simulate again. Only its scenario is stored in that case.
+    /// Fails if there is no failure to shrink. Without `--seed`, that means that none of the first 1,000 seeds fails.
+    /// After Ctrl-C, if the smallest run so far is too slow to simulate again, this stores only its scenario and fails.
     pub fn run(&self, program: &Program) -> Result<Options, Error> {
         let ShrinkArguments { options, .. } = self;
         options.check()?;
@@ -65,7 +64,7 @@ impl ShrinkArguments {
         let (program, typed, found) = (program.clone(), options.clone(), shrunk.clone());
         let described = interrupt.wrap_up(is_quick, move || {
             let smallest = found.options(&typed, seed)?;
-            // A storm has far too many messages to list.
+            // A message storm gets no story, because it has far too many messages to list.
             let has_story = found.failure != FailureKind::Storm;
             let run = has_story.then(|| finish_run(program, &smallest, found.case.seed));
             Ok((found.describe(seconds, run.and_then(Result::ok).as_ref()), smallest))

@@ -13,8 +13,8 @@ use super::runtime::block_on;
 /// The programs that open the default browser, on Linux and on macOS.
 const OPENERS: [&str; 2] = ["xdg-open", "open"];
 
-/// How long to wait for the browser to fail. We can't wait for it to exit: without a desktop environment, xdg-open runs
-/// until the browser is closed.
+/// A browser that hasn't failed within this time counts as started. We can't wait for it to exit: without a desktop
+/// environment, xdg-open runs until the browser is closed.
 const START_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Whether there is a display. Without one, xdg-open would start a text-mode browser.
@@ -44,7 +44,7 @@ pub fn open(page: impl AsRef<OsStr>) -> bool {
 async fn opens(browser: &str, page: &OsStr) -> bool {
     let mut words = browser.split_whitespace();
     let mut command = Command::new(words.next().unwrap_or_default());
-    // The variable may have a placeholder for the page, as in `firefox --new-window %s`.
+    // `BROWSER` may contain a placeholder for the page, as in `firefox --new-window %s`.
     command.args(words.filter(|word| *word != "%s")).arg(page);
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
     // A separate process group keeps Ctrl-C from reaching the browser.

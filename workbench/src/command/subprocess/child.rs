@@ -15,11 +15,11 @@ use world::error::Error;
 pub struct Finished {
     pub status: ExitStatus,
     pub stdout: String,
-    /// At least the last [`MAX_STDERR`] bytes of stderr.
+    /// The end of stderr. If stderr was longer than [`MAX_STDERR`] bytes, its start may be missing.
     pub stderr: String,
 }
 
-/// How many bytes to keep from the end of stderr. A simulation may log every message there.
+/// How many bytes to keep from the end of stderr. The limit is needed because a simulation may log every message.
 const MAX_STDERR: usize = 1_000_000;
 
 pub fn has_colour() -> bool {
@@ -96,7 +96,7 @@ async fn communicate(
     let stdin = child.stdin.take();
     let feed = async {
         if let Some(mut stdin) = stdin {
-            // A program that exits before reading its input reports its own error.
+            // Ignore write errors. If the program exits before reading its input, it reports the reason itself.
             let _ = stdin.write_all(input).await;
         }
         Ok(())

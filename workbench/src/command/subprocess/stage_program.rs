@@ -29,7 +29,7 @@ pub struct StageProgram {
 }
 
 impl StageProgram {
-    /// Without `simulate`, the program is expected in cargo's default folder.
+    /// `simulate` is the path of the executable. If it is `None`, the executable is expected in cargo's default folder.
     pub fn of(stage: String, simulate: Option<PathBuf>) -> StageProgram {
         let usual = || Path::new(EXAMPLES).join(simulation_of(&stage_crate(&stage).package));
         let simulate = simulate.unwrap_or_else(usual);
@@ -67,8 +67,8 @@ impl StageProgram {
         Err(Error::System { doing: "finish the run".into(), source: io::Error::other(why) })
     }
 
-    /// Simulates `seeds` seeds, and passes their outcomes to `each` in order, until `each` returns `Break`. The inner
-    /// error says why the program ended early.
+    /// Simulates `seeds` seeds, and passes their outcomes to `each` in order, until `each` returns `Break`. Returns
+    /// `Ok(Err(reason))` if the program exits before it has reported every seed.
     pub async fn sweep(
         &self,
         flags: &[String],
@@ -109,8 +109,8 @@ pub async fn read_outcomes(
     })
 }
 
-/// Whether an error from [`read_outcomes`] suggests that the program is not a simulation. A failing simulation prints
-/// the reason, whereas another program prints nothing or prints its usage.
+/// Whether an error from [`read_outcomes`] suggests that the program is not a stage's `simulate` example. When such an
+/// example fails, it prints the reason, whereas another program prints nothing or prints its usage.
 pub fn is_another_program(why: &str) -> bool {
     why.starts_with("exit status") || why.contains("Usage:")
 }

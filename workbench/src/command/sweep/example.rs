@@ -1,5 +1,5 @@
-//! The first failure of a sweep. It is printed at once, shrunk while the sweep continues, and stored as the run that the
-//! sweep's page replays.
+//! The failure that a sweep uses as its example. The failure is printed at once, shrunk while the sweep continues, and
+//! stored as the run that the sweep's page replays.
 
 use std::fs;
 use std::sync::Arc;
@@ -38,7 +38,7 @@ pub(super) struct SweepExample<'a> {
     options: &'a Options,
     sweep: &'a Store,
     failure: Option<SeedOutcome>,
-    /// The real run in which `failure` happened, if it can't be shrunk. It is kept because the seed may not fail again.
+    /// The failing run of real processes, if it can't be shrunk. The run is kept because its seed may not fail again.
     whole_run: Option<ProcessRun>,
     shrinking: Option<Shrinking<Smallest>>,
     /// The summary's rows about the smallest run, once shrinking has ended.
@@ -88,8 +88,8 @@ impl<'a> SweepExample<'a> {
         self.shrinking.as_ref().map(Shrinking::progress)
     }
 
-    /// Makes `outcome` the example if it is a more severe failure than the current example. Then prints it and starts
-    /// to shrink it. `run` is `Some` for real processes.
+    /// If `outcome` is a more severe failure than the current example, makes it the example, prints it and starts to
+    /// shrink it. `run` is the run that produced `outcome`, and is only given for real processes.
     pub fn offer(
         &mut self,
         outcome: &SeedOutcome,
@@ -102,7 +102,7 @@ impl<'a> SweepExample<'a> {
         let (options, seed) = (self.options, outcome.seed);
         let mut text =
             format!("{}\nTo reproduce it: {}", outcome.headline(), options.reproduce(seed));
-        // The headline has only the first line of an error, without the node's stderr.
+        // The headline has only the error's first line. Print the other lines too, which include the node's stderr.
         if let Some((_, details)) = outcome.error.as_ref().and_then(|error| error.split_once('\n'))
         {
             text += &format!("\n{details}\n");
@@ -259,7 +259,7 @@ impl<'a> SweepExample<'a> {
         Ok(run)
     }
 
-    /// If storing the example failed, prints the error and removes the example. The report needs a complete run.
+    /// If storing the example failed, prints the error and removes the example: reports need a complete run.
     fn discard_if_failed<T>(&self, stored: Result<T, Error>) -> Option<T> {
         if let Err(error) = &stored {
             print_stderr(&format!("The sweep's report has no replay: {error}"));
@@ -269,7 +269,7 @@ impl<'a> SweepExample<'a> {
     }
 
     fn discard(&self) {
-        // There may be no such folder.
+        // Ignore the error, because the folder may not exist.
         let _ = fs::remove_dir_all(self.sweep.path().join(EXAMPLE));
     }
 }

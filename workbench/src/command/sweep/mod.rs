@@ -37,7 +37,7 @@ use crate::store::size::print_hint;
 use crate::sweep::Nodes;
 use crate::sweep::{Next, Sweep};
 
-/// The report of a sweep with at most this many runs takes well under a second, so it is rendered even after Ctrl-C.
+/// Up to this many runs, a sweep's report takes well under a second to render, so it is rendered even after Ctrl-C.
 const MAX_QUICKLY_RENDERED_RUNS: u64 = 10_000;
 
 /// A sweep that lasts longer than this prints the smallest run as soon as it is found, and again in the summary.
@@ -160,7 +160,7 @@ fn check_nodes(
         Nodes::Simulated(program) => {
             let (program, options, seeds) = (program.clone(), options.clone(), seeds.clone());
             interrupt.run(move || {
-                // The check needs a run with kills. If faults are random, one of the first twenty seeds has some.
+                // The check needs a run that kills nodes. If faults are random, twenty seeds are enough to find one.
                 let notes =
                     seeds.take(20).map(|seed| Ok(check_server(&program, &options, seed)?.note));
                 notes.filter_map(Result::<_, Error>::transpose).next().transpose()
@@ -182,7 +182,7 @@ fn advice(
     // Warn if runs aren't deterministic, because their verdicts then mean little.
     let caveats = match Caveat::blocked(tally.slept()) {
         Some(blocked) => vec![blocked],
-        // Repeating a run with a stall or a message storm would take seconds.
+        // The first failure is a stall or a message storm. Skip the check, because repeating such a run takes seconds.
         None if tally.first_failing() != tally.first_invalid() => vec![],
         None => {
             let seed = tally.first_invalid().unwrap_or(options.seeds(1).start);
@@ -220,7 +220,7 @@ fn tally(
     let failed = || Error::path("write", store.path().join("runs.jsonl"));
     let mut runs = store.stream("runs.jsonl")?;
     let (count, start) = (seeds.end - seeds.start, Instant::now());
-    // Real runs end in bursts, so an estimate of the remaining time would mislead.
+    // Runs of real processes end in bursts, so show no estimate of the remaining time for them.
     let status = StatusLine::counting(count, nodes.pool().is_none());
     let mut tally = Tally::default();
     let mut keep = |outcome: SeedOutcome, tally: &mut Tally| {
@@ -238,7 +238,7 @@ fn tally(
             break;
         }
         let next = sweep.next(POLL);
-        // Report a real failure at once. Simulated failures are reported in seed order, to be reproducible.
+        // Report a failure of real processes at once. Simulated failures are reported in seed order, for determinism.
         if let Some((outcome, run)) = first_failure.take() {
             example.offer(&outcome, Some(run), &status)?;
         }
@@ -265,7 +265,7 @@ fn tally(
         throttle.set(shrinking.is_some());
         let mut details = shrinking.map(|progress| format!("; {progress}")).unwrap_or_default();
         if let Some(pool) = nodes.pool() {
-            // Also count the finished runs that are buffered behind a long run with a lower seed.
+            // Also count the runs that have finished, but whose outcomes are waiting for a run with a lower seed.
             valid += sweep.waiting().filter(|outcome| outcome.is_valid()).count() as u64;
             other += sweep.waiting().filter(|outcome| !outcome.is_valid()).count() as u64;
             details.insert_str(0, &format!(", {} running", pool.running()));

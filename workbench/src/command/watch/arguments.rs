@@ -63,8 +63,8 @@ pub struct WatchArguments {
     #[arg(long, value_name = "NAME")]
     allowed_host: Option<HostName>,
 
-    /// The program to run as each node. It is watched, as are the files that its arguments name, and the scripts
-    /// near a script
+    /// The program to run as each node. It is watched, as are the files that its arguments name. If one of these files
+    /// is a script, nearby scripts are watched too
     #[arg(long, value_name = "PROGRAM", conflicts_with_all = ["simulate", "open"], help_heading = PROGRAM)]
     bin: Option<PathBuf>,
 
@@ -189,7 +189,7 @@ impl WatchArguments {
                 "name a challenge, as in `--challenge broadcast-3c`: `workbench challenges` lists them".into(),
             ));
         }
-        // A round's sweep implies `--draw`, but its single runs don't, so pass the flag explicitly.
+        // `--draw` is the default for a round's sweep but not for its single runs, so pass the flag explicitly to both.
         let is_implied = Goal::Sweep.implies_draw(has(&flags, "--seed"), has(&flags, "--scenario"));
         let draws = is_implied && !self.no_draw;
         if draws && self.challenge.is_none() {

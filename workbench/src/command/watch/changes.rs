@@ -22,7 +22,7 @@ use crate::challenge::challenges_file;
 /// in several steps, and a formatter may then write it again.
 const INTERVAL: Duration = Duration::from_millis(50);
 
-/// On a slow drive, the interval grows to this multiple of a poll's duration.
+/// The time between polls is at least this many times the duration of a poll, which limits the load on a slow drive.
 const IDLE_FACTOR: u32 = 20;
 
 /// The workspace's configuration files. `Cargo.lock` is omitted, because a build writes it.
@@ -53,8 +53,8 @@ pub struct FileChanges {
 
 type Filter = fn(&Path, &Metadata) -> bool;
 
-/// Identifies a version of a file. The modification time isn't enough, because neither replacing the file by a rename
-/// nor `chmod +x` has to change it.
+/// Identifies a version of a file. The modification time alone isn't enough: it can stay the same after `chmod +x`, or
+/// when a rename replaces the file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Stamp {
     modified: (i64, i64),
@@ -161,8 +161,7 @@ fn stamp(metadata: &Metadata) -> Stamp {
     }
 }
 
-/// The inputs listed in a dep-info file, and their crates' manifests. The file's format is
-/// `PROGRAM: a.rs with\ space.rs`.
+/// The inputs listed in a dep-info file, and their crates' manifests. The format is `PROGRAM: a.rs with\ space.rs`.
 fn build_inputs(dep_info: &Path) -> Vec<OsString> {
     let text = fs::read_to_string(dep_info).unwrap_or_default().replace("\\ ", "\0");
     let Some((_, inputs)) = text.lines().next().and_then(|rule| rule.split_once(": ")) else {
@@ -209,7 +208,7 @@ fn is_target_folder(path: &Path) -> bool {
     path.join("CACHEDIR.TAG").exists()
 }
 
-/// Whether a file is a manifest or Rust code. An editor's own files and the tests that the lab writes don't count.
+/// Whether a file is a manifest or Rust code. Hidden files and the tests that the lab writes don't count.
 fn is_source(path: &Path) -> bool {
     let name = path.file_name().and_then(OsStr::to_str).unwrap_or_default();
     let is_rust =
@@ -221,7 +220,7 @@ pub fn is_script(path: &Path) -> bool {
     path.extension().is_some_and(|extension| SCRIPTS.iter().any(|script| extension == *script))
 }
 
-/// Whether an entry is a script, or a folder to search for scripts. Skips by-products and installed packages.
+/// Whether an entry is a script, or a folder to search for scripts. Skips generated files and installed packages.
 fn may_hold_scripts(path: &Path, metadata: &Metadata) -> bool {
     !is_by_product(path)
         && if metadata.is_dir() { !path.ends_with("node_modules") } else { is_script(path) }

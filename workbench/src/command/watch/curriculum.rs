@@ -1,4 +1,4 @@
-//! The current challenge of a watched stage or program, and the next one.
+//! The current challenge of a watched stage or program, and the challenge that follows it.
 
 use std::path::Path;
 
@@ -20,7 +20,7 @@ pub struct Curriculum {
     pub challenge: Option<String>,
     /// Flags that the user added to the challenge's flags.
     pub flags: Vec<String>,
-    /// Whether seeds randomise the challenge (`--draw`).
+    /// Whether each seed randomises the challenge's settings (`--draw`).
     pub draws: bool,
 }
 
@@ -37,12 +37,12 @@ pub struct RoundSetup {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NextChallenge {
     pub name: String,
-    /// The command that starts this challenge, if it has a different workload and so needs a different server.
+    /// The command that starts this challenge. `None` if the workload is the same, so the current server can continue.
     pub command: Option<String>,
 }
 
 impl Curriculum {
-    /// The setup of the next round. Reads the challenges again, because one may have been edited.
+    /// The setup of the next round. Reads the challenges again, because the user may have edited them.
     ///
     /// Fails if there is no such challenge.
     pub fn setup(&self) -> Result<RoundSetup, Error> {
@@ -55,9 +55,9 @@ impl Curriculum {
         let current =
             current.ok_or_else(|| Error::Asked(format!("there is no challenge `{name}`")))?;
         let listed = challenge_of(&challenges, &current.flags);
-        // A stage's challenge can change, so a command that reproduces a run should name the tutorial's challenge
-        // instead. The stage must refer to that challenge by name, because `--draw` doesn't vary flags that a stage
-        // spells out.
+        // The user can change a stage's own challenge later, so a command that reproduces a run should name the
+        // equivalent tutorial challenge instead. The two are only equivalent if the stage refers to the tutorial
+        // challenge by name, because `--draw` doesn't vary flags that a stage lists itself.
         let is_same = |listed: &&Challenge| {
             listed.flags == current.flags && current.began_as.as_ref() == Some(&listed.name)
         };
@@ -90,7 +90,7 @@ impl Curriculum {
         without_flags(words, &["--seed", "--reproduce-with"], &[]).into_iter()
     }
 
-    /// Adds the challenge to `word` if it is the make command that reproduces a run.
+    /// Returns `word`, with `challenge` added if `word` is the make command that reproduces a run.
     fn with_challenge(&self, word: &str, challenge: &str) -> String {
         match Invocation::read(word) {
             Some(command) if command.get(Variable::Stage) == self.stage.as_deref() => {
@@ -100,7 +100,7 @@ impl Curriculum {
         }
     }
 
-    /// Switches to `challenge`. For a reader's stage, also saves the challenge in its `Cargo.toml`, for other commands.
+    /// Switches to `challenge`. A reader's stage also records it in `Cargo.toml`, so that other commands use it.
     ///
     /// Fails if that file cannot be read or written.
     pub fn continue_to(&mut self, challenge: &str) -> Result<(), Error> {

@@ -22,14 +22,14 @@ use crate::options::words::has;
 #[derive(Debug)]
 pub struct WatchedProgram {
     pub node: NodeCommand,
-    /// The paths of `--watch`.
+    /// The paths that were passed to `--watch`.
     watched: Vec<PathBuf>,
     workbench: PathBuf,
     folder: PathBuf,
 }
 
 impl WatchedProgram {
-    /// Fails if the program is a folder, if one of the `watched` paths doesn't exist, or if the temporary folder cannot be created.
+    /// Fails if the program is a folder, a `watched` path doesn't exist, or the temporary folder cannot be created.
     pub fn new(mut node: NodeCommand, watched: Vec<PathBuf>) -> Result<WatchedProgram, Error> {
         if node.file.is_dir() {
             let folder = quoted(node.file.display());
@@ -44,7 +44,7 @@ impl WatchedProgram {
             )));
         }
         if node.file.exists() && node.file.components().count() == 1 {
-            // Make the path explicit, so that the PATH isn't searched while a build has removed the file.
+            // Prefix the name with `./`, so that the PATH isn't searched if a build briefly removes the file.
             node.file = Path::new(".").join(node.file);
         }
         let workbench = env::current_exe()
@@ -110,10 +110,10 @@ impl WatchedProgram {
     /// Prepares for a round by removing the `latest` link and the temporary files of killed commands. Stored runs are
     /// kept, so that the user can run an earlier scenario against a fix.
     pub fn clean(&self) -> Result<(), Error> {
-        // The first round has no such link.
+        // Ignore the error, because the link doesn't exist before the first round.
         let _ = fs::remove_file(self.store().join("latest"));
         let temporary = self.temporary();
-        // This can fail if a dying node is still creating files. The next round removes them.
+        // This can fail if a dying node is still creating files. The next round then removes those files.
         let _ = fs::remove_dir_all(&temporary);
         fs::create_dir_all(&temporary).map_err(Error::path("create", &temporary))
     }
@@ -125,7 +125,7 @@ impl WatchedProgram {
     /// Builds the command `workbench NAME FLAGS --bin PROGRAM`.
     pub fn command(&self, name: &str, flags: &[String]) -> Command {
         let mut command = child::in_colour(&self.workbench);
-        // The child prints commands, which must call the workbench by the name that the user typed.
+        // The child prints commands for the user to copy. They must name the workbench as the user typed it.
         command.arg0(env::args_os().next().unwrap_or("workbench".into()));
         command.env("TMPDIR", self.temporary());
         command.arg(name).args(flags);
@@ -147,7 +147,7 @@ impl Drop for WatchedProgram {
         for folder in [self.store(), self.temporary()] {
             let _ = fs::remove_dir_all(folder);
         }
-        // This fails on purpose if the folder contains a smallest scenario, because a printed command refers to it.
+        // If a smallest scenario was saved here, this call fails and keeps the file, which a printed command refers to.
         let _ = fs::remove_dir(&self.folder);
     }
 }

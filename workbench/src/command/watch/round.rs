@@ -1,8 +1,8 @@
 //! One round of watching.
 //!
-//! A round sweeps until the first failure, reports and shrinks that failure, and then judges the remaining seeds. For a
-//! stage, it first builds the stage and shows the run of one seed. For a program, it starts with the sweep, because
-//! each run takes real time.
+//! A round sweeps until the first failure, reports and shrinks that failure, and then judges the remaining seeds. A
+//! stage's round first builds the stage and shows the run of one seed. A program's round starts with the sweep, because
+//! a run of real processes is slow.
 
 use std::fs;
 use std::ops::ControlFlow;
@@ -32,7 +32,6 @@ pub struct Round<'a, O> {
     pub subject: &'a WatchSubject,
     pub setup: &'a RoundSetup,
     pub seeds: u64,
-    /// The first seed.
     pub first: u64,
     pub observer: &'a O,
     pub interruption: &'a Interruption,
@@ -143,7 +142,7 @@ impl<O: Observer> Round<'_, O> {
             explained = self.explain(&failing).await?;
             explained.text.insert_str(0, warnings);
             if failing.is_endless {
-                // The remaining seeds would probably take just as long.
+                // This run had to be cut off. Skip the remaining seeds, which would probably take just as long.
                 return Ok(explained);
             }
             self.observer.explained(&explained);
@@ -154,7 +153,7 @@ impl<O: Observer> Round<'_, O> {
                 return Ok(RoundOutcome::broken("The sweep did not finish.", why));
             }
         }
-        // Without a report, the page shows the text.
+        // The terminal has already shown the text. Keep it only if there is no report, because the page then shows it.
         let text = if explained.report.is_some() { String::new() } else { explained.text };
         Ok(RoundOutcome {
             headline: headline(&swept),
@@ -247,10 +246,10 @@ impl<O: Observer> Round<'_, O> {
         Ok(RoundOutcome { headline, ..outcome })
     }
 
-    /// Continues a sweep until `seeds` seeds are judged or a failure needs explaining. The inner
-    /// error is the output of a sweep that ended early.
+    /// Continues a sweep until `seeds` seeds are judged or a failure needs explaining. Returns `Ok(Err(output))` if the
+    /// sweep's process exits early.
     async fn sweep(&self, swept: &mut Swept, seeds: u64) -> Result<Result<(), String>, Error> {
-        // Real runs end in any order, so some of the later seeds may have been judged too.
+        // Resume at the first seed without an outcome. Real runs end in any order, so later seeds may be done.
         let is_pending = |index: &u64| !swept.has(self.first.saturating_add(*index));
         let Some(done) = (0..seeds).find(is_pending).filter(|_| !swept.is_enough()) else {
             return Ok(Ok(()));
@@ -283,7 +282,8 @@ impl<O: Observer> Round<'_, O> {
         self.observer.doing(&format!("running seed {seed} again for its report"));
         let finished =
             child::run(&mut self.subject.command("test", &self.flags_of_run(seed))).await?;
-        // Real processes may fail on a seed that was valid before. An unknown verdict is probably due to load.
+        // Real processes may fail on a seed that was valid before. An unknown verdict doesn't count as a failure,
+        // because a busy machine is the likely cause.
         let fails_now = matches!(self.subject, WatchSubject::Program(_))
             && !matches!(verdict(&finished), Some(Verdict::Valid | Verdict::Unknown));
         if failing.is_some() || fails_now {
@@ -322,7 +322,7 @@ impl<O: Observer> Round<'_, O> {
         swept.tally.warning_rows(|seed| self.reproduce(seed)).to_string()
     }
 
-    /// Completes the outcome of a round whose runs are all valid. `took` says how long it took.
+    /// Completes the outcome of a round whose runs are all valid. `took` is a sentence about the round's duration.
     fn succeed(&self, outcome: RoundOutcome, swept: &Swept, took: &str) -> RoundOutcome {
         let next = self.setup.next.as_ref().filter(|next| next.command.is_none());
         // The warnings go into the headline, because the page shows no other text above the report.
@@ -370,9 +370,9 @@ fn story(shown: &Finished) -> String {
     if verdict(shown).is_some() {
         return stdout.to_owned();
     }
-    // The first paragraph only introduces the run.
+    // Skip the first paragraph, which only introduces the run.
     let why = stderr.split_once("\n\n").map_or(stderr.as_str(), |(_, why)| why);
-    // Omit the command to run it again, which refers to a file that the next round or Ctrl-C removes.
+    // Omit the command that repeats the run, because the next round or Ctrl-C removes a file that the command needs.
     let why = why.rsplit_once(RUN_AGAIN).map_or(why, |(why, _)| why);
     let why = why.split_inclusive('\n').filter(|line| status_message(line).is_none());
     format!("{stdout}{}", why.collect::<String>())

@@ -42,13 +42,14 @@ pub trait Observer {
     /// The stage has been built, and will run with these flags.
     async fn built(&self, flags: &[String]);
 
-    /// The first seed or the first failing seed has a verdict, but no report yet. Only the terminal shows `details`.
+    /// Called when the first seed, or the first failing seed, has a verdict but no report yet. `details` are shown in
+    /// the terminal, but not on the page.
     fn judged(&self, kind: RoundKind, headline: &str, details: &str);
 
     /// The page has something new to show, although the round is not over yet.
     fn found(&self, outcome: &RoundOutcome);
 
-    /// A failure has been explained. Unlike with `found`, the terminal shows the outcome too.
+    /// A failure has been explained. Both the page and the terminal show `outcome`.
     fn explained(&self, outcome: &RoundOutcome);
 }
 

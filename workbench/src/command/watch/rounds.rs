@@ -37,7 +37,7 @@ pub struct Watch {
     /// The value of `--seeds`. The default depends on the challenge.
     pub seeds: Option<u64>,
     pub first: u64,
-    /// Only a stage has a lab.
+    /// `None` for a program, because only a stage has a lab.
     pub lab: Option<Arc<Lab>>,
     pub begins_in_lab: bool,
 }
@@ -96,7 +96,7 @@ impl Watch {
                         return Ok(0);
                     }
                     changed = changes.next() => {
-                        // Name the file, in case the nodes themselves write to it and so keep restarting the round.
+                        // Name the file, to reveal nodes that write to a watched file and keep restarting the round.
                         if matches!(self.subject, WatchSubject::Program(_)) {
                             print_headline(&format!("{} has changed.", quoted(changed.display())))?;
                         }
@@ -115,8 +115,8 @@ impl Watch {
         }
     }
 
-    /// Runs a round, and shows its outcome in the terminal and on the page. Retries while the
-    /// system can't start the program, and prints each reason once.
+    /// Runs a round, and shows its outcome in the terminal and on the page. Retries the round as long as the operating
+    /// system can't start the program, but doesn't print the same error twice in a row.
     async fn round_with_retries(
         &self,
         curriculum: &Curriculum,
@@ -183,7 +183,7 @@ impl Observer for Observers<'_> {
 
     fn judged(&self, kind: RoundKind, headline: &str, details: &str) {
         self.page.judged(kind, headline);
-        // A closed stdout is reported at the end of the round.
+        // Ignore a closed stdout here, because the end of the round reports that error.
         let _ = self.progress.suspend(|| print_headline(headline).and_then(|()| print(details)));
     }
 

@@ -1,8 +1,8 @@
 //! Lets `workbench watch` accept the flags of `workbench test`.
 //!
 //! These flags can't be parsed into [`Options`] yet, because they extend a challenge's flags, and the challenge can
-//! change during `watch`. Clap only separates them from the other arguments, and this module turns them back into
-//! words.
+//! change during `watch`. Clap only separates the flags from the other arguments, and this module turns them back into
+//! command-line words.
 
 use clap::builder::Resettable::Reset;
 use clap::parser::ValueSource;
@@ -24,7 +24,7 @@ impl Args for RunFlags {
     fn augment_args(command: Command) -> Command {
         // `watch` declares `--draw` itself, with a different help text.
         let flags = declared().into_iter().filter(|flag| flag.get_id() != "draw");
-        // Keep `--reset-nemesis` even if `--nemesis` follows it, because it must still reset the challenge's list.
+        // Turn off overriding. `--reset-nemesis` must reset the challenge's list even if `--nemesis` follows it.
         command.args(flags.map(|flag| flag.required(false).hide(true).overrides_with(Reset)))
     }
 
@@ -53,7 +53,7 @@ impl FromArgMatches for RunFlags {
 /// Each occurrence of a flag: its position on the command line, and its words.
 fn occurrences(flag: &Arg, matches: &ArgMatches) -> Vec<(Option<usize>, Vec<String>)> {
     let (id, name) = (flag.get_id().as_str(), format!("--{}", flag.get_long().unwrap_or_default()));
-    // `--strict=false` is a switch with a value.
+    // A plain switch is just its name. A switch that accepts a value, as in `--strict=false`, is handled below.
     if !flag.get_action().takes_values() && !flag.is_require_equals_set() {
         return vec![(matches.index_of(id), vec![name])];
     }

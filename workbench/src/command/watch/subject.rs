@@ -22,7 +22,6 @@ const COMMON: &str = "common";
 /// try to parse a stage's name as a time, and fail.
 pub(super) const STORE: &str = "target/watch";
 
-/// The nodes that `watch` tests.
 #[derive(Debug)]
 pub enum WatchSubject {
     Stage(StageProgram),

@@ -6,7 +6,6 @@ use std::time::Duration;
 use crate::output::seed_outcome::SeedOutcome;
 use crate::output::tally::Tally;
 
-/// A sweep's results so far.
 #[derive(Debug, Default)]
 pub struct Swept {
     pub tally: Tally,
@@ -32,7 +31,7 @@ impl Swept {
         self.judged.contains(&seed)
     }
 
-    /// Whether the sweep should stop, either because too many runs were endless or to explain a new failure.
+    /// Whether the sweep should stop, because too many runs were cut off or a new failure needs explaining.
     pub fn is_enough(&self) -> bool {
         self.tally.says_enough() || self.is_unexplained
     }

@@ -4,14 +4,14 @@ use std::path::PathBuf;
 
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, Error, FromArgMatches, value_parser};
 
-/// The heading of the flags that need `--bin`.
+/// The heading in `--help` for the flags that need `--bin`.
 pub const PROGRAM: &str = "A program in any language";
 
 /// The words that follow `--watch` on the command line.
 #[derive(Debug, Default)]
 pub struct WatchedPaths {
     pub paths: Vec<PathBuf>,
-    /// Words that are really the program's arguments, such as the last word in
+    /// Words after `--watch` that are really the program's arguments, such as the last word in
     /// `--bin python3 --watch lib /home/me/node.py`.
     pub arguments: Vec<String>,
 }
@@ -37,8 +37,8 @@ impl FromArgMatches for WatchedPaths {
         let mut all = WatchedPaths::default();
         for mut words in matches.get_occurrences::<PathBuf>("watch").into_iter().flatten() {
             let Some(first) = words.next() else { continue };
-            // Nodes run in a different folder, so a path in their arguments must be absolute. An absolute path after a
-            // relative one is therefore an argument.
+            // Nodes run in a different folder, so paths in their arguments must be absolute. If the first path is
+            // relative, a later absolute path therefore counts as an argument. So does a word that names no file.
             let is_watched =
                 |word: &&PathBuf| word.exists() && (word.is_relative() || first.is_absolute());
             let (paths, arguments): (Vec<_>, Vec<_>) = words.partition(is_watched);

@@ -1,5 +1,4 @@
-//! Detects flags that were damaged by copying from a web page: an en dash for two hyphens, a curly
-//! quote, or an invisible character.
+//! Detects flags that were damaged by copying from a web page, such as by an en dash in place of two hyphens.
 //!
 //! Such a flag would otherwise become an argument of the node, and the run would be judged without it.
 
@@ -14,7 +13,7 @@ use super::node_arguments::{check_node_arguments, make_variable};
 /// after `--` belong to the node, and are not checked.
 pub fn check_words(command: &Command, words: &[&str]) -> Result<(), Error> {
     let mut own = super::own(words).iter();
-    // `watch` would mistake a make variable for the name of a stage.
+    // Reject make variables such as `SEED=1` here, because `watch` would mistake them for the name of a stage.
     let is_watch = command.get_name() == "watch";
     let variable = |word| make_variable(command, word).filter(|_| is_watch);
     match own.find_map(|word| mistake(word, |flag| has_flag(command, flag)).or(variable(word))) {
@@ -45,7 +44,7 @@ fn mistake(word: &str, is_flag: impl Fn(&str) -> bool) -> Option<String> {
     }
 }
 
-/// The flag that a word with any kind of leading dash was meant to be: `--nemesis` for `–nemesis` or `-Nemesis`.
+/// If a word starts with any kind of dash, returns the flag that was meant: `--nemesis` for `–nemesis` or `-Nemesis`.
 fn flag(name: &str) -> Option<String> {
     let plain = plain(name);
     let letters = plain.trim_start_matches('-');
@@ -66,7 +65,7 @@ fn mistake_in_value(value: &str) -> Option<String> {
     }
     let edges = [value.chars().next(), value.chars().last()].into_iter().flatten();
     let mut odd_edges = edges.filter(|edge| is_unusual(*edge) && !is_dash(*edge));
-    // An unusual space may join a value to the next flag. But a word that also has a plain space was quoted on purpose.
+    // An unusual space may join a value to the next flag. Ignore a value with a plain space: it was quoted on purpose.
     let hides_flag = !value.contains(' ') && plain.contains(" -");
     let odd = odd_edges.next().or_else(|| value.chars().find(|one| hides_flag && is_unusual(*one)));
     odd.map(|odd| instead(value, odd, &plain))

@@ -40,7 +40,7 @@ pub(crate) fn without_flags<'a>(
             Some((name, _)) if flags.contains(&name) => {}
             _ if flags.contains(&word) => {
                 words.next();
-                // Only `--watch` takes several values.
+                // `--watch` is the only flag that takes several values, so skip its remaining values too.
                 while words.next_if(|next| word == "--watch" && !next.starts_with('-')).is_some() {}
             }
             _ if switches.contains(&word) => {}

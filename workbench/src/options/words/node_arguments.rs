@@ -63,8 +63,8 @@ pub(crate) fn note_on_node_arguments(command: &Command, words: &[&str]) -> Optio
 /// Finds the first flag that `command` doesn't have, which may be meant for the node. Returns that flag and the
 /// following words, up to the next known flag.
 pub(crate) fn flags_for_node<'a>(command: &Command, words: &'a [&'a str]) -> Option<&'a [&'a str]> {
-    // Clap reads `-workers` as `-w orkers`, so treat a short flag as ours only if its attached value is valid. Exclude
-    // `-n`, for which any value is valid.
+    // Clap reads `-workers` as `-w orkers`, so treat a short flag as ours only if its attached value is valid. That
+    // test can't work for the list flag `-n`, which accepts any value, so a word like `-name` is never ours.
     let is_own = |word: &str| match flag_in(command, word) {
         Some((flag, Some(value))) if !word.starts_with("--") => {
             flag.get_value_delimiter().is_none() && accepts(flag, value)
@@ -88,7 +88,7 @@ struct NodeArgument<'a> {
 enum WordPosition<'a> {
     /// Before the first flag.
     Start,
-    /// After this flag and its value. The value is empty for a switch.
+    /// After this flag and its value. The value is empty if the flag is a switch.
     AfterFlag(&'a Arg, &'a str),
     /// After `--bin` and this program.
     AfterProgram(&'a str),

@@ -22,13 +22,15 @@ const MIN_MESSAGES: usize = 40;
 /// If a request has no reply, messages up to this long after it count as its effects.
 const UNANSWERED: Duration = Duration::from_millis(100);
 
-/// How many of a violation's requests and replies are shown, to leave space for the messages that led to it.
+/// The maximum number of a violation's requests and replies to show, which leaves space for the violation's causes.
 const MAX_CLIENT_MESSAGES: usize = 24;
 
-/// Chooses the most informative window of a run and, if only some messages matter, the subject that selects them.
-/// For a violation about a value, the subject is the messages that carry the value. For another violation, it is the
-/// violation's operations, claims or crash, and the messages that led to them. Otherwise the window starts at the first
-/// undelivered message, or else the first message between servers, or else the first request.
+/// Chooses the most informative window of a run. If only some messages matter, also returns a `Subject` to select them.
+///
+/// - If a violation is about a broadcast value, the window shows the messages that carry the value.
+/// - For any other violation, it shows the operations, claims or crash involved, and the messages that led to them.
+/// - Without a violation, it starts at the first undelivered message. If there is none, it starts at the first
+///   message between servers, or else at the first request.
 ///
 /// `message_window` must cover the run from its start.
 pub fn busiest_window(
@@ -39,7 +41,7 @@ pub fn busiest_window(
     window_of(message_window, explanation, violation.as_ref())
 }
 
-/// Like [`busiest_window`], for a given violation, which may have no explanation.
+/// Like [`busiest_window`], but the caller supplies the violation, which `explanation` need not cover.
 pub(crate) fn window_of(
     message_window: &MessageWindow,
     explanation: &Explanation,
@@ -74,8 +76,8 @@ pub(crate) fn window_of(
     (Window { from: first, to: end(&messages, first) }, None)
 }
 
-/// The window for `messages`, which are about one value and must not be empty. The window includes `turning_point`. If
-/// all the messages fit into a diagram, it also includes `last`, the time of the last relevant event.
+/// The window for `messages`, which are about one value and must not be empty. The window includes `turning_point`,
+/// when the violation starts. If all the messages fit, it also includes `last`, the time of the last relevant event.
 fn value_window(messages: &[DiagramMessage], turning_point: Time, last: Time) -> Window {
     let before = messages.partition_point(|message| message.sent < turning_point);
     let skipped =
@@ -105,7 +107,7 @@ fn with_causes(
         Some(Symptom { node, invoked: Some(request.sent), at })
     };
     let symptoms = violation.symptoms_with(own.iter().filter_map(symptom).collect());
-    // Any client request may cause a claim or a crash. If the violation has its own requests, omit the others.
+    // If the violation involves specific requests, omit other client messages. If not, any request may be the cause.
     let candidates =
         messages.iter().filter(|message| own.is_empty() || message.is_between_servers());
     let candidates: Vec<&Message> = candidates.map(|message| message.message).collect();
@@ -123,7 +125,8 @@ fn with_causes(
     (Window { from, to: last + margin(from, last) }, subject)
 }
 
-/// The time of the first kill that erased the first explained value, if any. No message shows such a loss.
+/// The time of the first kill that erased the first missing value, if any. The window must be extended to that time
+/// explicitly, because no message shows the loss.
 fn fatal_kill(explanation: &Explanation) -> Option<Time> {
     let missing = *explanation.of::<MissingValue>().first()?;
     missing.lacking.iter().filter_map(|lacking| Some(lacking.kill.as_ref()?.from)).min()
@@ -192,7 +195,7 @@ fn end(messages: &[DiagramMessage], first: Time) -> Time {
     };
     let shown: Vec<_> = messages.iter().take(MAX_MESSAGES).take_while(is_shown).collect();
     let last = shown.iter().filter_map(|message| message.fate.time()).max().unwrap_or(first);
-    // Add a margin to show that nothing follows at once, but stop before the next message.
+    // Add a margin to show that no message follows immediately, but end the window before the next message.
     let margin = margin(first, last);
     match messages.get(shown.len()) {
         Some(next) if next.sent > last => (last + margin).min(next.sent - Duration::from_nanos(1)),

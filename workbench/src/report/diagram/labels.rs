@@ -2,8 +2,9 @@
 
 use super::layout::Point;
 
-/// The approximate width of a character, and the height of a line.
+/// The approximate width of a character.
 const CHARACTER: f64 = 6.8;
+/// The height of a line of text.
 const HEIGHT: f64 = 13.0;
 
 /// Tracks which parts of the picture are occupied.
@@ -89,8 +90,8 @@ impl Rectangle {
             && other.top < self.bottom
     }
 
-    /// Whether the line from `from` to `to` crosses the rectangle. Clips the line to the
-    /// rectangle's height, and then compares widths.
+    /// Whether the line from `from` to `to` crosses the rectangle. Clips the line to the rectangle's vertical range,
+    /// and then checks whether the horizontal ranges overlap.
     fn meets(&self, from: Point, to: Point) -> bool {
         let (high, low) = if from.y <= to.y { (from, to) } else { (to, from) };
         let (top, bottom) = (high.y.max(self.top), low.y.min(self.bottom));

@@ -1,4 +1,5 @@
-//! The lanes of a diagram, one lifeline per node or service: their order, and the walls where partitions separate them.
+//! The lanes of a diagram. A *lane* is the horizontal lifeline of a node or service. This module orders the lanes, and
+//! finds the *walls*, which are drawn between adjacent lanes that a partition separates.
 
 use std::collections::BTreeSet;
 
@@ -16,9 +17,9 @@ pub struct Lanes<'a> {
 }
 
 impl<'a> Lanes<'a> {
-    /// Orders `nodes` so that each side of a partition stays together as far as possible. If all
-    /// partitions are rings, uses the order of the first ring. Services are never partitioned, so
-    /// they come after all walls.
+    /// Orders `nodes` so that each side of a partition stays together as far as possible. If no partition has two
+    /// sides, uses the order of the first ring partition, if any. Services come last, because they are never
+    /// partitioned.
     pub fn new(
         names: &'a NodeNames,
         nodes: &BTreeSet<usize>,
@@ -76,8 +77,8 @@ fn has_two_sides(partition: &PartitionRecord) -> bool {
     sets.len() == 2 && members == partition.blocked.len()
 }
 
-/// A node's sort key: its side in each partition. As in a Gray code, the order of the sides is reversed on
-/// the far side of the previous partition, which keeps nodes on the same side adjacent where possible.
+/// A node's sort key, which lists its side in each partition. As in a Gray code, each bit is flipped if the previous
+/// bit is set. This keeps nodes that are on the same side adjacent where possible.
 fn place(node: &str, first: &str, partitions: &[&PartitionRecord]) -> Vec<bool> {
     let mut mirrored = false;
     let side = |partition: &&PartitionRecord| {
@@ -89,8 +90,7 @@ fn place(node: &str, first: &str, partitions: &[&PartitionRecord]) -> Vec<bool> 
     partitions.iter().map(side).collect()
 }
 
-/// The nodes in ring order, if `partition` is a ring in which each node receives from both
-/// neighbours.
+/// The nodes in ring order, if `partition` is a ring in which each node receives from both neighbours.
 fn ring(
     partition: &PartitionRecord,
     names: &NodeNames,

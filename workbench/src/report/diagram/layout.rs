@@ -145,12 +145,12 @@ impl<'a> Layout<'a> {
         self.top + FIRST + lane as f64 * self.gap
     }
 
-    /// The left edge of a moment.
+    /// The x coordinate at which an instant starts. An instant with several events is drawn with some width.
     pub fn begin(&self, time: Time) -> f64 {
         self.left() + self.moments.begin(time)
     }
 
-    /// The right edge of a moment.
+    /// The x coordinate at which an instant ends.
     pub fn end(&self, time: Time) -> f64 {
         self.left() + self.moments.end(time)
     }
@@ -200,7 +200,7 @@ impl<'a> Layout<'a> {
         Band { partition, left, right, walls }
     }
 
-    /// The x coordinate at which a partition heals: after the messages that it drops in its last instant.
+    /// The x coordinate at which a partition heals. It lies after any messages that are dropped at that same instant.
     fn healed(&self, partition: &PartitionRecord, until: Time) -> f64 {
         let dropped = Fate::Dropped { at: until, partition: partition.number };
         let messages = self.selection.messages.iter().enumerate();
@@ -252,8 +252,7 @@ impl<'a> Layout<'a> {
         Shape::Line { from, to: Point { x, y }, end }
     }
 
-    /// The y coordinate at which a partition stops a message: the first wall in its way, or just
-    /// before its receiver.
+    /// The y coordinate at which a partition stops a message: the first wall in its way, or just before its receiver.
     fn stop(&self, number: usize, source: f64, target: f64) -> f64 {
         let walls = self.bands.iter().filter(|band| band.partition.number == number);
         let walls = walls.flat_map(|band| band.walls.iter().copied());

@@ -35,7 +35,7 @@ pub struct Lab {
 /// The lab's state, which the page receives as JSON.
 #[derive(Debug, Default, Serialize)]
 struct LabState {
-    /// How often the stage has been built.
+    /// How many times the stage has been built.
     builds: u64,
     /// The template for a new experiment.
     blank: Option<Experiment>,
@@ -43,7 +43,7 @@ struct LabState {
     first: Option<Experiment>,
     faults: Vec<String>,
     saved: Vec<Rerun>,
-    /// A sentence on how the saved experiments ended after the last build.
+    /// A sentence that summarises the verdicts of the saved experiments after the last build.
     news: Option<String>,
 }
 

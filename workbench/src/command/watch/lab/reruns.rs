@@ -20,7 +20,6 @@ pub struct Rerun {
 }
 
 impl Rerun {
-    /// Loads and runs the experiment `name`.
     pub async fn of(program: &StageProgram, experiments: &ExperimentStore, name: String) -> Rerun {
         let read = ScenarioFile::open(&experiments.path(&name)).and_then(Experiment::read);
         let experiment = read.as_ref().ok().cloned();

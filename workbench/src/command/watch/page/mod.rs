@@ -44,11 +44,11 @@ struct Shown {
     text: Option<String>,
     /// The `version` at which the report last changed, or `None` if there is no report.
     report_version: Option<u64>,
-    /// The report's scenario, if it shows the smallest failing run.
+    /// The scenario of the reported run, if that run is the smallest failing run.
     smallest: Option<String>,
     /// The command that runs `smallest` without the lab.
     run_smallest: String,
-    /// Whether there is a lab. It needs a stage that can be simulated.
+    /// Whether the page has a lab. Only a stage has a lab, because a program can't be simulated.
     has_lab: bool,
     /// Whether the page shows the lab at first.
     begins_in_lab: bool,
@@ -140,7 +140,7 @@ impl WatchPage {
     /// Asks to continue to the next challenge, if there is one.
     pub fn request_next(&self) {
         if let Some(next) = self.shown.lock().next.clone() {
-            // One pending request is enough.
+            // If the channel is full, a request is already pending, so this request can be dropped.
             let _ = self.next_requests.try_send(next);
         }
     }
