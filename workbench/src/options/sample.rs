@@ -134,11 +134,13 @@ impl Options {
     }
 
     /// Whether `--draw` takes effect. A scenario turns it off. So does a latency limit, because every option affects
-    /// latency. So does a message or byte limit after `--draw`, because that limit must hold in every run.
+    /// latency. So does a limit on messages, bytes or hot keys that comes after `--draw`, because that limit must hold
+    /// in every run.
     pub(super) fn is_drawing(&self) -> bool {
         let limits_latency = self.targets.max_latency.or(self.targets.max_median_latency).is_some();
         self.may_draw("max_msgs_per_op")
             && self.may_draw("max_bytes_per_op")
+            && self.may_draw("max_key_share")
             && !limits_latency
             && self.scenario.is_none()
     }
