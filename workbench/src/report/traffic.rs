@@ -32,7 +32,7 @@ pub struct Traffic {
     stretches: usize,
     /// Messages sent.
     pub sent: Series,
-    /// The volume of the messages sent in each interval.
+    /// The number and total size of the messages sent in each interval.
     volumes: Vec<Volume>,
     /// Messages delivered.
     pub delivered: Series,
@@ -83,7 +83,6 @@ impl Traffic {
         }
     }
 
-    /// Counts the next message of the journal.
     pub(super) fn count(&mut self, message: MessageRef) {
         if message.delivered().is_none() {
             self.undelivered[0] += 1;
@@ -118,8 +117,8 @@ impl Traffic {
         }
     }
 
-    /// Goes back from the interval that contains `at` for as long as the messages fit into `limit`,
-    /// and returns the time reached. Returns `at` if that interval alone exceeds the limit.
+    /// The start of the earliest interval such that the messages from there to `at` fit into `limit`. Returns `at` if
+    /// the interval that contains `at` exceeds the limit by itself.
     pub(super) fn shortly_before(&self, at: Time, limit: Volume) -> Time {
         let index = ((at.seconds() / self.stretch) as usize).min(self.stretches - 1);
         let volumes = self.volumes[..=index].iter().enumerate().rev();

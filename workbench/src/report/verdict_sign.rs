@@ -33,7 +33,7 @@ impl VerdictSign {
         }
     }
 
-    /// The sign for a sweep's worst run. Here, an invalid run is worse than one without a verdict.
+    /// The sign for a sweep's worst run. An invalid run counts as worse than a run without a verdict.
     pub fn of_sweep(numbers: &SweepNumbers) -> VerdictSign {
         match numbers {
             SweepNumbers { invalid: 1.., .. } => VerdictSign::INVALID,

@@ -29,7 +29,7 @@ pub(crate) struct Violation {
     pub start: Time,
     /// The claims that conflict, or the crash.
     pub events: Vec<NodeEvent>,
-    /// The node and start time of each operation that the explanation relies on, even outside the focus.
+    /// The node and start time of each operation that the explanation relies on, including operations outside `focus`.
     suspects: Vec<(String, Time)>,
 }
 
@@ -63,7 +63,7 @@ impl Symptom {
 pub(crate) struct Evidence {
     /// The symptoms, in time order.
     pub symptoms: Vec<Symptom>,
-    /// The value that is missing from the symptoms' reads, if that is the violation.
+    /// If the violation is that reads are missing a value, that value.
     pub missing: Option<usize>,
     /// The final reads that reveal the violation, if the symptoms are only the writes that caused it.
     pub final_reads: Vec<Symptom>,
@@ -88,8 +88,8 @@ impl Violation {
         Some(Violation { focus: reason.focus(), start, events, suspects: reason.suspects() })
     }
 
-    /// Like [`Violation::explained`], but also uses the history. It adds the last probe of a failed
-    /// liveness check, and falls back to the first failed operations if there is no explanation.
+    /// Like [`Violation::explained`], but also uses the history. If a liveness check failed, the focus also gets the
+    /// check's last request. If there is no explanation, the violation is the first operations that failed.
     pub fn of(
         info: &RunInfo,
         history: &History,
@@ -137,12 +137,12 @@ impl Violation {
         operations
     }
 
-    /// The symptoms, in order of time.
     pub fn symptoms(&self, info: &RunInfo, history: &History) -> Vec<Symptom> {
         self.symptoms_with(self.operations(info, history).into_iter().map(Symptom::of).collect())
     }
 
-    /// What a replay highlights: normally the symptoms, but for a lost value, each node's last read that is missing it.
+    /// What a replay highlights. Normally these are the symptoms. For a lost value, they are the nodes' last reads,
+    /// where those reads are missing the value.
     pub fn evidence(&self, info: &RunInfo, history: &History) -> Evidence {
         let FocusMessages::Value(value) = self.focus.messages else {
             let reveals = |&(operation, invoked, completed): &Pair| {
@@ -193,8 +193,8 @@ pub(crate) fn node_events(info: &RunInfo, conflict: Option<&Conflict>) -> Vec<No
     claims.chain(crash(info)).collect()
 }
 
-/// The node failure that ended the run, parsed from the error's text, which is all that a stored run has:
-/// `n0 exited with status 1, 3.200 s into the run`. If the text has no time, the node failed to restart.
+/// The node failure that ended the run. A stored run has only the error's text, so this parses text such as
+/// `n0 exited with status 1, 3.200 s into the run`. If the text has no time, the node failed at its last restart.
 pub(crate) fn crash(info: &RunInfo) -> Option<NodeEvent> {
     /// The text rounds the time to milliseconds, so the crash may have happened up to this much later.
     const ROUNDING: Duration = Duration::from_micros(499);
@@ -206,8 +206,9 @@ pub(crate) fn crash(info: &RunInfo) -> Option<NodeEvent> {
     Some(NodeEvent { node, at: at + ROUNDING, action: "fails".to_owned() })
 }
 
-/// The IDs of at most `max` messages that led to the symptoms: for each symptom, the latest messages that could have
-/// influenced its node, and what the nodes involved sent meanwhile. `messages` must be in sending order.
+/// The IDs of at most `max` messages that led to the symptoms. For each symptom, these are the latest messages that
+/// could have influenced its node, and the messages that the nodes involved sent meanwhile. `messages` must be in
+/// sending order.
 pub(crate) fn leading_messages(
     messages: &[&Message],
     symptoms: &[Symptom],
@@ -217,7 +218,7 @@ pub(crate) fn leading_messages(
     for (index, symptom) in symptoms.iter().enumerate() {
         let (remaining, before) = (symptoms.len() - index, chosen.len());
         let limit = before + (max - before) / remaining;
-        // Only for the last symptom, also look before the operation's invocation: the cause may be older.
+        // For the last symptom only, also search before its operation was invoked, because the cause may be older.
         let since = symptom.invoked.filter(|_| remaining > 1);
         let mut involved = BTreeSet::new();
         involved.insert(Endpoint::Node(symptom.node));
@@ -238,7 +239,7 @@ pub(crate) fn leading_messages(
             };
             let ids: Vec<u64> =
                 instant.iter().filter(is_relevant).map(|message| message.id).collect();
-            // Showing only some of an instant's messages would mislead, so do it only if nothing else is chosen.
+            // A part of an instant's messages would mislead, so take a part only if the symptom has no messages yet.
             let capacity = limit - chosen.len();
             if ids.len() > capacity && chosen.len() > before {
                 break;

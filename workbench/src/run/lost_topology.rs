@@ -10,13 +10,13 @@ use world::time::Time;
 
 use super::FinishedRun;
 
-/// How long a node may hold a value without forwarding it, since it may be collecting a batch.
+/// How long a correct node may wait before it forwards a value, for example to collect a batch.
 const PATIENCE: Duration = Duration::from_secs(1);
 
 /// Explains missing values, if a restarted node acknowledged a broadcast but never contacted another node.
 ///
-/// Returns `None` if the record refutes this cause: either some restarted node did contact another node, or a node that
-/// had never been restarted was silent too.
+/// Returns `None` if the run contradicts this explanation: either some restarted node did contact another node, or a
+/// node was just as silent before its first restart.
 pub(super) fn lost_topology(run: &FinishedRun) -> Option<String> {
     let (info, values) = (&run.info, run.results.as_ref()?.workload.values()?);
     let kills = |node: usize| -> Vec<&Outage> {

@@ -1,9 +1,9 @@
 //! Messages that a node rejected or could not send.
 //!
-//! A client's failed request appears in the history, but a failure between nodes does not. The sender gets an error
-//! reply, which it may ignore. After `Node::send` it gets no reply, and `common` only logs a line. This module
-//! recognises those replies and log lines, so that the summary of a failing run can show them. Real and simulated nodes
-//! log the same text.
+//! A client's failed request appears in the history, but a failure between nodes does not. The sender of an RPC gets an
+//! error reply, which it may ignore. A message from `Node::send` gets no reply, so `common` only logs a line. This
+//! module recognises those replies and log lines, so that the summary of a failing run can show them. Real and
+//! simulated nodes log the same text.
 
 use common::{ErrorCode, excerpt};
 use serde::Deserialize;
@@ -19,7 +19,7 @@ use crate::output::panics::log_lines;
 use crate::output::rows::Rows;
 use crate::output::run_info::RunOutcome;
 
-/// The maximum number of kinds of rejection, and of node names, in a summary.
+/// How many kinds of rejection a summary shows. The same limit applies to the node names in a sentence.
 const MAX_SHOWN: usize = 3;
 
 /// The errors with which `common` rejects a request before its handler runs.
@@ -134,7 +134,7 @@ impl Rejections {
             }
         }
         let _ = run.messages(|message| match Rejection::replied(message, nodes) {
-            // "Try again later" is a normal reply, and the sender receives it.
+            // "Try again later" is a normal reply that the sender can handle, so it isn't reported.
             Some((ErrorCode::TemporarilyUnavailable, _)) | None => {}
             Some((_, rejection)) => found.add(&nodes.of_endpoint(message.src), &rejection),
         });
@@ -164,7 +164,7 @@ impl Rejections {
         }
     }
 
-    /// One sentence for each kind of rejection, and one about a lost topology.
+    /// One sentence for each kind of rejection, and one more if a node forgot its topology in a restart.
     pub(crate) fn sentences(&self) -> impl Iterator<Item = String> {
         self.rejections().chain(self.lost_topology.clone())
     }

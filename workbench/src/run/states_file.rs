@@ -1,4 +1,4 @@
-//! `states.json`: the disks, log lines and shown state of simulated nodes. The file is omitted if it would be empty.
+//! `states.json`: the disks, log lines and exposed state of simulated nodes. The file is omitted if it would be empty.
 
 use std::io::Write;
 

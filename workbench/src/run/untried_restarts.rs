@@ -8,8 +8,8 @@ use super::FinishedRun;
 
 /// Returns a caveat if the run is valid and has kills, but no kill could have revealed that a node loses its state.
 ///
-/// A kill reveals this only if the node had state to lose, and answers a client after its restart. A node has state if
-/// it answered a client before the kill. If servers exchange messages, an answer by any node counts.
+/// A kill reveals this only if the node had state to lose, and answers a client after its restart. A node is assumed to
+/// have state if it answered a client before the kill or, when servers exchange messages, if any node did.
 pub fn untried_restarts(run: &FinishedRun) -> Option<String> {
     let is_valid = run.results.as_ref()?.verdict == Verdict::Valid;
     let answers = || {

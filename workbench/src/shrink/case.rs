@@ -18,7 +18,7 @@ use crate::options::{Concurrency, Drawing, Options};
 /// Everything that determines a run, apart from the server.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Case {
-    /// The flags. The scenario overrides their operations and partitions.
+    /// The run's flags. Operations and partitions come from `scenario`, whatever the flags say.
     pub options: Options,
     /// The seed for random latencies, message loss and the nodes' own random numbers.
     pub seed: u64,
@@ -36,12 +36,11 @@ impl Case {
         Ok(Case { scenario: options.whole_plan(seed)?, options, seed })
     }
 
-    /// The options that `--scenario` reads from this case's file.
+    /// The options that `--scenario` would produce if it were given this case as a file.
     pub(super) fn as_options(&self) -> Result<Options, Error> {
         Options::of_scenario(ScenarioFile::new("scenario.toml", self.render()))
     }
 
-    /// Renders the case as a scenario file.
     pub(crate) fn render(&self) -> String {
         self.options.render_scenario(&self.scenario, self.seed)
     }
@@ -91,7 +90,7 @@ impl Case {
     pub fn with(&self, operations: &[Step], spans: &[Span]) -> Case {
         let mut steps: Vec<Step> = spans.iter().flatten().cloned().collect();
         steps.extend(operations.iter().cloned());
-        // At the same moment, the partition comes before the operation.
+        // The sort is stable, so a fault stays ahead of an operation at the same moment.
         steps.sort_compact_by_key(|step| step.at);
         self.with_steps(steps)
     }
@@ -115,7 +114,7 @@ impl Case {
         Case { scenario, ..self.clone() }
     }
 
-    /// Assigns each operation to a node instead of a worker.
+    /// Assigns each operation to a fixed node, instead of to a worker (one of the concurrent clients).
     pub fn with_operations_at_nodes(&self) -> Case {
         let count = self.options.nodes.count();
         let mut case = self.clone();
@@ -146,7 +145,8 @@ impl Case {
         self.with(&operations, &self.spans()).with_operations_at_nodes()
     }
 
-    /// Moves each group of operations between two faults to the time of its first (`is_early`) or last operation.
+    /// Makes the operations between two faults simultaneous. They move to the time of the first of them if `is_early`
+    /// is set, and to the time of the last otherwise.
     pub(super) fn with_bursts(&self, is_early: bool) -> Case {
         let mut case = self.clone();
         for burst in
@@ -158,8 +158,8 @@ impl Case {
         case
     }
 
-    /// Removes the node `gone`, and gives its operations to the next node. Returns `None` if it is
-    /// the only node, or if an operation is assigned to a worker.
+    /// Removes the node `gone`, and gives its operations to the next node. Returns `None` if `gone` is the only node,
+    /// or if an operation is assigned to a worker.
     pub fn without_node(&self, gone: usize) -> Option<Case> {
         let nodes = &self.options.nodes;
         let left = nodes.count() - 1;
@@ -206,7 +206,7 @@ impl Case {
         Some(case.with(&case.operations(), &spans))
     }
 
-    /// Replaces the whole timeline, including clock steps and holds.
+    /// Replaces all timed steps. Unlike `with_steps`, this includes clock faults and faults that hold back messages.
     pub(super) fn with_timeline(&self, steps: impl IntoIterator<Item = TimedStep>) -> Case {
         Case { scenario: self.scenario.clone().with_timeline(steps), ..self.clone() }
     }
@@ -223,7 +223,6 @@ impl Case {
         self.scenario.timeline().into_iter().partition(|step| step.fault_kind() == Some(kind))
     }
 
-    /// Removes all faults of one kind.
     pub(super) fn without(&self, kind: FaultKind) -> Case {
         let case = self.with_timeline(self.split_off(kind).1);
         case.with_steps(case.scenario.steps.clone())

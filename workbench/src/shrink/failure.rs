@@ -20,7 +20,7 @@ pub enum FailureKind {
 }
 
 impl FailureKind {
-    /// The failure in these results, if they are invalid. The workload's own findings come first.
+    /// The failure in these results, if they are invalid. The workload's own findings take priority over other checks.
     pub fn of(results: &Results) -> Option<FailureKind> {
         let is_missed = |is_about_failures: bool| {
             let mut missed =
@@ -46,7 +46,8 @@ impl FailureKind {
         [Finding::NEVER_OK, Finding::FAILURES].map(FailureKind::Found).contains(&self)
     }
 
-    /// Whether the run passes the more lenient checks for scenarios, so it can't be shrunk. `as_scenario` runs them.
+    /// Whether the failure disappears under the more lenient checks for scenarios. If it does, the run can't be shrunk.
+    /// `as_scenario` must return the results of those checks.
     pub(crate) fn is_excused_in_scenario(self, as_scenario: impl FnOnce() -> Results) -> bool {
         self.is_statistical() && FailureKind::of(&as_scenario()).is_none()
     }
@@ -65,7 +66,7 @@ impl FailureKind {
 }
 
 impl Case {
-    /// Removes the requirements that are unrelated to this failure.
+    /// Turns off the checks and limits that are unrelated to `failure`.
     pub(super) fn demanding_only(mut self, failure: FailureKind) -> Case {
         let options = &mut self.options;
         options.remove_cost_limits();

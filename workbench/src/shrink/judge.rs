@@ -13,7 +13,7 @@ pub trait Judge {
     /// Whether the search may try another candidate. `best` is its best case so far, after `runs` runs.
     fn may_continue(&mut self, best: &Case, failure: FailureKind, runs: usize) -> bool;
 
-    /// Runs and judges a candidate. Each of the `delays` slows down the message with the same link and send time.
+    /// Runs and judges a candidate. Each of the `delays` applies to the message that matches its link and send time.
     fn attempt(&mut self, case: &Case, delays: &[Delay]) -> Attempt;
 }
 

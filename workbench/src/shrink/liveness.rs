@@ -51,7 +51,7 @@ impl Case {
         // Set the kind of link failure explicitly, so that the scenario file records it.
         case.options.added_mut().minority_links =
             self.options.downtime_check(self.seed).map(|check| check.links());
-        // If every read was rejected, the check for write-free reads reports `NO_PROGRESS`, so keep that check.
+        // If every read was rejected, `NO_PROGRESS` comes from the check that reads don't write, so keep that check.
         let has_rejected_reads =
             finding == Finding::NO_PROGRESS && DiskWrites::find(history).is_some();
         case.options.keep_steady_state_check(Some(if has_rejected_reads {
@@ -86,7 +86,7 @@ impl Case {
             .map_or(start, |step| step.at + Duration::from_millis(1))
             .max(start + check.length());
         let steps = self.scenario.steps.iter().cloned().chain(faults).chain(later);
-        // The main phase gets longer, but holds must still end at `start`.
+        // The main phase gets longer. Clamp the old steps, so that no messages are held back beyond `start`.
         let mut case = self.retimed(|time| time.min(start)).with_steps(steps.collect());
         case.scenario.time_limit = Some(end);
         case.options.remove_liveness_check();
@@ -109,8 +109,9 @@ impl Case {
         [heal(healed), cut].into_iter().chain(window.rejoins.map(heal)).collect()
     }
 
-    /// The longest outage that shrinking may produce. If a challenge has a liveness check, every outage ends, so a
-    /// correct server may wait for a node to return. A longer outage would make such a server fail requests too.
+    /// The longest outage that shrinking may produce, or `None` if there is no limit. With a liveness check, every
+    /// outage ends, so a correct server may wait for a node to return. A longer outage would make that server fail
+    /// requests too.
     pub(super) fn max_outage(&self, failure: FailureKind) -> Option<Duration> {
         let applies = failure == FailureKind::Found(Finding::FAILURES)
             && self.options.added().liveness.is_some();

@@ -26,7 +26,7 @@ pub fn minimize<T: Clone, E>(
             let end = (start + size).min(items.len());
             [&items[..start], &items[end..]].concat()
         };
-        // With two parts, the complement of each is the other, which was just tried.
+        // With two parts, removing one part leaves the other part, which was just tried.
         let starts = (0..items.len()).step_by(size).filter(|_| parts > 2);
         let rest = try_find(starts.map(without), |rest| still_fails(rest))?;
         if let Some(rest) = rest {
@@ -122,7 +122,7 @@ mod tests {
 
     #[test]
     fn no_item_can_be_removed_from_the_result() {
-        // At least five even numbers, or the number 13 with the number 31.
+        // A list fails if it has at least five even numbers, or both 13 and 31.
         let fails = |part: &[i32]| {
             let even = part.iter().filter(|item| *item % 2 == 0).count();
             even >= 5 || (part.contains(&13) && part.contains(&31))

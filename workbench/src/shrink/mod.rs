@@ -75,8 +75,8 @@ pub const MAX_RUNS: usize = 2_000;
 
 const MISSED_TARGETS: FailureKind = FailureKind::Found(Finding::MISSED_TARGETS);
 
-/// The work budget of a search, in messages. It limits work instead of time, so that a busy machine finds the
-/// same run. For a node that runs in its own process, each turn counts as several messages.
+/// The work budget of a search, in messages. It limits work instead of time, so that a busy machine finds the same run.
+/// If a node runs in its own process, each switch to that process counts as several messages.
 pub const MAX_MESSAGES: u64 = 10_000_000;
 
 /// The error for a run that fails with its seed but passes as a scenario, which is judged more leniently.
@@ -107,7 +107,8 @@ impl Shrunk {
         self.failure == MISSED_TARGETS
     }
 
-    /// The options of the smallest run. Their reproduction command shrinks the original `options` and `seed` again.
+    /// The options of the smallest run. Their command for reproducing the run repeats the search from the original
+    /// `options` and `seed`.
     ///
     /// Fails if the shrunk scenario cannot be parsed, which would be a bug.
     pub fn options(&self, options: &Options, seed: u64) -> Result<Options, Error> {
@@ -128,7 +129,7 @@ impl Shrunk {
     /// Summarises the smallest run, even if a smaller one may exist.
     pub(crate) fn summarize(&self, run: &FinishedRun) -> SmallestRun {
         const MAX_DISK_NOTES: usize = 2;
-        /// This many messages are enough to see whether nodes use a service.
+        /// How many messages are read to find out whether nodes use a service.
         const SAMPLED_MESSAGES: usize = 1_000;
         let explanation = run.explain().unwrap_or_default();
         let violation = Violation::explained(&run.info, &explanation);
@@ -143,7 +144,7 @@ impl Shrunk {
             lines.extend(notes.into_iter().flatten().take(MAX_DISK_NOTES));
             lines.extend(Rejections::of(run).sentences());
         }
-        // A panic is the likeliest cause, even of a failure that has no explanation.
+        // Always mention a panic, because it is the likeliest cause, even if the failure has no explanation.
         if let Some(panic) = run.info.panics.first() {
             why.get_or_insert_with(|| Paragraph::new("In the log".into(), Time::ZERO))
                 .line(panic.clone());
@@ -151,7 +152,6 @@ impl Shrunk {
         SmallestRun { size: self.case.size(), why }
     }
 
-    /// A warning that a smaller run may exist, if the search was cut short.
     pub(crate) fn cut_short_note(&self) -> Option<&'static str> {
         self.is_cut_short.then_some("The search was cut short, so a smaller run may exist.")
     }
@@ -222,8 +222,8 @@ impl Shrunk {
     }
 }
 
-/// The explanation's first paragraph. If it omits one of the `interrupting` outages, they are added
-/// to it, and the outages that had ended before the violation are removed.
+/// The explanation's first paragraph. If the paragraph doesn't mention all `interrupting` outages, this adds them, and
+/// drops the outages that had ended before the violation.
 fn first_paragraph(
     mut explanation: Explanation,
     info: &RunInfo,
@@ -267,7 +267,7 @@ pub fn shrink(
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Effort {
     Full,
-    /// For a search that starts automatically: a third of the message budget, and a limit on operations.
+    /// A third of the message budget, and a limit on operations. Searches that start automatically use this effort.
     Brief,
 }
 

@@ -27,7 +27,6 @@ pub struct Search<J> {
     pub delays: Vec<Delay>,
     /// When, and at which node, each operation of the best run was invoked.
     pub invocations: Vec<(Time, usize)>,
-    /// How many runs have been tried.
     pub runs: usize,
 }
 
@@ -51,7 +50,6 @@ impl<J: Judge> Search<J> {
         self.invocations = invocations(history);
     }
 
-    /// Whether the best run so far has few operations.
     pub(super) fn is_small(&self) -> bool {
         const FEW: usize = 12;
         self.best.operations().len() <= FEW
@@ -112,8 +110,8 @@ impl<J: Judge> Search<J> {
         }
     }
 
-    /// Keeps the first of `cases` that fails in the same way. They must be ordered simplest first,
-    /// so the loop ends when it reaches the current best case.
+    /// Keeps the first of `cases` that fails in the same way. `cases` must be ordered simplest first, because the loop
+    /// stops when it reaches the current best case.
     pub(super) fn keep_first_that_fails(
         &mut self,
         cases: impl IntoIterator<Item = Case>,
@@ -126,8 +124,8 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Tries a case with its own seed, and then with others. The set-full checker counts a value as
-    /// lost only if the very last read misses it, and the seed decides which read is last.
+    /// Tries a case with its own seed, and then with other seeds. The seed can matter: for example, it decides which
+    /// final read is last, and a value counts as lost only if the last read misses it.
     pub(super) fn keep_if_fails_with_some_seed(&mut self, case: Case) -> Result<(), Over> {
         const SEEDS: u64 = 8;
         let seeds = std::iter::once(case.seed).chain(1..=SEEDS);

@@ -16,13 +16,12 @@ use crate::run::check_scenario;
 use crate::simulation::simulate_plan;
 use runner::virtual_time::SimulatedRun;
 
-/// The cost of one turn of a node that runs in its own process, expressed in messages.
+/// If a node runs in its own process, each switch to that process is charged to the budget as this many messages.
 const MESSAGES_PER_TURN: u64 = 30;
 
-/// Building a candidate copies the best case. For the budget, copying this many steps costs one operation.
+/// Building a candidate copies the best case. Copying this many steps is charged to the budget as one operation.
 const STEPS_PER_OPERATION: usize = 10;
 
-/// Simulates candidates, one at a time.
 pub struct Simulator<'a> {
     program: &'a Program,
     /// What the runs have cost so far, in messages.
@@ -34,7 +33,8 @@ pub struct Simulator<'a> {
 }
 
 impl<'a> Simulator<'a> {
-    /// A judge that ends the search after `max_work` or `max_operations`, or when `should_continue` returns false.
+    /// A judge that ends the search once the runs have cost `max_work` messages or `max_operations` operations, or when
+    /// `should_continue` returns false.
     pub fn new(
         program: &'a Program,
         max_work: u64,
@@ -64,8 +64,8 @@ impl Judge for Simulator<'_> {
     }
 }
 
-/// Simulates and judges a case. Each of the `delays` slows down the message with the same link and
-/// send time. Adds the run's cost, in messages, to `work`.
+/// Simulates and judges a case. Each of the `delays` applies to the message that matches its link and send time. Adds
+/// the run's cost, in messages, to `work`.
 pub fn attempt(program: &Program, case: &Case, delays: &[Delay], work: &mut u64) -> Attempt {
     let Case { options, seed, scenario } = case;
     let mut plan = options.complete_plan(Plan::written(scenario, options.workers(), *seed), *seed);

@@ -23,7 +23,7 @@ pub enum Caveat {
     /// The same seed produced two different runs. Holds the first differing message of each run, or `None` for a run
     /// that had no more messages.
     OtherRun([Option<String>; 2]),
-    /// Something outside the simulation, probably a thread, still holds a node after the run has ended.
+    /// Something outside the simulation, probably a thread, still has a reference to a node after the run has ended.
     Thread,
     /// A node blocked the simulation's thread in real time.
     Blocked,
@@ -44,7 +44,7 @@ impl Caveat {
     }
 }
 
-/// A sentence or two, without a line break.
+/// Formats the caveat as a warning for the user, on one line.
 impl fmt::Display for Caveat {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -98,7 +98,7 @@ pub fn caveats(program: &Program, options: &Options, seed: u64) -> Result<Vec<Ca
 }
 
 /// Simulates a seed again, and compares the run with the `journal` of the first run. The second run doesn't call the
-/// servers' `show`, so this also detects a `show` that affects the run.
+/// servers' `show` method, so the comparison also detects a `show` method with side effects.
 ///
 /// Fails if the run cannot be started, or stalls.
 pub fn compare(

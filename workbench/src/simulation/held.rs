@@ -1,4 +1,4 @@
-//! Finds the value that each node holds at each moment, meaning its reply to a read at that time.
+//! Finds out what each node would have replied to a read at each moment of a run.
 //!
 //! The lab simulates every experiment twice, to check that the server is deterministic. The second simulation also
 //! *probes* each node whenever the node has run, by sending its handler a read that bypasses the network and the
@@ -61,7 +61,7 @@ impl SecondRun {
     }
 }
 
-/// The requests with which to probe a run's nodes. Servers that show their state need none.
+/// The requests with which to probe a run's nodes. Empty if the servers expose their state, or if reads have to wait.
 fn probes(run: &FinishedRun) -> Vec<Box<RawValue>> {
     let is_shown = run.history.states().iter().any(|track| track.kind == StateKind::Shown);
     if is_shown || reads_wait(&run.history) {

@@ -33,7 +33,7 @@ impl Stage {
         })
     }
 
-    /// A stage with its own challenge. `flags` are flags of `workbench test` without `--bin`, separated by spaces.
+    /// A stage whose challenge is given by `flags`: the flags of `workbench test` except `--bin`, separated by spaces.
     pub fn with_flags(name: &str, flags: &str) -> Stage {
         Stage { name: name.to_owned(), flags: flags.to_owned() }
     }
@@ -76,8 +76,8 @@ impl Stage {
     }
 }
 
-/// The root of the clone in which the tests run. It is looked up at run time, because cargo doesn't rebuild a clone
-/// that was copied or renamed. Outside a clone, falls back to the folder from which this crate was built.
+/// The root of the Git clone in which the tests run. It is looked up at run time, because cargo doesn't rebuild a clone
+/// that was copied or renamed. Outside a clone, this is the workspace in which this crate was built.
 fn workspace_root() -> PathBuf {
     let package = env::var_os("CARGO_MANIFEST_DIR").map(PathBuf::from);
     let start = package.or_else(|| env::current_dir().ok()).unwrap_or_default();

@@ -54,15 +54,16 @@ pub fn warnings(program: &Program, caveats: &[Caveat]) -> Vec<String> {
 
 /// The remark to print if a node has called a service. Returns `None` unless the run is known to test consensus.
 ///
-/// Consensus challenges check liveness. So do atomic commit challenges, which are meant to use services, but they
-/// differ in that they excuse outages and have no churn. A scenario could be from either kind, so it gets no remark.
+/// A liveness check marks a consensus challenge. Atomic commit challenges have that check too, but are meant to use
+/// services. They are recognised because they excuse outages and don't set `--churn`. A scenario could be from either
+/// kind of challenge, so it gets no remark.
 pub fn remark_on_service_call(options: &Options) -> Option<String> {
     let may_be_atomic_commit = options.targets.excuse_outages || options.scenario.is_some();
     let is_about_consensus = options.added().churn || !may_be_atomic_commit;
     options.added().liveness.filter(|_| is_about_consensus).map(|_| SERVICE.to_owned())
 }
 
-/// A hint for a failing run if this platform can't simulate `std`'s clocks, so that timeouts may never expire.
+/// A hint for a failing run, if this platform can't simulate `std`'s clocks. A node's timeouts may then never expire.
 pub(crate) fn real_clock_hint() -> Option<String> {
     const HINT: &str = "On this system, std::time::Instant and SystemTime show the real clock, which hardly advances \
                         during a simulation. If your server measures time with them, use tokio::time::Instant.";

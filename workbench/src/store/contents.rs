@@ -7,7 +7,7 @@ use world::error::Error;
 
 use super::Store;
 
-/// Every file that any version has written for a run or a sweep.
+/// Every file that any version of the workbench has written for a run or a sweep.
 const FILES: [&str; 24] = [
     "conflict.json",
     "converged.svg",
@@ -46,7 +46,8 @@ impl Store {
         Ok(found.map(|path| path.strip_prefix(&self.path).unwrap_or(&path).to_owned()))
     }
 
-    /// Removes the folder. Its identifying files are removed last, so that an interrupted removal can be repeated.
+    /// Removes the folder. Most files are removed before `runs.jsonl` and `node-logs`, which identify the folder as the
+    /// workbench's, so that an interrupted removal can be repeated.
     pub fn remove(&self) -> Result<(), Error> {
         for name in FILES.iter().filter(|name| **name != "runs.jsonl") {
             let _ = fs::remove_file(self.path.join(name));

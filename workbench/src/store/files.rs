@@ -45,7 +45,7 @@ impl Store {
         self.create_file(&path).map(BufWriter::new).map_err(Error::path("create", &path))
     }
 
-    /// Renames a finished stream to its final name.
+    /// Gives a file that `stream` created its final name.
     pub fn complete(&self, name: &str) -> Result<(), Error> {
         let path = self.path.join(name);
         fs::rename(self.unfinished(name), &path).map_err(Error::path("write", &path))
@@ -110,7 +110,7 @@ impl Store {
         written
     }
 
-    /// Removes incomplete files, as far as possible, and prevents further writes.
+    /// Tries to remove the incomplete files, and makes all further writes fail.
     pub fn close(&self) {
         self.writing.is_closed.store(true, Ordering::SeqCst);
         let files = fs::read_dir(&self.path).into_iter().flatten().flatten();

@@ -1,4 +1,4 @@
-//! Replaces `lock` on a platform without locks.
+//! Replaces the `lock` module on a platform without file locks. Every attempt to take a lock fails.
 
 use std::io::{self, ErrorKind};
 use std::path::Path;

@@ -24,7 +24,8 @@ pub(crate) struct Folder {
     pub bytes: u64,
 }
 
-/// The runs and sweeps in the store `root`, newest first. Omits folders that the user has moved.
+/// The runs and sweeps in the store `root`, newest first. Only `sweep/` and the workloads' folders count, so a run that
+/// the user has moved elsewhere is omitted.
 pub(crate) fn folders(root: &Path) -> Result<Vec<Folder>, Error> {
     let names = WorkloadKind::value_variants().iter().map(|workload| workload.name());
     let groups: Vec<PathBuf> = names.chain(["sweep"]).map(|name| root.join(name)).collect();

@@ -39,7 +39,6 @@ use crate::run::{FinishedRun, KeptJournal, check, untried_restarts};
 use crate::shrink::FailureKind;
 
 impl SeedOutcome {
-    /// Adds the finding [`PANICS`] if `has_panics` is set.
     fn with_panics(mut self, has_panics: bool) -> SeedOutcome {
         self.findings.extend(has_panics.then(|| PANICS.to_owned()));
         self
@@ -154,8 +153,8 @@ fn converged(
     let heal = recording.partitions.last().map_or(Some(Time::ZERO), |cut| cut.until)?;
     match outages.iter().filter_map(|outage| outage.until).max() {
         None => propagation.converged_after(heal),
-        // With outages, judge by the final reads. A kill may lose an unacknowledged value, which is allowed, or a value
-        // that had already been delivered.
+        // With outages, the final reads decide whether the nodes converged. Deliveries alone would mislead: a kill may
+        // erase a value that was already delivered, and it may legitimately lose a value that was never acknowledged.
         Some(back) => {
             values.incomplete.is_empty().then(|| propagation.slowest_after(heal.max(back)))
         }
@@ -180,12 +179,12 @@ pub fn judge_seed(program: &Program, options: &Options, seed: u64) -> SeedOutcom
     judged.unwrap_or_else(|error| SeedOutcome::without_verdict(seed, &error))
 }
 
-/// Holds a failing run of real processes until it is taken, because its seed may not fail again.
+/// Keeps a failing run of real processes for later use, because running its seed again may not reproduce the failure.
 #[derive(Clone, Default)]
 pub(crate) struct FirstFailure(Arc<Mutex<Option<(SeedOutcome, ProcessRun)>>>);
 
 impl FirstFailure {
-    /// Keeps a failing run if it is more severe than the current one, or equally severe with a lower seed.
+    /// Replaces the kept run if `run` failed more severely, or equally severely with a lower seed.
     fn offer(&self, outcome: &SeedOutcome, run: ProcessRun) {
         let rank = |outcome: &SeedOutcome| (Reverse(outcome.severity()), outcome.seed);
         let mut kept = self.0.lock();

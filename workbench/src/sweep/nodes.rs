@@ -1,4 +1,4 @@
-//! The two kinds of nodes that can be swept and shrunk.
+//! The two kinds of nodes that sweeps and shrinking can run: simulated nodes and real processes.
 
 use std::thread;
 

@@ -5,12 +5,12 @@ use serde::{Deserialize, Serialize};
 
 pub struct Server;
 
-/// What the node can be asked. Its JSON has the variant's name as its `type`.
+/// The requests that the node accepts. In JSON, the `type` field is the variant's name in snake case.
 #[derive(Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Request {}
 
-/// What it can reply.
+/// The replies that the node can send.
 #[derive(Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Response {}

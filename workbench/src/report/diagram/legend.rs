@@ -12,7 +12,7 @@ use super::selection::{DiagramMessage, Direction};
 /// A symbol that may appear in a diagram. The legend lists them in this order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Sign {
-    /// A ring around a value that a client adds with this operation.
+    /// A ring around a value that a client adds. The field is the operation's name, such as `broadcast`.
     Value(&'static str),
     /// A small square.
     Request,
@@ -20,11 +20,11 @@ pub enum Sign {
     Answer,
     /// An arrow.
     Message,
-    /// A message labelled by its type, in a workload without values.
+    /// An arrow labelled with the message's type. It replaces `Message` in workloads that don't spread values.
     Typed,
     /// A thin dotted arrow.
     Reply,
-    /// A reply from a service.
+    /// A reply from a service, drawn like `Reply`.
     ServiceReply,
     /// A dashed line that ends in a cross.
     Dropped,
@@ -42,7 +42,7 @@ pub enum Sign {
     Unwalled,
     /// A bar on a lifeline.
     Outage(OutageKind),
-    /// The shading of a widened moment.
+    /// The shading of an instant that is drawn wide to show the order of its events.
     Wide,
 }
 
@@ -130,6 +130,7 @@ impl Sign {
     }
 }
 
-/// The distance from a legend symbol to its description, and the height of a row.
+/// The distance from a legend symbol to its description.
 pub const SAMPLE: f64 = 46.0;
+/// The height of a row of the legend.
 pub const ROW: f64 = 22.0;

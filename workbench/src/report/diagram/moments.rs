@@ -1,4 +1,4 @@
-//! Maps time to the x axis. It is to scale, except that moments with several events are widened.
+//! Maps time to the x axis. The axis is to scale, except that moments with several events are widened.
 //!
 //! In a simulation without latency, a message arrives the instant it is sent, so a whole cascade
 //! can happen at one moment. Such a moment is widened into steps, with each effect to the right of
@@ -15,17 +15,17 @@ use super::selection::{DiagramMessage, Direction, Selection};
 
 /// The distance between two events at one node in the same step.
 const SLOT: f64 = 20.0;
-/// The horizontal extent of an instant message's arrow, so that the arrow is not vertical.
+/// The width of the arrow of a message that arrives instantly. Without this slant, the arrow would be vertical.
 const SLANT: f64 = 44.0;
 const SLANT_ALONE: f64 = 20.0;
 /// The distance between two steps.
 const STEP: f64 = 19.0;
-/// The padding inside a widened moment.
+/// The padding inside a widened moment. A moment with little content uses `EDGE_NARROW` instead.
 const EDGE: f64 = 15.0;
 const EDGE_NARROW: f64 = 9.0;
-/// The minimum widths of the whole axis and of the part that is drawn to scale. With few moments,
-/// that part needs only `LEAST_EACH` per moment.
+/// The minimum width of the whole axis.
 const WHOLE: f64 = 860.0;
+/// The minimum width of the part that is drawn to scale. With few moments, `LEAST_EACH` per moment is enough.
 const LEAST: f64 = 300.0;
 const LEAST_EACH: f64 = 80.0;
 
@@ -41,7 +41,7 @@ pub struct Moments {
 /// A moment at which something happens.
 #[derive(Default)]
 struct Moment {
-    /// Where each message starts and ends within the moment, by message index.
+    /// The positions within the moment at which messages start and end, by message index.
     starts: BTreeMap<usize, Position>,
     ends: BTreeMap<usize, Position>,
     /// The offset of each step from the moment's left edge.
@@ -99,12 +99,11 @@ impl Moments {
         self.scale
     }
 
-    /// The moments that are drawn wide.
     pub fn wide(&self) -> impl Iterator<Item = Time> {
         self.moments.iter().filter(|(_, moment)| moment.width > 0.0).map(|(&time, _)| time)
     }
 
-    /// The offset at which message `index` starts. It must have been sent within the window.
+    /// The offset at which message `index` starts. The message must have been sent within the window.
     pub fn start_of(&self, index: usize, sent: Time) -> f64 {
         self.begin(sent) + self.moments.get(&sent).map_or(0.0, |moment| moment.start(index))
     }
@@ -160,8 +159,8 @@ impl Moment {
         moment
     }
 
-    /// Assigns a slot in its step to each message that is sent at this moment. Messages that also
-    /// arrive at it cross other lanes, so they are drawn side by side, grouped by sender.
+    /// Assigns a slot to each message that is sent at this moment. Messages that arrive instantly cross other
+    /// lifelines, so they are drawn side by side, grouped by sender.
     fn take_slots(&mut self, selection: &Selection, mut slots: Slots) {
         let mut order: Vec<usize> = self.starts.keys().copied().collect();
         order.sort_compact_by_key(|&index| selection.messages[index].sender());
@@ -184,7 +183,7 @@ impl Moment {
         }
     }
 
-    /// Computes each step's offset and the moment's width, which is zero if only one thing happens.
+    /// Computes each step's offset and the moment's width. The width is zero if the moment has only one event.
     fn measure(&mut self) {
         // If the moment has only one message, a smaller slant is enough.
         let alone = self.starts.len() == 1 && self.ends.values().all(|end| end.slanted);
@@ -245,20 +244,19 @@ fn cause(message: &DiagramMessage, arrived: &[(usize, &DiagramMessage)]) -> Opti
     arrived.iter().filter(|(_, other)| may_be(other)).map(|&(step, _)| step).min()
 }
 
-/// Counts the taken slots of each step, by link. Messages that are not delivered have no link.
+/// Counts the taken slots of each step, separately for each link. Undelivered messages are counted under `None`.
 #[derive(Default)]
 struct Slots(BTreeMap<(usize, Option<(Endpoint, Endpoint)>), usize>);
 
 impl Slots {
-    /// Takes the first free slot of a step on that link.
     fn take(&mut self, step: usize, link: Option<(Endpoint, Endpoint)>) -> usize {
         let taken = self.0.entry((step, link)).or_default();
         *taken += 1;
         *taken - 1
     }
 
-    /// Takes a step's first free slot for a message from `from` to `to`. The slot comes after the
-    /// sender's client requests and replies, which stay on the sender's lifeline.
+    /// Takes a step's first free slot for a message from `from` to `to`. The slot comes after the slots of the sender's
+    /// client requests and replies, because those are drawn on the sender's lifeline.
     fn begin(&mut self, step: usize, from: Endpoint, to: Endpoint) -> usize {
         let still = self.0.get(&(step, Some((from, from)))).copied().unwrap_or_default();
         let behind = if from == to { 0 } else { still };

@@ -111,7 +111,6 @@ impl<'a> Selection<'a> {
         Selection { message_window, nodes, services, messages, window, left_out }
     }
 
-    /// Whether `time` is in the window that is shown.
     pub fn covers(&self, time: Time) -> bool {
         self.window.from <= time && time <= self.window.to
     }
@@ -162,8 +161,8 @@ impl<'a> DiagramMessage<'a> {
         with_client && self.kind.as_deref().is_some_and(|kind| set_up.contains(&kind))
     }
 
-    /// The node or service whose lifeline the message starts on. Clients have no lifeline, so a
-    /// request starts where it arrives.
+    /// The node or service whose lifeline the message starts on. Clients have no lifeline, so a client's request starts
+    /// at the node that receives it.
     pub fn sender(&self) -> Endpoint {
         match self.part {
             Direction::Request(end) | Direction::Answer(end) => end,
@@ -179,7 +178,6 @@ impl<'a> DiagramMessage<'a> {
         }
     }
 
-    /// The service that sends or receives the message, if any.
     pub fn service(&self) -> Option<Service> {
         match (self.src, self.dest) {
             (Endpoint::Service(service), _) | (_, Endpoint::Service(service)) => Some(service),
@@ -192,7 +190,6 @@ impl<'a> DiagramMessage<'a> {
         self.fate.time() == Some(self.sent)
     }
 
-    /// Whether this message is the reply to `other`.
     pub fn answers(&self, other: &DiagramMessage) -> bool {
         self.answered().is_some() && self.answered() == other.question()
     }

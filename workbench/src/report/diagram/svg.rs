@@ -14,7 +14,7 @@ use super::{axis, shapes};
 
 const STYLE: &str = include_str!("style.css");
 
-/// An SVG under construction. Writing to a string cannot fail.
+/// An SVG under construction. `put!` ignores errors, because writing to a `String` cannot fail.
 #[derive(Default)]
 struct Picture {
     svg: String,
@@ -141,7 +141,8 @@ impl Picture {
         }
     }
 
-    /// Draws a bar on a lifeline, in Jepsen's colours. A pause's bar is thinner, for colour-blind readers.
+    /// Draws a kill or a pause as a bar on a lifeline, in Jepsen's colours. A pause's bar is thinner, so that
+    /// colour-blind readers can tell the two apart.
     fn outage(&mut self, kind: OutageKind, from: Point, to: Point) {
         let (colour, width) = match kind {
             OutageKind::Killed => ("#E9A4A0", 16),
@@ -273,7 +274,6 @@ impl Picture {
         self.path("hit", &shapes::line(from, to));
     }
 
-    /// Labels a message, if it needs a label and one fits.
     fn label(
         &mut self,
         words: &str,

@@ -41,8 +41,8 @@ pub fn headline(selection: &Selection) -> Vec<String> {
     lines
 }
 
-/// A message's label: its client payload if it has one, or else its values, or else its type. A long list of
-/// values is shortened to `value`, or to the first two. Service messages use [`service_label`].
+/// A message's label: its client payload, or else the broadcast values that it carries, or else its type. A list of
+/// more than three values shows only `value`, or its first two values if `value` is not among them.
 pub fn label(message: &DiagramMessage, value: Option<usize>) -> String {
     if message.service().is_some() {
         return service_label(message);
@@ -61,7 +61,7 @@ pub fn label(message: &DiagramMessage, value: Option<usize>) -> String {
     }
 }
 
-/// A request to a service, such as `cas "sum" 3 5`, or its reply, such as `5` or `error 22`.
+/// The label of a request to a service, such as `cas "sum" 3 5`, or of a service's reply, such as `5` or `error 22`.
 fn service_label(message: &DiagramMessage) -> String {
     let body = Fields::read(message.body.get()).unwrap_or_default();
     let kind = message.kind.as_deref().unwrap_or_default();

@@ -45,7 +45,7 @@ pub fn update_index(root: &Path) {
     }
 }
 
-/// Updates the index of the store that contains `run`. A folder without an index is left alone.
+/// Updates the index of the store that contains `run`. Does nothing if that store has no index yet.
 pub fn update_index_around(run: &Store) {
     if let Some(root) = run.path().ancestors().nth(2).filter(|root| root.join(INDEX).exists()) {
         update_index(root);

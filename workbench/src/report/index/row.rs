@@ -18,7 +18,6 @@ use crate::store::Store;
 /// The maximum length of each text in a row.
 const MAX_CHARS: usize = 300;
 
-/// A run or a sweep.
 #[derive(Debug, PartialEq, Eq)]
 pub struct IndexRow {
     pub sign: VerdictSign,
@@ -28,9 +27,7 @@ pub struct IndexRow {
     pub began: [String; 2],
     /// The link to the report, or to the folder if there is no report. It is relative to the store.
     pub href: String,
-    /// The title of the run or sweep.
     pub what: String,
-    /// A one-line description.
     pub introduction: String,
     /// The command that reproduces the run. Empty if it is unknown.
     pub command: String,
@@ -49,7 +46,6 @@ pub struct Number {
     pub more: String,
 }
 
-/// The labels of the numeric columns.
 pub const LABELS: [&str; 4] = ["operations", "msgs per op", "stable latency", "lost"];
 
 impl IndexRow {
@@ -151,7 +147,8 @@ fn seed_to_show(store: &Store, info: &SweepInfo) -> Option<u64> {
     Some(first.ok()??.seed)
 }
 
-/// Summarises a run's findings. Failed operations are normal under faults, so they appear only if a limit applies.
+/// Summarises a run's findings. Failed operations are normal under faults, so they are mentioned only if the run is not
+/// valid and its flags limit the number of failures.
 fn why(info: &RunInfo, findings: &[String]) -> String {
     let is_valid = info.outcome == RunOutcome::Valid;
     let limits_failures = info.availability.is_some() || info.targets.max_failures.is_some();

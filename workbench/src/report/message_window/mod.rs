@@ -60,7 +60,7 @@ pub struct MessageWindow {
     pub past: StateBefore,
     /// The messages that were in flight at some time in the window, ordered by when they ended.
     pub messages: Vec<Message>,
-    /// How many of the window's messages were omitted because of the limit.
+    /// How many of the window's messages were omitted because the window had reached its size limit.
     pub left_out: usize,
     /// What the picture is about, if it shows only some of the messages.
     pub subject: Option<Subject>,
@@ -99,7 +99,8 @@ pub struct Subject {
 pub struct StateBefore {
     /// The values that clients had sent.
     pub values: BTreeSet<usize>,
-    /// The numbers that each node had received. Only those in `values` are broadcast values.
+    /// For each node, all numbers in the messages that it had received. A number is a broadcast value only if it is
+    /// also in `values`.
     pub told: Vec<BTreeSet<usize>>,
     /// The earlier messages to and from clients, in workloads that have logs.
     pub with_clients: Vec<Message>,
@@ -108,7 +109,7 @@ pub struct StateBefore {
 impl MessageWindow {
     /// Reads a window of a run, keeping the first `most` messages.
     ///
-    /// Fails if its journal cannot be read.
+    /// Fails if the run's journal cannot be read.
     pub fn of(run: &FinishedRun, window: Window, most: usize) -> Result<MessageWindow, Error> {
         MessageWindow::limited(run, window, Volume::any_size(most))
     }
@@ -186,7 +187,6 @@ impl MessageWindow {
         }
     }
 
-    /// Adds the next message of the journal.
     pub(super) fn add(&mut self, message: MessageRef) {
         if self.left_out == 0 && message.delivered().is_some_and(|at| at <= self.window.to) {
             self.revealed.add(&self.info, message);
@@ -234,7 +234,7 @@ impl MessageWindow {
         ends.chain(events).fold(self.info.end, Time::max)
     }
 
-    /// Extends an open-ended window to the end of the run.
+    /// If the window ends at `Time::MAX`, makes it end with the run instead.
     pub(super) fn until_end(mut self) -> MessageWindow {
         if self.window.to == Time::MAX {
             self.window.to = self.end();
@@ -248,7 +248,8 @@ impl MessageWindow {
         Window { from, to: self.left_out_from.map_or(to, |sent| sent.min(to)) }
     }
 
-    /// Extracts a smaller window for a diagram, without node state. `None` if some of its messages may be missing here.
+    /// Extracts a smaller window for a diagram, without node state. Returns `None` if `self` may be missing some of the
+    /// smaller window's messages.
     pub(super) fn part(&self, window: Window) -> Option<MessageWindow> {
         let is_inside = self.window.from <= window.from && window.to <= self.window.to;
         if !is_inside || self.left_out_from.is_some_and(|sent| sent <= window.to) {

@@ -1,6 +1,6 @@
 //! The state that a journal reveals: what the services store, and what nodes have returned to clients.
 //!
-//! A service is a deterministic state machine, so executing the journal's requests again gives its true contents.
+//! A service is a deterministic state machine, so replaying the journal's requests reconstructs its exact contents.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +21,7 @@ use crate::output::run_info::RunInfo;
 /// Reconstructs the state of services and nodes from a run's messages, which must be added from the start.
 #[derive(Debug)]
 pub(crate) struct Revealed {
-    /// The start of the window. Values that were replaced before this time are discarded.
+    /// The start of the window. State that was overwritten before this time is discarded.
     from: Time,
     services: Services,
     stored: BTreeMap<Service, (KeyTable, Track)>,
@@ -35,7 +35,7 @@ pub(crate) struct Revealed {
 struct Seen {
     contents: Contents,
     track: Track,
-    /// The times of the node's remaining kills, latest first.
+    /// The times of the node's kills that `add` has not reached yet, latest first.
     kills: Vec<Time>,
 }
 
@@ -51,7 +51,6 @@ impl Revealed {
         Revealed { from, services: Services::new(info.seed), stored, requests, nodes }
     }
 
-    /// Adds the next message of the journal.
     pub(super) fn add(&mut self, info: &RunInfo, message: MessageRef) {
         let Some(at) = message.delivered() else { return };
         match (message.src, message.dest) {
@@ -124,7 +123,7 @@ impl Revealed {
     }
 }
 
-/// The track of a service that has received nothing.
+/// The contents over time of a service that has received no request.
 fn initial(service: Service) -> Track {
     let mut track = Track::default();
     if service != Service::LinTso {

@@ -5,8 +5,9 @@ use world::text::truncate;
 use world::time::Time;
 use world::workload::explanation::{Bar, Bars};
 
-/// The widths of the picture and of its label column, in SVG units. They are chosen to fit a phone.
+/// The width of the picture in SVG units, chosen to fit a phone.
 const WIDTH: f64 = 400.0;
+/// The width of the label column.
 const WORDS: f64 = 140.0;
 
 const ROW: f64 = 20.0;
@@ -14,7 +15,6 @@ const ROW: f64 = 20.0;
 /// The minimum width of a bar, so that it stays visible.
 const SHORTEST: f64 = 3.0;
 
-/// The maximum length of an operation's label.
 const MAX_CHARS: usize = 22;
 
 #[derive(Template)]

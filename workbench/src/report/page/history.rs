@@ -1,4 +1,4 @@
-//! The history table. Its rows are embedded as JSON, and a script shows the selected ones.
+//! The history table. Its rows are embedded as JSON, and a script displays the rows that the reader selects.
 
 use std::io;
 
@@ -7,13 +7,12 @@ use world::text::{prefix, truncate};
 
 use crate::report::operations::ShownOperation;
 
-/// The maximum number of rows in the table.
 const ROWS: usize = 50_000;
 
 /// The approximate budget for all values, replies and errors on the page, in characters.
 const CHARACTERS: usize = 1_000_000;
 
-/// The maximum length of a value. With many rows, the limit is lower.
+/// The maximum length of a value. With many rows, values are cut shorter to stay within `CHARACTERS`.
 const MAX_TEXT_CHARS: usize = 600;
 
 #[derive(Debug)]
@@ -68,7 +67,7 @@ impl HistoryTable {
         });
         let json = serde_json::to_string(&rows.collect::<Vec<_>>())?;
         let left_out = operations.len() - shown.len();
-        // In JSON, `<` occurs only in strings. Escaping it stops it from starting a tag.
+        // Escape `<`, so that the JSON can't start an HTML tag. This is safe because JSON has `<` only inside strings.
         let json = json.replace('<', "\\u003c");
         Ok(HistoryTable { json, operations: operations.len(), left_out, cut, length })
     }

@@ -33,11 +33,10 @@ pub struct Logs {
 #[derive(Debug)]
 pub struct Log {
     pub node: String,
-    /// A note about what was truncated, or an empty string.
+    /// A note that says which parts of the log are omitted. Empty if the whole log is shown.
     pub cut: String,
-    /// The last lines of the log.
     pub text: String,
-    /// The number of lines, formatted.
+    /// The number of lines shown, as in `100 lines`.
     pub lines: String,
 }
 

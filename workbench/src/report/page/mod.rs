@@ -38,8 +38,9 @@ use crate::output::run_info::RunInfo;
 use crate::run::rejections::Rejections;
 use crate::store::Store;
 
-/// How many explanations the page includes, and how many of them are expanded at first.
+/// How many explanations the page includes.
 const EXPLAINED: usize = 30;
+/// How many explanations are expanded when the page opens.
 const UNFOLDED: usize = 3;
 
 /// The maximum length of a sentence, which may quote long output from a node.
@@ -77,7 +78,7 @@ pub struct Content<'a> {
     pub plots: &'a [Plot],
     /// The messages that the replay shows.
     pub message_window: &'a MessageWindow,
-    /// The trace of these messages.
+    /// The replay player's input: `message_window` encoded as JSON.
     pub trace: &'a str,
     /// The space-time diagram.
     pub diagram: Diagram<'a>,
@@ -114,7 +115,7 @@ struct Page<'a> {
     tiles: Vec<Tile>,
     tables: Vec<Table>,
     plots: &'a [Plot],
-    /// Whether every reply was instant, so that the latency plots are omitted.
+    /// Whether every reply was instant. If so, the page has no latency plots.
     at_once: bool,
     replay: String,
     /// The part of the run that the replay shows.
@@ -131,8 +132,8 @@ pub fn page(content: &Content) -> io::Result<String> {
     page_with(content, &History::new(), &Rejections::default(), None)
 }
 
-/// Renders the page, with `rejections` below the verdict and `story` below the explanations. The
-/// replay's captions include the holds in `history`.
+/// Renders the page, with `rejections` below the verdict and `story` below the explanations. `history` supplies the
+/// replay's captions for holds, the faults that delay a link's messages.
 pub(super) fn page_with(
     content: &Content,
     history: &History,
@@ -197,7 +198,7 @@ fn truncated_box(TextBox { title, lines, arrow }: &TextBox) -> TextBox {
     }
 }
 
-/// The player, with captions for faults, conflicting claims and a crash.
+/// The replay player's HTML, with captions for faults, conflicting claims and a crash.
 pub(super) fn player(
     info: &RunInfo,
     history: &History,

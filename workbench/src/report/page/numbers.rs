@@ -21,7 +21,6 @@ use crate::report::traffic::Traffic;
 #[derive(Debug, PartialEq, Eq)]
 pub struct Table {
     pub caption: &'static str,
-    /// The column headings.
     pub head: Vec<&'static str>,
     /// The rows, each with one cell per column heading.
     pub rows: Vec<Vec<String>>,
@@ -37,7 +36,6 @@ const MAX_LISTED: usize = 100;
 /// How many characters of a node's output are shown.
 const MAX_LINE_CHARS: usize = 300;
 
-/// The headline figures.
 pub fn tiles(
     results: Option<&Results>,
     operations: &[ShownOperation],
@@ -245,7 +243,7 @@ fn violations(results: &Results) -> Table {
     }
 }
 
-/// A note about omitted rows, if `count` exceeds the limit.
+/// A note that says how many of a table's `count` rows are omitted. Empty if all rows are listed.
 fn more(count: usize) -> String {
     match count.saturating_sub(MAX_LISTED) {
         0 => String::new(),

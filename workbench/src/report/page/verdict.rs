@@ -13,14 +13,13 @@ pub struct VerdictWords {
     pub sign: VerdictSign,
     /// A one-line explanation of the verdict.
     pub headline: String,
-    /// Further details.
     pub points: Vec<String>,
-    /// The rest of the error after its first line, such as the nodes' last output.
+    /// If an error ended the run, the lines of the error after the first, such as the nodes' last output.
     pub details: String,
 }
 
 impl VerdictWords {
-    /// Describes the run's outcome. `results` is `None` if it has no verdict.
+    /// Describes the run's outcome. `results` is `None` if the run has no verdict.
     pub fn new(info: &RunInfo, results: Option<&Results>) -> VerdictWords {
         let mut points = results.map(points).unwrap_or_default();
         let headline = match &info.outcome {
@@ -46,7 +45,7 @@ impl VerdictWords {
     }
 }
 
-/// One sentence for each problem, starting with the one that made the run invalid.
+/// One sentence for each problem, starting with the problem that made the run invalid.
 fn points(results: &Results) -> Vec<String> {
     let stats = &results.stats;
     let mut points: Vec<String> = results.workload.failure().into_iter().collect();
@@ -81,7 +80,7 @@ fn points(results: &Results) -> Vec<String> {
     points
 }
 
-/// Describes how many operations failed. If that makes the run invalid, counts them as the availability check does.
+/// Describes how many operations failed. If the availability check failed, this reports that check's count.
 fn failures(results: &Results) -> Option<String> {
     let (stats, operations) = (&results.stats, results.net.operations);
     let (failed, excused, judgement) = if results.availability.verdict == Verdict::Invalid {

@@ -25,17 +25,17 @@ const HEIGHT: u32 = 230;
 /// The factor by which a plot is enlarged when it is opened as a standalone file.
 const ALONE: u32 = 2;
 
-/// The line heights of the note and of the legend.
+/// The line height of the note.
 const NOTE: i32 = 15;
+/// The line height of the legend.
 const LEGEND: i32 = 18;
 
 /// The approximate width of a character.
 const LETTER: f64 = 6.4;
 
-/// The size of ordinary text. Plotters divides it by 1.24 when it writes the SVG.
+/// The font size of ordinary text. The factor compensates for plotters, which divides font sizes by 1.24 in an SVG.
 const TEXT: f64 = 12.0 * 1.24;
 
-/// Everything needed to draw a plot.
 pub struct Frame<'a> {
     pub across: Across<'a>,
     pub title: &'static str,
@@ -49,7 +49,6 @@ pub struct Frame<'a> {
     pub content: Vec<Item>,
 }
 
-/// The kind of horizontal axis.
 pub enum Across<'a> {
     /// The time since the start of the run. Faults are shaded along this axis.
     Time(&'a RunInfo),
@@ -113,7 +112,6 @@ struct Shade {
     spans: Vec<(Time, Option<Time>)>,
 }
 
-/// The symbol of a legend entry.
 enum Sample {
     Mark(Mark),
     Shade(RGBColor),
@@ -128,7 +126,7 @@ pub enum Item {
     Area(RGBColor, Vec<(f64, f64)>),
 }
 
-/// The run's duration in seconds, where the horizontal axis ends.
+/// The run's duration in seconds, but at least 1. The time axis ends at this value.
 pub fn duration(info: &RunInfo) -> f64 {
     info.end.seconds().max(1.0)
 }

@@ -19,7 +19,7 @@ pub struct Histogram {
     pub valid: Vec<f64>,
     /// The values of the failing runs.
     pub failing: Vec<f64>,
-    /// A note on the runs that have no value. Empty if all have one.
+    /// A note about the runs that don't have this statistic. Empty if all runs have it.
     pub missing: String,
 }
 
@@ -29,8 +29,8 @@ const FAILING: Mark = Mark { shape: MarkShape::Dot, colour: colour::VERMILION };
 /// A plot has about this many bars.
 const BARS: f64 = 25.0;
 
-/// Draws filled bars for failing runs, with outlined bars for valid runs on top. Returns `None` if
-/// all values are equal, since a table shows that better.
+/// Draws filled bars for failing runs, and stacks outlined bars for valid runs on top. Returns `None` if all values are
+/// equal, because such a histogram would have only one bar.
 pub fn plot(histogram: &Histogram) -> io::Result<Option<Plot>> {
     let Histogram { file, title, words, resolution, valid, failing, missing } = histogram;
     let all = || valid.iter().chain(failing).copied();

@@ -6,8 +6,8 @@ use plotters::element::DynElement;
 use plotters::prelude::*;
 use world::compact::CollectCompact;
 
-/// A plot's colours. In dark mode, a style sheet replaces them: see [`super::frame`]. The strong
-/// colours are from Okabe and Ito's colour-blind-safe palette.
+/// A plot's colours. In dark mode, a style sheet replaces them: see [`super::frame`]. All except the three greys are
+/// from Okabe and Ito's colour-blind-safe palette.
 pub mod colour {
     use plotters::style::RGBColor;
 

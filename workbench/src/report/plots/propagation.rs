@@ -1,4 +1,4 @@
-//! Plots how long each value took to reach every node.
+//! Plots how long each broadcast value took to reach every node.
 
 use std::io;
 

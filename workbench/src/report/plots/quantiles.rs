@@ -68,7 +68,7 @@ pub fn plot(info: &RunInfo, operations: &[ShownOperation]) -> io::Result<Plot> {
     Ok(Plot { file: "latency-quantiles.svg", svg: frame.draw()?, label: frame.title })
 }
 
-/// Draws the part of a line collected so far. Lines have gaps where there were no operations.
+/// Moves the points in `line` into `content`. An interval without operations ends a line, which leaves a gap.
 fn end_line(content: &mut Vec<Item>, mark: Mark, line: &mut Vec<(f64, f64)>) {
     if line.len() > 1 {
         content.push(Item::Line(mark.colour, line.clone()));

@@ -51,7 +51,7 @@ fn fields(body: &RawValue) -> Option<Fields<'_>> {
         return None;
     }
     let fields = Fields::read(body.get()).ok()?;
-    // An empty object would be indistinguishable from a body without a shape.
+    // Reject an empty object, because its empty shape already means that the body is stored as text.
     (fields.repeated().is_none() && fields.iter().next().is_some()).then_some(fields)
 }
 

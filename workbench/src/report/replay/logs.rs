@@ -11,14 +11,14 @@ use world::workload::{OffsetContent, ShownOffset};
 
 use crate::report::message_window::{Message, MessageWindow};
 
-/// How many characters of a log entry are kept.
 const MAX_CONTENT_CHARS: usize = 12;
 
 /// For each log, the entries that clients were shown, in order.
 pub(super) type TraceLogs = BTreeMap<String, Vec<Shown>>;
 
-/// An entry as `(message, node, offset, content)`. `message` is the index of the first reply with it, or -1
-/// before the window. `node` is -1 for an acknowledged send. `content` is `None` for a committed offset.
+/// A log entry as `(message, node, offset, content)`. `message` is the index of the first reply that shows the entry,
+/// or -1 if that reply came before the window. `node` is the node that replied, or -1 if the reply only acknowledges a
+/// send. `content` is `None` for a committed offset.
 type Shown = (i64, i64, i64, Option<String>);
 
 /// Collects the logs that clients saw during or before the window. `messages` must be in the trace's order.
@@ -33,7 +33,7 @@ pub(super) fn logs(message_window: &MessageWindow, messages: &[&Message]) -> Tra
         let Ok(fields) = Fields::read(message.body.get()) else { continue };
         let (node, client) = match (message.src, message.dest) {
             (Endpoint::Client(client), _) => {
-                // A client waits for one reply at a time.
+                // A client waits for one reply at a time, so only its latest request matters.
                 requests.insert(client, fields);
                 continue;
             }

@@ -15,7 +15,7 @@ pub mod trace;
 
 pub use trace::trace;
 
-/// The player's scripts without its custom element. The lab reuses them with its own element.
+/// The player's scripts, without the definition of its HTML element. The lab reuses them with a different element.
 macro_rules! player_parts {
     () => {
         $crate::report::replay::player_parts!(
@@ -50,7 +50,7 @@ pub struct Replay<'a> {
     pub trace: &'a str,
     /// A text description of the replay.
     pub label: &'a str,
-    /// The initial time. Defaults to the start of the trace.
+    /// The time that the player shows at first. Defaults to the start of the trace.
     pub at: Option<Time>,
     /// The name of the player's clock. Players on one page that share a clock play in sync.
     pub clock: Option<&'a str>,
@@ -81,7 +81,7 @@ impl Replay<'_> {
         if let Some(clock) = self.clock {
             put(&mut html, format_args!(r#" clock="{}""#, Escaped(clock)));
         }
-        // In JSON, `<` occurs only in strings, where this escape is equivalent.
+        // JSON has `<` only inside strings, so escaping it doesn't change the data.
         let trace = self.trace.trim().replace('<', "\\u003c");
         put(&mut html, format_args!(r#"><script type="application/json">{trace}</script>"#));
         if !self.captions.is_empty() {

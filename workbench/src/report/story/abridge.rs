@@ -14,7 +14,7 @@ pub fn abridge<T>(lines: &[T], max: usize, is_notable: impl Fn(&T) -> bool) -> V
     let keeping = |ends: usize| {
         let mut parts = vec![];
         for stretch in lines.chunk_by(|one, next| !is_notable(one) && !is_notable(next)) {
-            // A gap takes a line too, so it must replace at least two.
+            // A gap is printed as a line too, so it only saves space if it replaces at least two lines.
             if let omitted @ 2.. = stretch.len().saturating_sub(2 * ends) {
                 parts.extend(stretch[..ends].iter().map(Part::Line));
                 parts.push(Part::Gap(omitted));

@@ -129,13 +129,12 @@ fn describe_error(activity: &Activity, node: &str) -> Option<String> {
     })
 }
 
-/// The text of a node's log line, unless it is an error or one of the workbench's notes, which start with dashes.
+/// The text of a node's log line. Returns `None` for errors, and for the workbench's own notes, which start with `---`.
 pub fn log_line(activity: &Activity) -> Option<&str> {
     let ActivityKind::Logged(line) = &activity.kind else { return None };
     (!line.starts_with("--- ") && describe_error(activity, "").is_none()).then_some(line)
 }
 
-/// The value that is read from a disk or written to it.
 fn disk_value(activity: &Activity) -> Option<&str> {
     use ActivityKind::{Loaded, LoadedTorn, Saved, Wrote};
     match &activity.kind {
@@ -165,7 +164,8 @@ pub fn stores_in_service(message_window: &MessageWindow) -> bool {
     message_window.messages.iter().any(|message| is_store(message.dest))
 }
 
-/// Describes what each node had last written to its disk before a kill. Each kill is a node and an incarnation.
+/// Describes what each node had last written to its disk before a kill. Each entry of `relevant_kills` is a node and
+/// the incarnation that the kill ended.
 pub fn disk_notes(
     message_window: &MessageWindow,
     activity: &[Activity],
@@ -198,7 +198,6 @@ pub fn disk_notes(
     relevant_kills.into_iter().filter_map(note).collect()
 }
 
-/// Whether the activity reads or changes a disk.
 pub fn uses_disk(activity: &Activity) -> bool {
     disk_value(activity).is_some() || activity.kind == ActivityKind::LoadedNothing
 }

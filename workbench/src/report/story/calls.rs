@@ -50,8 +50,8 @@ pub struct CallFilter<'a> {
 }
 
 impl<'a> CallFilter<'a> {
-    /// A filter for the calls among `messages`. A service's key is relevant if its name or its
-    /// value mentions one of `txn_keys`, or if a value that is written to such a key refers to it.
+    /// A filter for the calls among `messages`. A service's key is relevant if its name or its value mentions one of
+    /// `txn_keys`. If a value written to such a key refers to another key, that other key is relevant too.
     pub fn new(detail: CallDetail, messages: &[&'a Message], txn_keys: &[String]) -> Self {
         let calls = || messages.iter().filter_map(|&call| Some((key(call)?, call)));
         let holds_txn_key = |(key, call): &(&str, &Message)| {

@@ -1,4 +1,4 @@
-//! The story's lines about claims. Each value of a key appears once, at its first claim.
+//! The story's lines about claims, in which a node asserts a key's value. Only the first claim of each value is shown.
 
 use std::collections::BTreeSet;
 
@@ -44,8 +44,8 @@ pub fn lines(
     lines
 }
 
-/// The lines for both conflicting claims, each with its key and value as the activity log records
-/// them. Values keep their quotation marks, which may be the only difference.
+/// The lines for the two conflicting claims. Each line is paired with the claim's key and value as the activity log
+/// records them. Values keep their quotation marks, because `1` and `"1"` would otherwise look the same.
 fn conflicting(conflict: &Conflict) -> Vec<((String, String), Line)> {
     let [first, _] = &conflict.claims;
     let details =

@@ -32,10 +32,11 @@ use crate::report::message_window::Message;
 /// A message that takes longer than this is shown with its arrival time.
 const SLOW: Duration = Duration::from_millis(20);
 
-/// A message that takes more than this many times the median latency is never folded into a message that was on time.
+/// A message counts as delayed if it takes more than this many times the median latency. A delayed message is never
+/// folded into a message that was on time.
 const DELAYED: u32 = 4;
 
-/// The last exchanges are shown regardless of the filter, because they reveal what a stuck node is waiting for.
+/// How many exchanges at the end are always shown, because they reveal what a stuck node is waiting for.
 const LAST_EXCHANGES: usize = 2;
 
 /// A message, its reply, and the later exchanges that repeat them.
@@ -51,8 +52,8 @@ impl<'a> Exchange<'a> {
     }
 }
 
-/// The events for `messages`, which are between servers and in the order of sending. Also returns how many calls
-/// the `filter` omitted.
+/// The story's lines for `messages`, which must be between servers and in the order of sending. Also returns how many
+/// calls the `filter` omitted.
 pub fn lines(
     messages: &[&Message],
     nodes: &NodeNames,
@@ -126,8 +127,8 @@ fn fold<'a>(exchanges: Vec<Exchange<'a>>, rules: &FoldRules) -> Vec<Exchange<'a>
     folded.into_iter().map(|(exchange, repeats)| Exchange { repeats, ..exchange }).collect()
 }
 
-/// The IDs of the requests that arrived after a later, different request on their link. They may be stale, so they are
-/// never folded.
+/// The IDs of the requests that arrived after a later, different request on their link. Such a request may be stale, so
+/// it is never folded.
 fn overtaken(exchanges: &[Exchange]) -> BTreeSet<u64> {
     let mut arrivals: Vec<&Message> = exchanges.iter().map(|exchange| exchange.request).collect();
     arrivals.retain(|request| request.delivered().is_some());
@@ -145,8 +146,8 @@ fn overtaken(exchanges: &[Exchange]) -> BTreeSet<u64> {
     overtaken
 }
 
-/// The event for the copies of one message. Receivers with the same outcome share rows. `first_seen` records
-/// when each event first occurred, so that a later repeat can refer to that time and take only one row.
+/// The line for the copies of one message. Receivers with the same outcome share rows. `first_seen` records when each
+/// event first occurred, so that a repeated event takes only one row, which refers to that time.
 fn line(
     copies: &[Exchange],
     nodes: &NodeNames,
@@ -193,7 +194,6 @@ fn line(
     }
 }
 
-/// A description of an exchange's outcome.
 #[derive(PartialEq)]
 struct Outcome {
     /// What went wrong with the request. `None` if it arrived on time.
@@ -256,7 +256,6 @@ fn field<'a>(message: &'a Message, name: &str) -> Option<&'a str> {
     Some(Fields::read(message.body.get()).ok()?.get(name)?.get())
 }
 
-/// A message's full content, for comparisons.
 fn full_content(message: &Message) -> String {
     content(message, unquoted)
 }

@@ -28,7 +28,7 @@ pub enum Folding {
 pub struct Repeats {
     pub count: usize,
     until: Time,
-    /// The words of the latest differing event that are not in the first event.
+    /// If some repeats differ from the first event, the changed words of the latest such repeat.
     difference: Option<String>,
 }
 
@@ -121,7 +121,8 @@ fn is_number(token: &str) -> bool {
     token.starts_with(|character: char| character.is_ascii_digit())
 }
 
-/// Blanks the counters: numbers that change more than three times out of four between similar events of a stream.
+/// Replaces counters with empty tokens, so that comparisons ignore them. A number is a counter if it changes in more
+/// than 75% of the steps from one similar event of a stream to the next.
 fn blank_counters<K: Ord>(streams: impl Iterator<Item = K>, events: &mut [Vec<&str>]) {
     let mut groups = BTreeMap::<_, Vec<usize>>::new();
     for (index, (stream, tokens)) in streams.zip(events.iter()).enumerate() {

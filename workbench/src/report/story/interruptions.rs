@@ -46,9 +46,9 @@ impl<'a> Interruptions<'a> {
         }
     }
 
-    /// The kills at which a disk's contents may explain the violation, each as a node and the incarnation
-    /// that ends. It prefers kills that interrupt an operation. Otherwise it takes the last kill before the
-    /// violation of each node involved or, if none of these was killed, of each other node.
+    /// The kills at which a disk's contents may explain the violation, each as a node and the incarnation that ends.
+    /// These are the kills that interrupt an operation. If there are none, they are the last kills before the violation
+    /// of the nodes involved. If none of those nodes was killed, the other nodes' last kills are used.
     pub fn relevant_kills(&self) -> Vec<(usize, usize)> {
         let nodes = 0..self.info.nodes.count();
         let interrupting = nodes.clone().filter_map(|node| {

@@ -26,7 +26,7 @@ pub enum Rank {
     Fault,
     BeforeOperations,
     Operation,
-    /// The message with this ID, and the activity that it causes.
+    /// The rank of the message with this ID, and of the node activity that the message causes.
     Message(u64),
 }
 
@@ -74,12 +74,12 @@ impl Line {
     }
 }
 
-/// Whether `time` is at least 1 ms after `earlier`. Real processes always need a few microseconds, which is noise.
+/// Whether `time` is at least 1 ms after `earlier`. Smaller differences are noise, because real processes take some
+/// time for every step.
 pub fn is_later(time: Time, earlier: Time) -> bool {
     time.since(earlier) >= Duration::from_millis(1)
 }
 
-/// A row of the story. A long text is wrapped.
 pub fn row(time: &str, text: &str) -> String {
     indented_row(time, "", text)
 }

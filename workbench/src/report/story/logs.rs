@@ -17,7 +17,8 @@ use crate::report::violation::Symptom;
 /// How many log lines are shown even if the story is full.
 const MIN_LINES: usize = 12;
 
-/// A process's stderr and stdout are separate pipes, so a line may be read slightly after the reply that follows it.
+/// How long after the story's end a log line still counts. A process's stderr and stdout are separate pipes, so a log
+/// line may be read slightly after a reply that was written later.
 const PIPE_DELAY: Duration = Duration::from_millis(5);
 
 /// The nodes' log lines up to the end of the story, with repeated lines folded.
@@ -32,7 +33,8 @@ impl<'a> LogLines<'a> {
         }))
     }
 
-    /// Up to `max_lines` lines, and a note about the rest. `position` returns an entry's time and rank.
+    /// Returns the `max_lines` most relevant lines, but at least `MIN_LINES`, and a note about the omitted lines.
+    /// `position` gives an entry's time and rank.
     pub fn lines(
         self,
         max_lines: usize,

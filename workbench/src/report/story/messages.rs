@@ -20,9 +20,9 @@ use super::quote::{Quoter, unquoted};
 use crate::report::message_window::{Message, MessageWindow};
 use crate::run::rejections::Rejection;
 
-/// A story lists every message between servers if there are at most this many, or at most this many
-/// before the final phase. Otherwise, a plain story lists only undelivered and duplicated messages,
-/// slow messages if there are few, and the last messages before the violation.
+/// A story lists every message between servers if there are at most this many, not counting the final phase. With more
+/// messages, a plain story lists only undelivered and duplicated messages, slow messages if there are few, and the last
+/// messages before the violation.
 pub const MAX_MESSAGES: usize = 12;
 
 /// If no body is longer than this, a plain story shows the bodies as JSON.
@@ -31,8 +31,8 @@ const MAX_JSON_CHARS: usize = 40;
 /// How many characters are shown of a body with very many fields.
 const MAX_BODY_CHARS: usize = 2_500;
 
-/// The time before which there are at most [`MAX_MESSAGES`] messages: the end of the run, or else
-/// the start of the final phase. Returns `None` if there are too many even before the final phase.
+/// The time until which every message is listed. It is the end of the run if the run has at most [`MAX_MESSAGES`]
+/// messages, and otherwise the start of the final phase. Returns `None` if there are too many even before that phase.
 pub fn listed_until(messages: &[&Message], history: &History) -> Option<Time> {
     let final_phase = history.pairs().find(|(_, invoked, _)| invoked.is_final);
     let final_phase = final_phase.map_or(Time::MAX, |(_, invoked, _)| invoked.time);
@@ -77,7 +77,7 @@ pub fn lines(
     (listed.iter().copied().map(line).collect(), (!omitted.is_empty()).then_some(remark))
 }
 
-/// `n0 -> n1 {"type":"broadcast","message":0}, dropped by partition`
+/// Formats a message, as in `n0 -> n1 {"type":"broadcast","message":0}, dropped by partition`.
 fn describe(message: &Message, body: &str, nodes: &NodeNames) -> String {
     let [src, dest] = [message.src, message.dest].map(|end| nodes.of_endpoint(end));
     let fate = match message.fate {
@@ -138,7 +138,6 @@ fn json(message: &Message) -> String {
     format!("{{{}}}", fields.collect::<Vec<_>>().join(","))
 }
 
-/// A quoter for the fields of these messages.
 pub fn quoter<'a>(messages: impl Iterator<Item = &'a Message>) -> Quoter {
     Quoter::new(messages.flat_map(fields).map(|(_, value)| value))
 }
@@ -155,7 +154,7 @@ pub fn content(message: &Message, show: impl Fn(&str) -> String) -> String {
     fields.into_iter().map(field).collect::<Vec<_>>().join(" ")
 }
 
-/// A message's body for display. Fields are shortened separately, so a long one can't hide the next.
+/// A message's body for display. Each field is shortened separately, so that a long field can't hide later fields.
 pub fn body(message: &Message, quoter: &Quoter) -> String {
     cut(content(message, |value| unquoted(&quoter.quote(value))), MAX_BODY_CHARS)
 }

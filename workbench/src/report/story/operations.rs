@@ -30,8 +30,8 @@ pub fn lines(
     let quoter = Quoter::new(events.map(words));
     let first_probe = probes(history).next().map_or(usize::MAX, |(_, invoked, _)| invoked.index);
     let mut lines: Vec<Line> = vec![];
-    // Repeated final operations and failed probes share one line. For each such line, this map has
-    // the line's index and the times of the repeats.
+    // Repeats of a final operation share one line, and so do repeats of a failed liveness probe. For each such line,
+    // this map has the line's index and the times of the repeats.
     let mut repeats = BTreeMap::<(bool, String), (usize, Vec<Time>)>::new();
     let mut requests: Vec<&Message> = message_window.messages.iter().collect();
     requests.retain(|message| message.src.is_client());
@@ -51,7 +51,7 @@ pub fn lines(
             None => "no reply before the run ends".into(),
             Some(Event { failure: Some(failure), kind, .. }) => describe(failure, *kind, invoked.f),
             Some(Event { kind: Kind::Info, .. }) => "the client crashes and restarts".into(),
-            // If request and reply both contain null, the client read a missing value: show that.
+            // A reply that echoes the request is shown as "ok", unless it has the `null` of an empty read.
             Some(event) if event.value == invoked.value && !request.contains("null") => "ok".into(),
             Some(event) => quoter.quote(&words(event)),
         };
@@ -96,7 +96,7 @@ pub fn lines(
 /// Describes why the operation `f` failed, and whether it may still have taken effect.
 fn describe(failure: &Failure, kind: Kind, f: &str) -> String {
     let effect = match (failure, kind) {
-        // A read has no effect, whatever its outcome.
+        // A read has no effect anyway, so "not applied" would add nothing.
         _ if failure.is_definite() && f != "read" => ", so not applied",
         (Failure::Reply { .. }, Kind::Info) => ", possibly applied",
         _ => "",
@@ -118,7 +118,6 @@ fn take_request<'a>(
     index.map(|index| requests.remove(index).body.get())
 }
 
-/// Whether a message is a client's request of that type.
 pub fn is_request(message: &Message, kind: &str) -> bool {
     message.src.is_client()
         && Fields::read(message.body.get()).is_ok_and(|fields| fields.is("type", kind))

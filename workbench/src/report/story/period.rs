@@ -1,7 +1,7 @@
-//! Limits a story to the relevant period when a steady-state check, such as the downtime check, fails.
+//! Limits a story to the relevant period when a check after the main phase, such as the downtime check, fails.
 //!
-//! Shrinking can't remove a check's probe requests, so even the smallest such run has up to a hundred operations, most
-//! of which succeed. The story omits them, and keeps the main phase, all faults, and the moment of the violation.
+//! Such a check sends *probe* requests, which shrinking can't remove. So even the smallest run has up to a hundred
+//! operations. The story omits most probes, and keeps the main phase, all faults, and the moment of the violation.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use world::time::Time;
 use super::line::{Importance, Line, Rank};
 use crate::report::violation::Symptom;
 
-/// How much of a downtime is shown: long enough for a leader election.
+/// How much of a downtime is shown. This is long enough to include a leader election.
 const DOWNTIME_SHOWN: Duration = Duration::from_secs(1);
 
 /// The parts of a run that a story shows.

@@ -1,7 +1,7 @@
 //! Shortens long values without hiding the differences between them.
 //!
-//! A small object or list keeps all its parts. A large one, or a long text, keeps both of its ends. It also
-//! keeps the position at which it first differs from the most similar other values in the story:
+//! A small object or list keeps all its elements. A large object, a large list or a long text keeps only its two ends,
+//! and the position at which it first differs from the most similar values in the story:
 //!
 //! ```text
 //! [0, 1, … 15 more, 17, … 30 more, 48, 49]
@@ -24,11 +24,12 @@ const MAX_TEXT_CHARS: usize = 160;
 /// The limit for a value after shortening, whatever its structure.
 const MAX_QUOTE_CHARS: usize = 1_000;
 
-/// A list or an object up to this size, such as a transaction or a node's state, keeps all its parts.
+/// A list with up to this many elements, such as a transaction, is shown with all of them.
 const MAX_ELEMENTS: usize = 10;
+/// An object with up to this many fields, such as a node's state, is shown with all of them.
 const MAX_FIELDS: usize = 16;
 
-/// How many parts a larger list or object keeps at each end.
+/// How many elements or fields a larger list or object keeps at each end.
 const ENDS: usize = 2;
 
 /// How many characters are kept on each side of a difference.
@@ -39,7 +40,7 @@ const MAX_DEPTH: usize = 4;
 
 /// Quotes values that a reader will compare with each other.
 pub struct Quoter {
-    /// The long values, and their long parts. They are sorted, so the most similar ones are neighbours.
+    /// The long values, and their long elements and fields. They are sorted, so the most similar ones are neighbours.
     long: BTreeSet<String>,
 }
 
@@ -57,7 +58,7 @@ impl Quoter {
         }
     }
 
-    /// A JSON value or a text, short and safe to print.
+    /// Shortens a JSON value or a text, and makes it safe to print.
     pub fn quote(&self, value: &str) -> String {
         cut(self.shorten(value, 0), MAX_QUOTE_CHARS)
     }

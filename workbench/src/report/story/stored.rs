@@ -16,7 +16,7 @@ use crate::store::Store;
 
 const STORY: &str = "story.txt";
 
-/// Larger runs get no story, because it would be mostly gaps.
+/// A run with more operations or messages than these limits gets no story, because most of the story would be omitted.
 const MAX_OPERATIONS: usize = 150;
 const MAX_MESSAGES: u64 = 20_000;
 

@@ -34,7 +34,7 @@ pub struct FailingRun {
     pub reason: String,
     /// Messages per operation, or a dash if the run wasn't measured.
     pub msgs_per_op: String,
-    /// Maximum stable latency.
+    /// The maximum stable latency, or a dash if the run has none.
     pub latency: String,
     /// The command that reproduces the run.
     pub command: String,

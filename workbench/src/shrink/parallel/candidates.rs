@@ -1,8 +1,8 @@
 //! Generates the candidates for a round: simpler versions of the best case.
 //!
-//! Most candidates come from a *dry run* of a pass: every attempt is recorded and reported as
-//! passing, so the pass lists everything that it would try. The rest are [`guesses`], and
-//! combinations of edits that worked in the last round.
+//! Most candidates come from a *dry run* of a pass: every attempt is recorded and reported as passing, so the pass
+//! lists everything that it would try. The others are [`guesses`], and combinations of the last round's successful
+//! edits.
 
 use std::cmp::Reverse;
 
@@ -28,7 +28,7 @@ const MAX_STEPS: usize = 100_000;
 /// Some passes repeat a candidate with many seeds. Only seeds up to this one are worth a real run.
 const MAX_OTHER_SEED: u64 = 2;
 
-/// How many candidates a promising source contributes for each one from another source.
+/// How many candidates a promising source contributes per turn. Every other source contributes one.
 const PROMISING: usize = 5;
 
 #[derive(Clone)]
@@ -78,8 +78,8 @@ impl<'a> Candidates<'a> {
         Candidates { search, run }
     }
 
-    /// The case truncated after its failure, followed by the candidates of the truncated case.
-    /// Returns nothing if the case has no steps after the failure.
+    /// Returns the case without the steps that follow its failure, and then the candidates derived from that shorter
+    /// case. Returns nothing if the case has no steps after the failure.
     pub fn cut_at_failure(&self) -> Vec<Candidate> {
         let (base, failure) = (&self.search.best, self.search.failure);
         let Some(end) = failure_time(self.run).filter(|_| !failure.is_after_faults()) else {
@@ -137,13 +137,13 @@ impl<'a> Candidates<'a> {
     fn list(&self, case: &Case, pass: Pass<DryRun>) -> Vec<Case> {
         let mut search = Search::new(DryRun::default(), case.clone(), self.search.failure);
         search.invocations.clone_from(&self.search.invocations);
-        // A list that is cut short is still useful.
+        // Ignore the error of a dry run that reached `MAX_STEPS`, because a partial list is still useful.
         let _ = pass(&mut search);
         search.judge.cases
     }
 
-    /// Whether `new` removes the latency from concurrent operations. A race between them would then need
-    /// timing that is exact to microseconds, so it might reproduce on this machine and never on another.
+    /// Whether `new` removes the latency from concurrent operations. A race between those operations would then depend
+    /// on microseconds, so it might reproduce on this machine and never on another.
     fn narrows_race(&self, new: &Case) -> bool {
         let has_latency = |case: &Case| !case.options.latency.is_zero();
         self.uses_network()
@@ -190,7 +190,8 @@ impl<'a> Candidates<'a> {
         interleave(clues.map(|clue| (2, guesses::from_clue(&pinned, &clue, faults))).collect())
     }
 
-    /// Keeps the cases that could show the same bug. A case may add latency only if that can't cause a new failure.
+    /// Keeps the cases that could show the same bug. A case with more latency is kept only if servers use the network,
+    /// and the extra latency can't cause a failure of its own.
     fn admissible(&self, cases: Vec<Case>) -> Vec<Candidate> {
         let search = &self.search;
         let is_slower = |case: &Case| case.options.latency > search.best.options.latency;

@@ -11,7 +11,7 @@ use crate::report::violation::is_in_focus;
 use crate::run::FinishedRun;
 use crate::shrink::search::invocations;
 
-/// How many violations are used as clues. The first violation alone may depend on lucky timing.
+/// How many violations are used as clues. Several are used, because the first may depend on lucky timing.
 const MAX_CLUES: usize = 3;
 
 /// The operations and the time that the explanation of one violation points to.
@@ -67,7 +67,7 @@ pub fn message_faults(run: &FinishedRun) -> MessageFaults {
     if read.is_err() {
         return MessageFaults::default();
     }
-    // A duplicate has the ID of its original.
+    // A duplicate has the ID of its original, so sorting puts it directly after the original.
     messages.sort_compact();
     let mut sent = BTreeMap::new();
     let faults = messages.into_iter().filter_map(|(_, is_duplicated, (src, dest), is_lost)| {

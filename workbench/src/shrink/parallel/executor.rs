@@ -19,7 +19,7 @@ const POLL: Duration = Duration::from_millis(100);
 pub(super) trait Executor {
     type Run: CaseRun;
 
-    /// Abandons the current round, and starts another. If the cases don't all fit at once, they start in order.
+    /// Abandons the current round, and starts another. If the cases can't all run at once, earlier cases start first.
     fn start(&mut self, cases: Vec<Case>);
 
     /// Waits briefly for a run to end. Returns the case's index, and the run or the error that prevented a verdict.

@@ -20,7 +20,7 @@ use crate::shrink::case::{Case, Span};
 /// A latency that is much longer than the scheduler's jitter, so that simultaneous operations always overlap.
 const RACE_LATENCY: Duration = Duration::from_millis(50);
 
-/// How many nearby operations a guess includes, in addition to the operations that its clue names.
+/// How many nearby operations a guess adds to the operations that its clue names. Each count is tried in turn.
 const NEIGHBOURS: [usize; 3] = [0, 2, 6];
 
 /// How many nearby operations the last guess, an [`excerpt`] of the run, includes.
@@ -31,7 +31,7 @@ const EXCERPT: usize = 16;
 pub fn from_clue(case: &Case, clue: &Clue, message_faults: &MessageFaults) -> Vec<Case> {
     let mut guesses = vec![];
     for count in NEIGHBOURS {
-        // A read rarely causes anything.
+        // Don't add nearby reads, because a read rarely causes a failure.
         let operations = suspects(case, clue, count, |f| f != "read");
         let Some(first) = operations.first().map(|step| step.at) else { continue };
         let with = |spans: &[Span]| case.with(&operations, spans).plain();
@@ -80,7 +80,7 @@ fn suspects(case: &Case, clue: &Clue, count: usize, is_wanted: fn(&str) -> bool)
     positions.into_iter().filter_map(|position| operations.get(position).cloned()).collect()
 }
 
-/// The start of the partition that is active at `time`, or within [`MARGIN`] after it.
+/// The step that starts the partition that is active at `time`, or else a partition that starts within [`MARGIN`].
 fn partition_at(case: &Case, time: Time) -> Option<&Step> {
     let changes = case.scenario.steps.iter();
     let changes = changes.filter(|step| matches!(step.action, Action::Partition(_) | Action::Heal));
@@ -94,7 +94,7 @@ fn kill_after(case: &Case, time: Time) -> Option<&Step> {
     later.find(|step| matches!(&step.action, Action::Nodes(fault) if fault.verb == Verb::Kill))
 }
 
-/// A case with only these operations, at their original intervals. Partitions that end earlier are removed.
+/// A case with only these operations, at their original spacing. Partitions that heal before them are removed.
 fn excerpt(case: &Case, operations: &[Step]) -> Case {
     let start = operations.first().map_or(Time::ZERO, |step| step.at);
     let mut spans = case.spans();
@@ -103,8 +103,8 @@ fn excerpt(case: &Case, operations: &[Step]) -> Case {
 }
 
 impl Case {
-    /// Uses a reliable network and as few settings as possible. The nodes that get operations are read first in the
-    /// final phase, because a value counts as lost only if a later read misses it.
+    /// Switches to a reliable network and as few settings as possible. A value counts as lost only if a later read
+    /// misses it, so the final phase first reads the nodes that got operations, and then the other nodes.
     fn plain(&self) -> Case {
         let case = self.without_latency().with_faults_by_name(MessageFaults::default());
         let mut case = case.with_faults(std::iter::empty()).with_default_ends();

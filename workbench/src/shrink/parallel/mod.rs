@@ -14,8 +14,8 @@
 //! The simplifications come from the passes of the sequential search: see `candidates`. `rank` compares cases.
 //!
 //! A single failure may be chance, so the next round also repeats the best case. If that case rarely fails, `trials`
-//! falls back to a larger one. If any case was flaky, the search ends with a fresh set of repeats, and reports only
-//! that set. Candidates keep the full recovery time, so that a node is never blamed for being slow.
+//! falls back to a larger case. If any case was flaky, the search ends with fresh repeats, and computes the reported
+//! failure rate from those alone. Candidates keep the full recovery time, so that no node is blamed for being slow.
 
 mod candidates;
 mod evidence;
@@ -52,7 +52,6 @@ pub(crate) struct Confirmed<R> {
 }
 
 impl<R: CaseRun> Confirmed<R> {
-    /// Says in a sentence how reliably the case fails.
     pub fn reliability(&self) -> String {
         let Reliability { runs, failed } = self.repeats;
         match runs {

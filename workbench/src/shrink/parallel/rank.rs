@@ -8,8 +8,8 @@ use world::time::Time;
 use crate::options::Concurrency;
 use crate::shrink::case::Case;
 
-/// How long a real node may need to act on a request. A fault within this time may come before the node's messages
-/// in one run, and after them in the next.
+/// How long a real node may need to act on a request. If a fault follows a request sooner than this, the node may send
+/// its messages before the fault in one run, and after the fault in the next.
 pub const MARGIN: Duration = Duration::from_millis(100);
 
 /// The size of a case. Sizes are compared field by field, in this order.
@@ -19,7 +19,7 @@ pub struct Size {
     operations: usize,
     faults: usize,
     nodes: usize,
-    /// How many of loss, duplication and latency are random.
+    /// How many of these three are random in the case: message loss, duplication and latency.
     random_conditions: usize,
     message_faults: usize,
 }
@@ -32,7 +32,7 @@ pub struct Clutter {
     unpinned: usize,
     settings: usize,
     end: Time,
-    /// The length of the scenario's text, and the text. This favours round times and small arguments.
+    /// The length of the scenario's text, and then the text itself. Short text favours round times and small arguments.
     text: (usize, String),
 }
 

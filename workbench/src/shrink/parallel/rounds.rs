@@ -20,13 +20,13 @@ const MAX_ROUNDS: usize = 40;
 /// The search also stops trying new candidates after this many consecutive rounds without a smaller case.
 const MAX_IDLE: usize = 5;
 
-/// After this many rounds without a smaller case, the search skips candidates that only have less clutter.
+/// After this many rounds without a smaller case, the search skips candidates that are tidier but not smaller.
 const MAX_TIDYING: usize = 2;
 
 /// How long a round continues after a smaller case has failed, so that runs of a similar length can finish.
 const GRACE: Duration = Duration::from_secs(3);
 
-/// If failures are flaky, a round confirms this many cases at once, and runs each candidate up to this many times.
+/// If failures are flaky, a round repeats this many of the best cases, and runs up to this many copies of a candidate.
 const HEDGE: usize = 3;
 
 /// A case with more operations than this will probably be replaced, so it is repeated only if a round has room.
@@ -47,7 +47,7 @@ pub struct Progress<'a> {
 pub(super) struct Rounds<R> {
     failure: FailureKind,
     pub trials: Trials<R>,
-    /// The simplifications that worked in the last round, but are missing from the best case.
+    /// The simplifications whose candidates also failed in the last round, but that the best case doesn't include.
     edits: Vec<Edit>,
     /// How many rounds have started.
     pub rounds: usize,
@@ -87,8 +87,9 @@ impl<R: CaseRun> Rounds<R> {
         }
     }
 
-    /// If failures are flaky, the best case may owe its rank to chance. This last round repeats both the best
-    /// case and the simplest case. The simplest case wins, unless the best case fails clearly more often.
+    /// Runs a last round if failures are flaky, because the best case may then owe its rank to chance. The round
+    /// repeats the best case and the simplest case. The simplest case wins, unless the best case fails clearly more
+    /// often.
     fn confirm(
         &mut self,
         executor: &mut impl Executor<Run = R>,
@@ -157,8 +158,8 @@ impl<R: CaseRun> Rounds<R> {
         })
     }
 
-    /// Runs a round. It ends early, `GRACE` after a smaller case has failed, unless a case with at
-    /// most half as many operations is still running.
+    /// Runs a round. Once a smaller case has failed, the round continues only for `GRACE`. However, it first waits for
+    /// any running case that has at most half as many operations as the best case.
     fn run_round(
         &mut self,
         round: &[Candidate],
@@ -190,8 +191,8 @@ impl<R: CaseRun> Rounds<R> {
         }
         let best = self.trials.best();
         self.idle = if best.size < before { 0 } else { self.idle + 1 };
-        // Keep only the edits that removed no operation. Edits are indexes, so the others would
-        // remove different operations from the new best case.
+        // Keep only the edits that removed no operation. An edit is an index into a pass's list of cases, so on the new
+        // best case it would remove different operations.
         failed.retain(|other| {
             other.case != best.case && Size::of(&other.case).operations() == before.operations()
         });

@@ -157,7 +157,7 @@ fn a_lost_value_shrinks_in_three_rounds_without_waiting_for_long_runs() {
     assert_eq!(shrunk.case.size(), "1 operation, 2 nodes and 1 partition");
     assert_eq!((repeats, shrunk.is_cut_short), (ALWAYS, false));
     assert!(rounds <= 3, "{rounds} rounds");
-    // The original run alone takes 30 s.
+    // The whole search takes little more than the original run, which takes 30 s.
     assert!(executor.total < Duration::from_secs(40), "{:?}", executor.total);
     assert!(executor.ended.iter().all(|case| case.scenario.final_time.is_none()));
 }
@@ -217,7 +217,7 @@ fn a_failure_that_is_always_flaky_is_shrunk_and_reported_as_flaky() {
 
 #[test]
 fn lucky_repeats_are_not_reported_as_reliability() {
-    // Every case with a latency fails in its first six runs, by luck. Otherwise a case fails in every third run.
+    // A case with latency happens to fail in all of its first six runs. Apart from that, every third run fails.
     let is_lucky = |case: &Case, earlier| {
         (case.options.latency.is_zero() || earlier > REPEATS) && earlier % 3 != 0
     };

@@ -8,10 +8,11 @@ use crate::shrink::case::Case;
 /// How often a failing case is repeated to confirm it.
 pub const REPEATS: usize = 5;
 
-/// A case fails *rarely* if this many of its repeats pass.
+/// A case fails *rarely* if at least this many of its repeats pass.
 const RARE: usize = REPEATS - 1;
 
-/// Counts the repeats of a case. Its first failure is excluded: it is why the case was chosen, so it adds bias.
+/// Counts the repeats of a case. The first failure isn't counted: the case was chosen because of that failure, so
+/// counting it would overstate the failure rate.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Reliability {
     pub runs: usize,
@@ -52,7 +53,6 @@ impl<R> Trial<R> {
     }
 }
 
-/// All cases that have been run.
 pub struct Trials<R> {
     /// The cases that have failed, best first. Never empty.
     failing: Vec<Trial<R>>,
@@ -125,7 +125,7 @@ impl<R> Trials<R> {
         self.failing.iter().take_while(|trial| trial.missing_repeats() > 0)
     }
 
-    /// The simplest flaky case, unless a case that is no larger has been confirmed to fail every time.
+    /// The simplest flaky case. `None` if the best case is smaller, or is the same size and failed in every repeat.
     pub fn flaky(&self) -> Option<&Trial<R>> {
         let flaky = self.failing.iter().filter(|trial| trial.is_flaky);
         let flaky = flaky.min_by_key(|trial| (trial.size, &trial.clutter))?;

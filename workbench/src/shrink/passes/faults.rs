@@ -14,7 +14,7 @@ impl<J: Judge> Search<J> {
     /// Tries the run without each kind of fault. One run can remove dozens of faults.
     pub fn drop_kinds_of_faults(&mut self) -> Result<(), Over> {
         self.keep_if_fails(self.best.with_faults(std::iter::empty()))?;
-        // The simplest kinds are removed last, so that they remain if any one kind is enough for the failure.
+        // Try the simplest kinds last. If any one kind is enough for the failure, a simple kind then remains.
         for &kind in FaultKind::ALL.iter().rev() {
             self.keep_if_fails(self.best.without(kind))?;
         }
@@ -37,7 +37,7 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// If few kills remain, tries to remove each one, with several seeds. A kill's effect on the disk is random, so an
+    /// If few kills remain, tries to remove each kill, with several seeds. A kill's effect on the disk is random, so an
     /// earlier kill may seem necessary only because it advances the node's random number generator.
     pub fn drop_kills_with_some_seed(&mut self) -> Result<(), Over> {
         const FEW: usize = 6;
@@ -88,8 +88,7 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Moves each message fault to an earlier message, so that the operations before it can be
-    /// removed.
+    /// Moves each message fault to an earlier message on its link, so that earlier operations become removable.
     pub fn move_faults(&mut self) -> Result<(), Over> {
         const EARLIEST: u64 = 8;
         let faults: Vec<(MessagePlace, MessageFault)> = self.best.scenario.faults.iter().collect();

@@ -1,4 +1,4 @@
-//! Shrinks holds, which delay a link's messages until a given time: removes them, shortens them and rounds their times.
+//! Shrinks *holds*: faults that delay a link's messages until a given time. Holds are removed, shortened and rounded.
 
 use world::network::hold::Hold;
 use world::plan::scenario::{FaultKind, TimedStep};
@@ -12,14 +12,14 @@ use crate::shrink::search::{Over, Search};
 const UNITS: [i64; 3] = [1_000_000_000, 100_000_000, 10_000_000];
 
 impl Case {
-    /// Whether later messages can overtake the messages of some hold.
+    /// Whether some hold lets later messages overtake the messages that it delays.
     fn has_overtaken_holds(&self) -> bool {
         let is_overtaken =
             |step: &TimedStep| matches!(step, TimedStep::Hold(hold) if hold.sent_before.is_some());
         self.scenario.timeline().iter().any(is_overtaken)
     }
 
-    /// Applies `edit` to every hold, and removes the holds that then hold nothing.
+    /// Applies `edit` to every hold, and removes each hold whose time interval has become empty.
     fn with_edited_holds(&self, edit: impl Fn(&mut Hold)) -> Case {
         let mut steps = self.scenario.timeline();
         steps.retain_mut(|step| {
@@ -40,7 +40,7 @@ fn round_up(time: Time, unit: i64) -> Time {
 }
 
 impl<J: Judge> Search<J> {
-    /// Removes holds, makes the remaining holds keep their links in order, and rounds their times.
+    /// Removes as many holds as possible. Then tries the remaining holds without reordering, and with rounder times.
     pub fn simplify_holds(&mut self) -> Result<(), Over> {
         self.drop_steps_of(FaultKind::Hold)?;
         let case = self.best.clone();

@@ -1,8 +1,8 @@
 //! Shrinks a long run with random latencies, in which a kill or a pause interrupts an operation at the wrong moment.
 //!
-//! The timing of that moment depends on every earlier slow message and competing operation. They all seem to
-//! be needed, so delta debugging makes no progress. This pass looks for the same failure in a regular
-//! schedule instead. It makes the latency constant, and replays the operations in rounds of four:
+//! That moment depends on every earlier slow message and competing operation. All of them seem to be needed, so delta
+//! debugging makes no progress. This pass looks for the same failure in a regular schedule instead. It makes the
+//! latency constant, and replays the run's operations in rounds of four operations:
 //!
 //! ```text
 //! 0.000 s  operation at n0
@@ -46,7 +46,6 @@ const SECOND: Duration = Duration::from_secs(1);
 /// An outage that outlasts a client's timeout.
 const LONG_OUTAGE: Duration = Duration::from_secs(6);
 
-/// How the first node is interrupted in each round.
 #[derive(Clone, Copy)]
 struct PlannedOutage {
     fault: Verb,
@@ -55,7 +54,7 @@ struct PlannedOutage {
 }
 
 impl<J: Judge> Search<J> {
-    /// Replaces a [chaotic](Case::is_chaotic) run with an orderly one, or at least makes its latency constant.
+    /// Tries to replace a [chaotic](Case::is_chaotic) run with regular rounds. Failing that, tries a constant latency.
     pub fn isolate_interruptions(&mut self) -> Result<(), Over> {
         let (interruptions, operations) = (self.interruptions(), self.best.operations());
         let mut constant = self.best.with_operations_at_nodes();
@@ -94,7 +93,8 @@ impl<J: Judge> Search<J> {
             && is_anomaly(failure)
     }
 
-    /// The kinds of outage that occur in the run. If the failure is about failed requests, they may outlast a timeout.
+    /// The kinds of outage that occur in the run. If the failure is that requests failed, the planned outages may be
+    /// longer than a client's timeout.
     fn interruptions(&self) -> Vec<PlannedOutage> {
         let length = if self.failure.is_statistical() { LONG_OUTAGE } else { SECOND };
         let length = length.min(self.best.longest_outage());

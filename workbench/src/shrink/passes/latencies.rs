@@ -39,8 +39,8 @@ impl Case {
 }
 
 impl<J: Judge> Search<J> {
-    /// Replaces random latencies with explicit ones. Tries to delay no messages, then a few, then all. Delaying all
-    /// messages is the last resort, because every operation then affects the timing of the others.
+    /// Replaces random latencies with explicit ones. First delays no messages, then a sample, and then all. Delaying
+    /// all messages is the last resort, because every operation then affects the timing of the others.
     pub fn name_latencies(&mut self) -> Result<(), Over> {
         const ONE_IN: [usize; 4] = [101, 31, 11, 5];
         const TRIES: usize = 5;
@@ -61,20 +61,21 @@ impl<J: Judge> Search<J> {
         self.keep_first_that_fails(all.iter().map(|delays| case.with_delays(delays)))
     }
 
-    /// The best run's explicit latencies. Empty while latencies are random, because a random
-    /// latency belongs to a position on a link, and can't follow its message into another run.
+    /// The best run's explicit latencies. Empty while latencies are random, because a random latency belongs to the nth
+    /// message on a link, which may be a different message in another run.
     fn named_delays(&self) -> Vec<Delay> {
         if self.best.options.conditions().draws_latencies() { vec![] } else { self.delays.clone() }
     }
 
-    /// Whether shrinking may increase latencies. It may not if the failure is about failed requests
-    /// or liveness, because a new timeout could then cause the same failure for a different reason.
+    /// Whether shrinking may increase latencies. If the failure is about failed requests or liveness, it may not,
+    /// because a new timeout could cause the same failure for a different reason.
     pub fn may_slow_down(&self) -> bool {
         !self.failure.is_statistical() && !self.failure.is_after_faults()
     }
 
-    /// Like `keep_if_fails`, but delays the same messages as the best run, matched by link and send time. In a small
-    /// run, it also tries earlier messages of the same instant, and then matches by position on the link.
+    /// Like `keep_if_fails`, but delays the same messages as the best run, matched by link and send time. A small run
+    /// gets two fallbacks. The first moves the delays to earlier messages of the same instant. The second matches
+    /// messages by their position on the link.
     pub fn keep_if_fails_as_slow(&mut self, case: Case) -> Result<bool, Over> {
         let mut delays = self.named_delays();
         if delays.is_empty() || case == self.best {
@@ -96,7 +97,6 @@ impl<J: Judge> Search<J> {
         self.try_run(case.with_delays(&[]), delays)
     }
 
-    /// Removes as many latencies as possible.
     pub fn drop_delays(&mut self) -> Result<(), Over> {
         let case = self.best.clone();
         minimize(self.named_delays(), |left| self.keep_if_fails_with(&case, left))?;

@@ -12,7 +12,7 @@ impl<J: Judge> Search<J> {
         self.keep_first_that_fails(nodes.filter_map(|node| case.with_only_node(node)))
     }
 
-    /// Tries the run without each node and its operations. The other nodes keep their load and their timing.
+    /// Tries to remove each node together with its operations. The other nodes keep their load and their timing.
     pub fn drop_whole_nodes(&mut self) -> Result<(), Over> {
         for node in (0..self.best.options.nodes.count()).rev() {
             if let Some(case) = self.best.without_node_and_its_operations(node) {
@@ -22,7 +22,7 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Tries the run without each node. Its operations go to another node.
+    /// Tries to remove each node, and gives that node's operations to another node.
     pub fn drop_nodes(&mut self) -> Result<(), Over> {
         for node in (0..self.best.options.nodes.count()).rev() {
             if let Some(case) = self.best.without_node(node) {

@@ -31,8 +31,8 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Finds the last operation that the failure needs, by binary search: later operations can't affect earlier ones.
-    /// Then makes one quick pass to remove earlier operations. Each remaining message keeps its latency.
+    /// Finds the last operation that the failure needs. Binary search works, because later operations can't affect
+    /// earlier ones. Then makes one quick pass to remove earlier operations. Each remaining message keeps its latency.
     pub fn narrow_to_failure(&mut self) -> Result<(), Over> {
         let (operations, spans) = (self.best.operations(), self.best.spans());
         let mut fails = |part: &[Step]| self.keep_if_fails_as_slow(self.best.with(part, &spans));
@@ -99,7 +99,7 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Removes latencies, and then operations. Returns false if removing operations needs more than `runs` runs.
+    /// Removes latencies, and then operations. Returns false if it gave up on the operations after `runs` attempts.
     pub fn drop_operations_within(&mut self, runs: usize) -> Result<bool, Over> {
         self.drop_delays()?;
         let (spans, last) = (self.best.spans(), self.runs + runs);
@@ -113,8 +113,8 @@ impl<J: Judge> Search<J> {
         }
     }
 
-    /// If several operations remain, tries to remove each one, with several seeds. Some services
-    /// reply at random, so removing one request changes the replies to later requests.
+    /// If several operations remain, tries to remove each operation, with several seeds. The seeds help because some
+    /// services reply at random, so removing one request changes the replies to later requests.
     pub fn drop_operations_with_some_seed(&mut self) -> Result<(), Over> {
         const ENOUGH: usize = 3;
         const MOST: usize = 12;

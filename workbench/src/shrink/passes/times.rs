@@ -26,7 +26,7 @@ impl Case {
         })
     }
 
-    /// Rounds each step up to the millisecond at which its timer fires.
+    /// Rounds each step's time up to a whole millisecond, which is when the step's timer fires anyway.
     pub fn in_whole_millis(&self) -> Case {
         self.retimed(|at| Time::from_millis((at.nanos() + 999_999) / 1_000_000))
     }
@@ -37,8 +37,7 @@ impl Case {
         self.retimed(|at| Time::from_nanos((at.nanos() - idle).max(0)))
     }
 
-    /// Rounds one step's time down to a multiple of `unit` nanoseconds, but not past the previous
-    /// step.
+    /// Rounds one step's time down to a multiple of `unit` nanoseconds, but keeps it at or after the previous step.
     pub fn with_earlier_step(&self, index: usize, unit: i64) -> Case {
         let mut case = self.clone();
         let steps = &mut case.scenario.steps;

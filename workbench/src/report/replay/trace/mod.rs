@@ -250,7 +250,6 @@ impl TraceOutage {
     }
 }
 
-/// Assigns each distinct row an index.
 struct NumberedRows<T> {
     rows: Vec<T>,
     places: BTreeMap<T, usize>,

@@ -29,10 +29,11 @@ use world::time::Time;
 use super::units::units;
 use crate::report::message_window::{Message, MessageWindow};
 
-/// The size limit for all tracks of one kind. Once a track exceeds its share, its value becomes unknown.
+/// The size limit for all tracks of one kind. The tracks share it equally, and a track that has used up its share shows
+/// an unknown value from then on.
 const MAX_BYTES_PER_KIND: usize = 2 * 1024 * 1024;
 
-/// The value in `after` for a change that comes before all messages of its instant.
+/// The entry in `after` for a change that comes before all messages of its instant.
 const NO_MESSAGE: i64 = -1;
 
 #[derive(Serialize)]
@@ -126,7 +127,7 @@ impl TraceTrack {
     /// Adds a change, unless the value stays the same. Returns how many bytes it has added.
     fn push(&mut self, time: i64, after: Option<i64>, json: String) -> usize {
         let is_same_instant = self.changes.last().is_some_and(|(last, _)| *last == time);
-        // If the window omits the message that caused this change, keep the change after the previous one.
+        // The window may omit the message that caused this change. Even so, keep the changes of an instant in order.
         let after = after.max(self.after.last().copied().filter(|_| is_same_instant));
         if self.kind != "logged" {
             if is_same_instant && after == self.after.last().copied() {

@@ -35,11 +35,11 @@ struct TraceMark {
 }
 
 impl TraceViolation {
-    /// The violation of a window, if its last symptom is between the start of the window and the time `to`.
+    /// The run's first violation. Returns `None` unless its last symptom is between the window's start and `to`.
     pub(super) fn of(message_window: &MessageWindow, to: Time) -> Option<TraceViolation> {
         let MessageWindow { info, window, conflict, evidence, .. } = message_window;
         let Evidence { symptoms, missing, final_reads } = evidence;
-        // One node can make both claims in one instant, so each claim is used only once.
+        // One node can make both claims in one instant. A matched claim is removed, so that the two marks differ.
         let mut claims = vec![];
         if let Some(conflict) = conflict {
             let texts = conflict.shown_values().map(|value| [conflict.shown_key(), value]);
