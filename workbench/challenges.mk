@@ -68,17 +68,20 @@ raft-reads_targets = --duplicate 0.2 --liveness 5 --churn --consensus --no-servi
 # Short lists, because the deduplication table holds the lists that transactions have read.
 raft-snapshots = -w txn-list-append --node-count 5 --concurrency 10n --time-limit 20 --rate 10 --latency 10 --key-count 4 --max-writes-per-key 16 --nemesis partition,kill --nemesis-interval 3
 raft-snapshots_targets = --duplicate 0.2 --liveness 5 --churn --consensus --no-services --max-disk-overhead 3000
-# Atomic commit. Keys are replaced after two appends, so that transactions on different keys can overlap, and the
-# database outgrows a single value. Latency is spiky, or requests that are sent together would be atomic. A client of a
-# dead node waits for 5 s, so it takes many to keep up the rate.
-# Two-phase commit blocks, so its outages are short, and all of them end before the first client can time out. The
-# liveness check is short too: its probes all use the same keys, so a request can starve for as long as they keep coming.
-two-phase-commit = -w txn-list-append --node-count 5 --concurrency 80n --time-limit 3 --rate 120 --latency 5 --key-count 2 --max-writes-per-key 2 --nemesis partition,kill,pause --nemesis-interval 0.5
-two-phase-commit_targets = --latency-dist spiky --loss 0.0002 --availability total --excuse-outages --liveness 3 --final-reads --one-final-reader --recovery-time 1 --max-key-share 75
+# Atomic commit. Keys are replaced after two appends, so that transactions on different keys can overlap. Only the final
+# reads see what became of a replaced key. Latency is spiky, or requests that are sent together would be atomic. Loss is
+# rare, because each lost message costs a transaction one of its client's five seconds. A client of a dead node waits for
+# all five, so it takes many clients to keep up the rate.
+# Two-phase commit blocks, so the liveness check ends all outages well before the first client can time out. The check's
+# probes all use the same keys, so a request could starve among them. Ending the latency lets that queue drain in time.
+two-phase-commit = -w txn-list-append --node-count 5 --concurrency 80n --time-limit 3 --rate 120 --latency 5 --key-count 2 --max-writes-per-key 2 --nemesis partition,kill,pause --nemesis-interval 0.6
+two-phase-commit_targets = --latency-dist spiky --latency-until 5.5 --loss 0.0001 --availability total --excuse-outages --liveness 3 --final-reads --one-final-reader --recovery-time 1 --max-key-share 75
+# Without a liveness check: a node that is down at the end stays down until every request has ended.
 commit-record = -w txn-list-append --node-count 5 --concurrency 80n --time-limit 6 --rate 60 --latency 5 --key-count 4 --max-writes-per-key 2 --nemesis partition,kill,pause --nemesis-interval 0.5
 commit-record_targets = --latency-dist spiky --loss 0.0005 --availability total --excuse-outages --final-reads --one-final-reader --recovery-time 1 --max-key-share 75
-percolator   = -w txn-list-append --node-count 5 --concurrency 120n --time-limit 8 --rate 100 --latency 10 --key-count 4 --max-writes-per-key 2 --nemesis partition,kill,pause --nemesis-interval 0.5 --consistency-models strong-snapshot-isolation
-percolator_targets = --latency-dist spiky --loss 0.0005 --clock-skew 100 --availability total --excuse-outages --read-fraction 0.5 --final-reads --one-final-reader --recovery-time 1 --max-key-share 75 --max-msgs-per-op 26
+# The skew is small, so that a lock may still expire by the wall clock.
+percolator   = -w txn-list-append --node-count 5 --concurrency 120n --time-limit 8 --rate 100 --latency 10 --key-count 4 --max-writes-per-key 2 --nemesis partition,kill,pause --nemesis-interval 0.4 --consistency-models strong-snapshot-isolation
+percolator_targets = --latency-dist spiky --loss 0.001 --clock-skew 100 --availability total --excuse-outages --read-fraction 0.5 --final-reads --one-final-reader --recovery-time 1 --max-key-share 75 --max-msgs-per-op 26
 # A key-value store, as in Maelstrom's Raft guide. Maelstrom needs a number of clients that it can divide among keys.
 lin-kv       = -w lin-kv --node-count 3 --concurrency 2n --time-limit 20 --rate 50 --nemesis partition
 # The same store, tested like the consensus stages. The guide's elections take 2 to 4 s, so a majority gets 15 s to answer.

@@ -219,18 +219,20 @@ fn all() -> Vec<Requirement> {
     add(challenge, "Transactions are", unreplicated(), anomalies);
     add(challenge, "Every request succeeds", rejects(), nothing_commits);
     add(challenge, live, rejects(), nothing_commits);
-    add(challenge, "Messages stay within", one_key(), "server-bytes-per-op");
+    add(challenge, "hot key", one_key(), "hot-key-share");
 
     let challenge = "commit-record";
     let anomalies = "incompatible-order, lost-update, G0-realtime, G-single-item, G-single-item-realtime, G-nonadjacent-item, G2-item";
     add(challenge, "Transactions are", unreplicated(), anomalies);
     add(challenge, "Every request succeeds", rejects(), "never-ok, availability");
+    add(challenge, "hot key", one_key(), "hot-key-share");
 
     let challenge = "percolator";
     let anomalies = "incompatible-order, lost-update, G0, G0-realtime, G-single-item, G-single-item-realtime, G-nonadjacent-item";
     add(challenge, "Transactions have", unreplicated(), anomalies);
     add(challenge, "Every request succeeds", rejects(), "never-ok, availability");
-    add(challenge, "Messages stay within", one_key(), "server-bytes-per-op");
+    add(challenge, "hot key", one_key(), "hot-key-share");
+    add(challenge, "Messages stay within", Program::of::<stage_commit_record::Server>(), "server-msgs-per-op");
     all
 }
 
