@@ -1,13 +1,25 @@
 //! The mutations: the workbench's output for each.
 
-use book_runs::mutations::ALL;
+use std::fs;
 
-use crate::{keep, make, shortened};
+use book_runs::mutations::{ALL, Mutation};
+
+use crate::{keep, make, shortened, small_runs};
+
+/// The text of the scenario that a mutation's command names, if it names one. The file is in `small_runs`.
+pub fn scenario(mutation: &Mutation) -> Option<String> {
+    let name = mutation.run.split_whitespace().find_map(|word| word.strip_prefix("SCENARIO="))?;
+    let path = format!("{}/tests/pages/small_runs/{name}", env!("CARGO_MANIFEST_DIR"));
+    Some(fs::read_to_string(&path).unwrap_or_else(|error| panic!("{path}: {error}")))
+}
 
 fn run(names: impl Fn(&str) -> bool) {
     for mutation in ALL.iter().filter(|mutation| names(mutation.name)) {
-        let make = make(mutation.run);
-        let printed = make.prints(&(mutation.program)(), mutation.stage);
+        let program = (mutation.program)();
+        let printed = match scenario(mutation) {
+            Some(scenario) => small_runs::run(program, &scenario).printed().trim_start().to_owned(),
+            None => make(mutation.run).prints(&program, mutation.stage),
+        };
         keep(&format!("mutation-{}.txt", mutation.name), &shortened(&printed));
     }
 }
@@ -38,8 +50,13 @@ fn mutations_of_raft_print_what_the_book_shows() {
 }
 
 #[test]
+fn mutations_of_atomic_commit_print_what_the_book_shows() {
+    run(|name| name.starts_with("commit-") || name.starts_with("percolator-"));
+}
+
+#[test]
 fn all_other_mutations_print_what_the_book_shows() {
-    let above = ["ids-", "restart-", "quorum-", "paxos-", "raft-"];
+    let above = ["ids-", "restart-", "quorum-", "paxos-", "raft-", "commit-", "percolator-"];
     run(|name| !above.iter().any(|prefix| name.starts_with(prefix)) && !is_log_or_txn(name));
 }
 

@@ -6,6 +6,7 @@ use workbench::sweep::judge_seed;
 use world::checker::Verdict;
 
 use crate::make;
+use crate::mutations::scenario;
 
 /// Mutations that fail only in large runs. Random IDs need hundreds of operations to collide, and which messages
 /// are lost depends on how many were sent before.
@@ -17,7 +18,9 @@ const SEEDS: u64 = 10;
 #[test]
 fn every_failing_mutation_shrinks_to_at_most_four_operations() {
     let mut shrunk = 0;
-    for mutation in ALL.iter().filter(|mutation| !NEED_MANY.contains(&mutation.name)) {
+    // A scenario is small already.
+    let seeded = ALL.iter().filter(|mutation| scenario(mutation).is_none());
+    for mutation in seeded.filter(|mutation| !NEED_MANY.contains(&mutation.name)) {
         let make = make(mutation.run);
         let program = (mutation.program)();
         // Fewer operations show the same, and sooner.

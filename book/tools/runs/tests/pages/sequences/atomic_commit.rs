@@ -1,16 +1,22 @@
 //! The sequence diagrams on atomic commit. A transaction takes dozens of messages, so they show only its
-//! timestamps, its writes to lin-kv, and the reads that matter.
+//! timestamps, its writes to lin-kv, and the reads that matter. The chapters' replays are here too.
 
 use std::ops::Range;
 
-use book_runs::servers;
-use workbench::report::message_window::Message;
+use book_runs::make::leave_out_set_up;
+use book_runs::{mutations, servers};
+use workbench::report::message_window::{Message, Window};
+use workbench::report::replay::trace;
+use workbench::simulation::JudgedRun;
 use world::checker::Verdict;
+use world::time::Time;
 
 use super::events::{Event, body, events};
 use super::label::label;
 use super::svg::svg;
+use crate::consensus::replies;
 use crate::keep;
+use crate::mutations::scenario;
 use crate::small_runs::run;
 
 struct Diagram {
@@ -83,5 +89,89 @@ fn sequence_diagrams_on_atomic_commit_match_their_runs() {
         events.extend(timestamps);
         events.sort_by_key(|(at, _)| *at);
         keep(name, &svg(description, &["n0", "lin-kv", "n1"], &events, &[]));
+    }
+}
+
+/// The data for a replay of the run's first `millis` milliseconds.
+fn replay(run: &JudgedRun, millis: i64) -> String {
+    let mut window = run.window(Window { from: Time::ZERO, to: Time::from_millis(millis) });
+    leave_out_set_up(&mut window);
+    trace(&window)
+}
+
+/// Each `cas` of a node, with the time at which it reached lin-kv: `255 ms: lock x for T0`.
+fn writes(run: &JudgedRun, node: &str) -> Vec<String> {
+    let mut messages = run.whole_window().messages;
+    messages.retain(|message| run.info.nodes.of_endpoint(message.src) == node);
+    messages.retain(|message| body(message)["type"] == "cas");
+    messages.sort_by_key(Message::delivered);
+    let line = |message: &Message| {
+        Some(format!("{} ms: {}", message.delivered()?.millis(), label(&body(message))))
+    };
+    messages.iter().filter_map(line).collect()
+}
+
+#[test]
+fn recovery_aborts_an_undecided_transaction_and_fences_its_late_lock() {
+    let run = run(servers::named("two-phase-commit"), include_str!("../small_runs/late-lock.toml"));
+    let expected = [
+        "255 ms: lock x for T0",
+        "850 ms: unlock x",
+        "1050 ms: unlock y again",
+        "1405 ms: lock y for T0",
+    ];
+    assert_eq!(writes(&run, "n0"), expected);
+    assert_eq!(replies(&run), [r#"2910 ms: txn_ok [["r",1,[]],["r",2,[]]]"#]);
+    keep("trace-late-lock.json", &replay(&run, 1600));
+}
+
+#[test]
+fn another_node_finishes_the_committed_transaction_of_a_dead_coordinator() {
+    let scenario = include_str!("../small_runs/dead-coordinator.toml");
+    let run = run(servers::named("commit-record"), scenario);
+    let expected = [
+        "250 ms: lock x for T0",
+        "450 ms: lock y for T0",
+        "650 ms: T0 committed",
+        "850 ms: x = [7], unlock",
+    ];
+    assert_eq!(writes(&run, "n0"), expected);
+    assert_eq!(writes(&run, "n1")[..2], ["1250 ms: lock x for T1", "2050 ms: y = [7], unlock"]);
+    assert_eq!(replies(&run), [r#"2900 ms: txn_ok [["r",1,[7]],["r",2,[7]]]"#]);
+    keep("trace-dead-coordinator.json", &replay(&run, 3000));
+}
+
+#[test]
+fn a_reader_waits_for_a_writer_that_committed_before_its_snapshot() {
+    let scenario = include_str!("../small_runs/read-during-commit.toml");
+    let run = run(servers::named("percolator"), scenario);
+    let expected = [
+        "450 ms: lock x for T0",
+        "650 ms: lock y for T0",
+        "950 ms: T0 committed at 1",
+        "1150 ms: x = v1, unlock",
+        "1350 ms: y = v1, unlock",
+    ];
+    assert_eq!(writes(&run, "n0"), expected);
+    assert_eq!(writes(&run, "n1"), [""; 0]);
+    assert_eq!(replies(&run)[1], r#"1570 ms: txn_ok [["r",1,[7]],["r",2,[7]]]"#);
+    keep("trace-read-during-commit.json", &replay(&run, 1700));
+}
+
+#[test]
+fn each_scenario_breaks_its_mutation_of_atomic_commit_but_not_the_stage() {
+    let names = [
+        "commit-decides-late",
+        "commit-no-revision",
+        "commit-always-rolls-back",
+        "commit-deletes-record",
+        "percolator-ignores-locks",
+    ];
+    for name in names {
+        let mutation = mutations::ALL.iter().find(|mutation| mutation.name == name).expect(name);
+        let scenario = scenario(mutation).expect("a scenario");
+        let programs = [servers::named(mutation.stage), (mutation.program)()];
+        let verdicts = programs.map(|program| run(program, &scenario).results.verdict);
+        assert_eq!(verdicts, [Verdict::Valid, Verdict::Invalid], "{name}");
     }
 }
