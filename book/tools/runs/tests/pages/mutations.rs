@@ -2,21 +2,23 @@
 
 use std::fs;
 
-use book_runs::mutations::{ALL, Mutation};
+use book_runs::mutations::ALL;
+use workbench_make::{Invocation, Variable};
 
 use crate::{keep, make, shortened, small_runs};
 
-/// The text of the scenario that a mutation's command names, if it names one. The file is in `small_runs`.
-pub fn scenario(mutation: &Mutation) -> Option<String> {
-    let name = mutation.run.split_whitespace().find_map(|word| word.strip_prefix("SCENARIO="))?;
-    let path = format!("{}/tests/pages/small_runs/{name}", env!("CARGO_MANIFEST_DIR"));
-    Some(fs::read_to_string(&path).unwrap_or_else(|error| panic!("{path}: {error}")))
+/// The text of the file in `small_runs` that a command names with `SCENARIO=`.
+fn scenario(command: &str) -> Option<String> {
+    let command = Invocation::read(command)?;
+    let name = command.get(Variable::Scenario)?;
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/pages/small_runs");
+    Some(fs::read_to_string(format!("{folder}/{name}")).expect(name))
 }
 
 fn run(names: impl Fn(&str) -> bool) {
     for mutation in ALL.iter().filter(|mutation| names(mutation.name)) {
         let program = (mutation.program)();
-        let printed = match scenario(mutation) {
+        let printed = match scenario(mutation.run) {
             Some(scenario) => small_runs::run(program, &scenario).printed().trim_start().to_owned(),
             None => make(mutation.run).prints(&program, mutation.stage),
         };

@@ -6,7 +6,6 @@ use workbench::sweep::judge_seed;
 use world::checker::Verdict;
 
 use crate::make;
-use crate::mutations::scenario;
 
 /// Mutations that fail only in large runs. Random IDs need hundreds of operations to collide, and which messages
 /// are lost depends on how many were sent before.
@@ -19,7 +18,7 @@ const SEEDS: u64 = 10;
 fn every_failing_mutation_shrinks_to_at_most_four_operations() {
     let mut shrunk = 0;
     // A scenario is small already.
-    let seeded = ALL.iter().filter(|mutation| scenario(mutation).is_none());
+    let seeded = ALL.iter().filter(|mutation| !mutation.run.contains("SCENARIO="));
     for mutation in seeded.filter(|mutation| !NEED_MANY.contains(&mutation.name)) {
         let make = make(mutation.run);
         let program = (mutation.program)();

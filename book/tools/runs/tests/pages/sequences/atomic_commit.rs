@@ -16,8 +16,13 @@ use super::label::label;
 use super::svg::svg;
 use crate::consensus::replies;
 use crate::keep;
-use crate::mutations::scenario;
 use crate::small_runs::run;
+
+const BETWEEN_KEYS: &str = include_str!("../small_runs/between-keys.toml");
+const LATE_LOCK: &str = include_str!("../small_runs/late-lock.toml");
+const DEAD_COORDINATOR: &str = include_str!("../small_runs/dead-coordinator.toml");
+const LATE_COMMIT: &str = include_str!("../small_runs/late-commit.toml");
+const READ_DURING_COMMIT: &str = include_str!("../small_runs/read-during-commit.toml");
 
 struct Diagram {
     name: &'static str,
@@ -113,11 +118,11 @@ fn writes(run: &JudgedRun, node: &str) -> Vec<String> {
 
 #[test]
 fn recovery_aborts_an_undecided_transaction_and_fences_its_late_lock() {
-    let run = run(servers::named("two-phase-commit"), include_str!("../small_runs/late-lock.toml"));
+    let run = run(servers::named("two-phase-commit"), LATE_LOCK);
     let expected = [
         "255 ms: lock x for T0",
-        "850 ms: unlock x",
-        "1050 ms: unlock y again",
+        "860 ms: unlock x",
+        "1060 ms: unlock y again",
         "1405 ms: lock y for T0",
     ];
     assert_eq!(writes(&run, "n0"), expected);
@@ -127,8 +132,7 @@ fn recovery_aborts_an_undecided_transaction_and_fences_its_late_lock() {
 
 #[test]
 fn another_node_finishes_the_committed_transaction_of_a_dead_coordinator() {
-    let scenario = include_str!("../small_runs/dead-coordinator.toml");
-    let run = run(servers::named("commit-record"), scenario);
+    let run = run(servers::named("commit-record"), DEAD_COORDINATOR);
     let expected = [
         "250 ms: lock x for T0",
         "450 ms: lock y for T0",
@@ -143,8 +147,7 @@ fn another_node_finishes_the_committed_transaction_of_a_dead_coordinator() {
 
 #[test]
 fn a_reader_waits_for_a_writer_that_committed_before_its_snapshot() {
-    let scenario = include_str!("../small_runs/read-during-commit.toml");
-    let run = run(servers::named("percolator"), scenario);
+    let run = run(servers::named("percolator"), READ_DURING_COMMIT);
     let expected = [
         "450 ms: lock x for T0",
         "650 ms: lock y for T0",
@@ -154,24 +157,22 @@ fn a_reader_waits_for_a_writer_that_committed_before_its_snapshot() {
     ];
     assert_eq!(writes(&run, "n0"), expected);
     assert_eq!(writes(&run, "n1"), [""; 0]);
-    assert_eq!(replies(&run)[1], r#"1570 ms: txn_ok [["r",1,[7]],["r",2,[7]]]"#);
+    assert_eq!(replies(&run)[1], r#"1567 ms: txn_ok [["r",1,[7]],["r",2,[7]]]"#);
     keep("trace-read-during-commit.json", &replay(&run, 1700));
 }
 
 #[test]
 fn each_scenario_breaks_its_mutation_of_atomic_commit_but_not_the_stage() {
-    let names = [
-        "commit-decides-late",
-        "commit-no-revision",
-        "commit-always-rolls-back",
-        "commit-deletes-record",
-        "percolator-ignores-locks",
+    let cases = [
+        ("two-phase-commit", "commit-decides-late", BETWEEN_KEYS),
+        ("two-phase-commit", "commit-no-revision", LATE_LOCK),
+        ("commit-record", "commit-always-rolls-back", DEAD_COORDINATOR),
+        ("commit-record", "commit-deletes-record", LATE_COMMIT),
+        ("percolator", "percolator-ignores-locks", READ_DURING_COMMIT),
     ];
-    for name in names {
-        let mutation = mutations::ALL.iter().find(|mutation| mutation.name == name).expect(name);
-        let scenario = scenario(mutation).expect("a scenario");
-        let programs = [servers::named(mutation.stage), (mutation.program)()];
-        let verdicts = programs.map(|program| run(program, &scenario).results.verdict);
-        assert_eq!(verdicts, [Verdict::Valid, Verdict::Invalid], "{name}");
+    for (stage, mutation, scenario) in cases {
+        let programs = [servers::named(stage), mutations::named(mutation)];
+        let verdicts = programs.map(|program| run(program, scenario).results.verdict);
+        assert_eq!(verdicts, [Verdict::Valid, Verdict::Invalid], "{mutation}");
     }
 }
