@@ -52,8 +52,13 @@ fn mutations_of_raft_print_what_the_book_shows() {
 }
 
 #[test]
+fn mutations_of_atomic_commit_print_what_the_book_shows() {
+    run(|name| name.starts_with("commit-") || name.starts_with("percolator-"));
+}
+
+#[test]
 fn all_other_mutations_print_what_the_book_shows() {
-    let above = ["ids-", "restart-", "quorum-", "paxos-", "raft-"];
+    let above = ["ids-", "restart-", "quorum-", "paxos-", "raft-", "commit-", "percolator-"];
     run(|name| !above.iter().any(|prefix| name.starts_with(prefix)) && !is_log_or_txn(name));
 }
 
