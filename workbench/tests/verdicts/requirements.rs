@@ -232,7 +232,12 @@ fn all() -> Vec<Requirement> {
     add(challenge, "Transactions have", unreplicated(), anomalies);
     add(challenge, "Every request succeeds", rejects(), "never-ok, availability");
     add(challenge, "hot key", one_key(), "hot-key-share");
-    add(challenge, "Messages stay within", Program::of::<stage_commit_record::Server>(), "server-msgs-per-op");
+    add(
+        challenge,
+        "Messages stay within",
+        Program::of::<stage_commit_record::Server>(),
+        "server-msgs-per-op",
+    );
     all
 }
 
