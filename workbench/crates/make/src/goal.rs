@@ -70,7 +70,8 @@ named! {
     }
 }
 
-/// The variable that names a puzzle for `make lab`. A new variant of [`Variable`] would break the released API.
+/// The variable that names a puzzle for `make lab`. It isn't a variant of [`Variable`], because adding a variant would
+/// break the released API.
 pub(crate) const PUZZLE: &str = "PUZZLE";
 
 impl Goal {
@@ -81,8 +82,10 @@ impl Goal {
 
     /// Whether `--draw` is the default, for this goal or the workbench's command of the same name.
     ///
-    /// It is the default for goals that search for a failing seed, with two exceptions. A scenario is one fixed run, so
-    /// `sweep` and `shrink` don't randomise it. And a seed given to `shrink` must select the same run as in `test`.
+    /// `--draw` lets each seed randomise the challenge. It is the default for goals that search for a failing seed,
+    /// with two exceptions. A scenario is one fixed run, so `sweep` and `shrink` don't randomise it. `shrink` also
+    /// doesn't randomise if it is given a seed, because that seed must select the same run as it does in
+    /// `workbench test`.
     pub fn implies_draw(self, has_seed: bool, has_scenario: bool) -> bool {
         match self {
             Goal::Watch | Goal::Lab | Goal::Progress => true,
@@ -125,13 +128,13 @@ impl Goal {
 }
 
 impl Variable {
-    /// The name under which the variable is read from the environment. `STAGE` and `CHALLENGE` are not read there,
-    /// because other programs may set them for their own purposes.
+    /// The name under which the variable is read from the environment. The environment must use `MODULE` and
+    /// `WORKLOAD`, because other programs may set `STAGE` and `CHALLENGE` for their own purposes.
     pub(crate) fn environment_name(self) -> &'static str {
         if self == Variable::Challenge { "WORKLOAD" } else { self.name() }
     }
 
-    /// Looks up a name that was typed after `make`. `STAGE` and `WORKLOAD` are aliases.
+    /// Looks up a name that was typed after `make`. `STAGE` and `WORKLOAD` are aliases of `MODULE` and `CHALLENGE`.
     pub fn named(name: &str) -> Option<Variable> {
         match name {
             "STAGE" => Some(Variable::Stage),

@@ -7,7 +7,7 @@ use crate::goal::Variable::{Bin, Challenge, Draw, Faults, Flags, Scenario, Seed,
 use crate::goal::{Goal, PUZZLE, Variable};
 use crate::shell;
 
-/// A command such as `make simulate MODULE=echo SEED=1`. Displayed, it can be pasted into a shell.
+/// A command such as `make simulate MODULE=echo SEED=1`. Its `Display` output can be pasted into a shell.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Invocation {
     goal: Goal,
@@ -97,7 +97,7 @@ impl Invocation {
         kept
     }
 
-    /// Sets `CHALLENGE=`, or unsets it if `challenge` has the stage's name and so is the default.
+    /// Sets `CHALLENGE=`, or unsets it if `challenge` is the default, which is the challenge named after the stage.
     pub fn facing(self, challenge: &str) -> Invocation {
         match self.get(Stage) == Some(challenge) {
             true => self.without(Challenge),
@@ -112,7 +112,7 @@ impl Invocation {
         self.get(Draw).map_or(implied, |answer| answer == "yes")
     }
 
-    /// The command that reproduces one of this command's runs, once a seed is added.
+    /// The command for a single run with the same settings. Add a seed to it to reproduce one of this command's runs.
     pub fn single_run(&self) -> Invocation {
         let has_processes = self.goal == Goal::Run || self.get(Bin).is_some();
         let goal = if has_processes { Goal::Run } else { Goal::Simulate };
@@ -120,8 +120,8 @@ impl Invocation {
         if self.draws() { run.with(Draw, "yes") } else { run }
     }
 
-    /// The flags to append to the challenge's flags. `more` holds the words of `FLAGS=`. They come last, because they
-    /// may include `--` and the node's arguments.
+    /// The flags to append to the challenge's flags. `more` holds the words of `FLAGS=`. Those words come last, because
+    /// they may include `--` and the node's arguments.
     pub fn added_flags(&self, more: &[String]) -> Vec<String> {
         let mut flags = vec![];
         for (flag, variable) in [("--seed", Seed), ("--faults", Faults)] {

@@ -2,10 +2,10 @@
 //!
 //! ```text
 //! workbench-make GOAL 'ALL GOALS' 'NAMES OF TYPED VARIABLES' FOLDER_OF_THE_CALLER [WORDS OF FLAGS=]…
-//! workbench-make --own-stages                lists the reader's own stages
+//! workbench-make --own-stages                lists the stages that the user has created
 //! workbench-make --stage-packages            lists the packages of the tutorial's stages
 //! workbench-make --package STAGE             prints the name of a stage's package
-//! workbench-make --last-stage                prints the last stage before the first liveness check
+//! workbench-make --last-stage                prints the last stage before the first one with --liveness
 //! workbench-make --build-simulation PACKAGE  builds a stage's simulation, as `make simulate` does
 //! ```
 

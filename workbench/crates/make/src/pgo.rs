@@ -15,9 +15,9 @@ use crate::error::MakeError;
 /// How many seeds are run to record the profile.
 const SEEDS: &str = "100";
 
-/// The cargo setting that carries our compiler flags. Cargo ignores `build.rustflags` if the user has set flags for a
-/// target, so we set flags for a target too. Our `cfg` is always true. Its unusual spelling keeps it distinct from the
-/// user's keys, because cargo may fail to merge two values of one key.
+/// The cargo setting that carries our compiler flags. We can't use `build.rustflags`, because cargo ignores it if the
+/// user has set any `target.….rustflags`. So we use a `target` key too, with a `cfg` that is always true. The `cfg` is
+/// spelt unusually so that the user's config won't have the same key: cargo may fail to merge two values of one key.
 const SETTING: &str = r#"target."cfg(not(any()))".rustflags"#;
 
 /// What profile-guided optimisation needs besides cargo.

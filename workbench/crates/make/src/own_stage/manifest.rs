@@ -51,7 +51,7 @@ impl Manifest {
         self.add(path, self.0.len(), "\n[dependencies.tokio]\nworkspace = true\n");
     }
 
-    /// Sets `flags` to the challenge, followed by `more`. Returns false if the key `flags` can't be inserted.
+    /// Sets the key `flags` to `$(challenge)`, followed by the flags in `more`. Returns false if it can't be inserted.
     pub fn set_challenge(&mut self, challenge: &str, more: &str) -> bool {
         let path = format!("{STAGE_TABLE}.flags");
         let flags = format!("$({challenge}) {more}").trim_end().to_owned();

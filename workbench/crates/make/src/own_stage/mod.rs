@@ -1,4 +1,4 @@
-//! Creates and removes a reader's own stages.
+//! Creates and removes the user's own stages.
 
 mod manifest;
 mod name;

@@ -172,7 +172,8 @@ pub(crate) fn files(folder: &Path) -> Result<Vec<PathBuf>, MakeError> {
     Ok(files)
 }
 
-/// Renames the crate in paths that start with it. For `echo`, that changes `echo::Server` but not `workload::echo::X`.
+/// Renames the crate `old` in Rust paths that start with it. For example, renaming `echo` changes `echo::Server` but
+/// not `workload::echo::X`.
 pub(crate) fn rename(source: &str, old: &str, new: &str) -> String {
     let path = format!("{old}::");
     let is_part = |c: char| c.is_alphanumeric() || c == '_' || c == ':';

@@ -11,7 +11,8 @@ use crate::invocation::Invocation;
 use crate::workspace::{STARTER, Solution, Workspace};
 
 /// The lowest `--rate` at which a run with real processes uses an optimised workbench. The retries after a partition
-/// can overload an unoptimised one: late replies cause more retries, and a correct node gets no verdict.
+/// can overload an unoptimised workbench. Replies are then late, which causes more retries, and the run ends without a
+/// verdict even if the node is correct.
 const HIGH_RATE: f64 = 100.0;
 
 /// Builds programs. The real implementation calls cargo, and tests use a fake.
@@ -19,7 +20,7 @@ pub trait Builder {
     /// Builds, and returns the folder of the programs.
     fn build(&self, build: &Build) -> Result<PathBuf, MakeError>;
 
-    /// Builds the workbench and these packages for real processes at a high rate, and returns their folder.
+    /// Builds the workbench and `packages` for a run with real processes and a high `--rate`. Returns their folder.
     fn build_for_high_rate(&self, packages: &[&str]) -> Result<PathBuf, MakeError> {
         self.build(&Build::programs(&[&["workbench"], packages].concat()))
     }
@@ -30,7 +31,8 @@ pub trait Builder {
     /// The workbench or the simulation that was built last.
     fn last_built(&self) -> Option<PathBuf>;
 
-    /// Updates `Cargo.lock` for the current stages. Only prints errors, since the next build updates the file too.
+    /// Updates `Cargo.lock` for the current stages. An error is printed but isn't fatal, because the next build updates
+    /// the file too.
     fn update_lock(&self);
 }
 

@@ -15,7 +15,8 @@ use crate::workspace::FlagsFor;
 /// Where `make maelstrom` installs Maelstrom.
 const DOWNLOADED: &str = "maelstrom/maelstrom";
 
-/// Characters that replace hyphens in text copied from a formatted page. Maelstrom doesn't reject them, so we do.
+/// Characters that may appear in place of a hyphen when a flag is copied from a formatted page. Maelstrom would pass
+/// such a flag to the node without an error, so we reject it.
 const NOT_HYPHENS: [char; 6] = ['–', '—', '−', '‐', '‑', '“'];
 
 /// Maelstrom's flags whose values are separated by commas.
@@ -93,8 +94,8 @@ fn print_note(note: &str) {
     let _ = writeln!(io::stderr(), "{note}");
 }
 
-/// Removes each list flag that a later flag overrides, because Maelstrom would still validate the overridden list. Also
-/// applies and removes the `--reset-…` flags, which Maelstrom doesn't know.
+/// Removes a flag that takes a list, such as `--nemesis`, if a later flag overrides it, because Maelstrom would still
+/// validate the overridden list. Also applies and removes the `--reset-…` flags, which Maelstrom doesn't know.
 fn without_replaced_lists(words: Vec<String>) -> Vec<String> {
     let mut kept = vec![];
     for word in words {
@@ -125,7 +126,8 @@ fn take_test_count(words: &mut Vec<String>) -> u32 {
     count
 }
 
-/// Fails if a word looks like a mistyped flag, value or make variable, which Maelstrom would pass on to the node.
+/// Fails if a word looks like a mistyped flag, a stray list item or a make variable. Maelstrom would silently pass such
+/// a word to the node.
 fn check_words(words: &[String]) -> Result<(), MakeError> {
     let words: Vec<&str> =
         words.iter().map(String::as_str).take_while(|word| *word != "--").collect();

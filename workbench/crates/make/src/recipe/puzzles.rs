@@ -12,7 +12,8 @@ use crate::invocation::Invocation;
 /// The package that serves the puzzles.
 const PACKAGE: &str = "book-puzzles";
 
-/// Whether `make lab` opens the puzzles. It does if `PUZZLE=` is set, or if no variable for a stage is set.
+/// Whether `make lab` opens the puzzles. It does if `PUZZLE=` is set, or if none of the variables that apply only to
+/// stages is set.
 pub(super) fn are_requested(lab: &Invocation) -> bool {
     lab.puzzle().is_some() || stage_variable(lab).is_none()
 }
@@ -30,7 +31,7 @@ pub(super) fn serve(make: &Context) -> Result<Command, MakeError> {
     Ok(command)
 }
 
-/// The first variable that is set but applies only to a stage's lab. `PORT=` and `ALLOWED_HOST=` apply to puzzles too.
+/// Finds a variable that is set but applies only to stages. Only `PORT=` and `ALLOWED_HOST=` apply to puzzles too.
 fn stage_variable(lab: &Invocation) -> Option<Variable> {
     let is_for_page = |variable| matches!(variable, Variable::Port | Variable::AllowedHost);
     let mut variables = Goal::Lab.takes().iter().copied();

@@ -11,8 +11,8 @@ use crate::goal::Variable::{AllowedHost, Challenge, Port, Scenario, Seeds, Stage
 use crate::invocation::Invocation;
 use crate::workspace::FlagsFor;
 
-/// Chooses a build profile: the more seeds, the more a slow, optimised build pays off. Small sweeps use the same
-/// profile as `make simulate`, `shrink` and `watch`, so that an edit is compiled only once.
+/// Chooses a build profile: an optimised build takes longer to compile, so it pays off only with many seeds. Small
+/// sweeps use the same profile as `make simulate`, `shrink` and `watch`, so that an edit is compiled only once.
 fn profile_for(seeds: &str) -> Profile {
     match seeds.parse().unwrap_or(0_u64) {
         0..10_000 => Profile::Dev,
@@ -136,7 +136,8 @@ pub(super) fn challenge_flags(make: &Context) -> Result<Vec<String>, MakeError> 
     make.workspace.flags(make.challenge()?, FlagsFor::Workbench { draws: make.asked.draws() })
 }
 
-/// The command that reproduces one run. It names the challenge, so it still works if the stage switches challenges.
+/// The command that reproduces one run. The command names the challenge explicitly, so it still reproduces the run if
+/// the user later gives the stage another challenge.
 pub(super) fn single_run(make: &Context, command: &Invocation) -> Result<Invocation, MakeError> {
     Ok(match command.get(Scenario) {
         Some(_) => command.single_run(),

@@ -1,15 +1,16 @@
 //! A challenge whose references to other challenges have been expanded into flags.
 
-/// A line of `challenges.mk`, such as `broadcast-3c = -w broadcast --node-count 5 …`, or a reader's
-/// `flags = "$(broadcast-3c)"` in `[package.metadata.stage]`.
+/// A line of `challenges.mk`, such as `broadcast-3c = -w broadcast --node-count 5 …`, or the line
+/// `flags = "$(broadcast-3c)"` in the `[package.metadata.stage]` table of a user's stage.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Challenge {
     /// The name before the `=`. A stage with the same name uses this challenge.
     pub name: String,
-    /// The flags of `workbench test`, separated by spaces. The targets come last.
+    /// The flags of `workbench test`, separated by spaces. Flags that set targets, such as `--max-latency`, come last.
     pub flags: String,
-    /// For a reader's stage: the challenge that its flags refer to, as in `$(broadcast-3c)`. If they refer to none,
-    /// this is the stage's `previous` stage, or else its own name. `None` for the tutorial's challenges.
+    /// For a user's stage: the challenge that its flags refer to, as in `$(broadcast-3c)`. If they refer to none, this
+    /// is the stage's `previous` stage. If there is no `previous` either, this is the stage's own name. `None` for the
+    /// tutorial's challenges.
     pub began_as: Option<String>,
 }
 
@@ -22,7 +23,7 @@ impl Challenge {
         words.next().unwrap_or_default()
     }
 
-    /// Whether it belongs to the tutorial, rather than to a reader's stage.
+    /// Whether it belongs to the tutorial, rather than to a stage that the user created.
     pub fn is_listed(&self) -> bool {
         self.began_as.is_none()
     }

@@ -41,7 +41,8 @@ impl Definition {
         names.filter(|name| *name == old).for_each(|name| new.clone_into(name));
     }
 
-    /// Whether a reader wrote it. The tutorial's definitions are lines without references.
+    /// Whether the user wrote this definition. It counts as the tutorial's only if it is in `challenges.mk` and refers
+    /// to no other challenge.
     pub fn is_own(&self) -> bool {
         self.line.is_none() || !self.references.is_empty()
     }

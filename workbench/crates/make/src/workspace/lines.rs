@@ -1,7 +1,7 @@
 //! The file `challenges.mk`: lines `NAME = FLAGS`, in the notation of make.
 //!
-//! Readers' clones have lines in this released format, so it must keep working. Only make's
-//! assignments are supported, and they are simple enough to parse without a library.
+//! Users have added lines to this file in their own clones, so the format must keep working. Only make's assignments
+//! are supported, and they are simple enough to parse without a library.
 
 use std::fs;
 use std::io;
@@ -11,7 +11,7 @@ use super::definition::Definition;
 use super::stage_crate::{PACKAGE_PREFIX, StageCrate};
 use crate::error::{MakeError, reject};
 
-/// The suffix of a line that adds targets to a challenge, as in `echo_targets`.
+/// The suffix of a line that adds targets (such as `--max-latency`) to a challenge, as in `echo_targets`.
 pub(super) const TARGETS: &str = "_targets";
 
 /// The path of `challenges.mk` in the workspace `root`.
@@ -19,10 +19,10 @@ pub fn challenges_file(root: &Path) -> PathBuf {
     root.join("workbench/challenges.mk")
 }
 
-/// Reads all lines. If a merge has left two lines with the same name, the last one wins.
+/// Reads all lines. If a git merge has left two lines with the same name, the last one wins.
 ///
-/// If a reader's stage has the same name as a stage of the book, the tutorial's lines for that stage are renamed to its
-/// package name, such as `stage-counter`. Both stages then remain usable.
+/// The user may have a stage with the same name as one of the book's stages, such as `counter`. In that case, the
+/// definitions for the book's stage are renamed to its package name, `stage-counter`. Both stages then remain usable.
 pub(super) fn read(root: &Path) -> Result<Vec<Definition>, MakeError> {
     let path = challenges_file(root);
     parse(&read_text(&path)?, &path, &|stage| StageCrate::is_shadowed(root, stage))
@@ -64,7 +64,7 @@ pub(super) fn parse(
     Ok(definitions)
 }
 
-/// Removes the lines of a reader's stage, but not those of a book stage with the same name.
+/// Removes the lines of a user's stage. If the book has a stage with the same name, that stage's lines are kept.
 pub(crate) fn remove_lines(root: &Path, stage: &str) -> Result<(), MakeError> {
     let path = challenges_file(root);
     let text = read_text(&path)?;

@@ -30,7 +30,7 @@ pub(super) fn read(root: &Path, name: &str) -> Option<Definition> {
         (Some(error), _) => {
             stage.mistake = Some(format!("{name}/Cargo.toml: {}", error.to_string().trim_end()))
         }
-        // If a reader's stage has no flags and is named after a stage of the book, it uses that stage's challenge.
+        // If a user's stage has no flags and is named after a stage of the book, it uses that stage's challenge.
         (None, None) if StageCrate::is_shadowed(root, name) => stage.add(&format!("$({name})")),
         (None, None) => {
             stage.mistake = Some(format!(
@@ -57,8 +57,8 @@ fn misspelt_key(key: &str) -> Option<String> {
     Some(format!("has no key `{key}`: {advice}"))
 }
 
-/// Sets the challenge of a reader's stage, and leaves the rest of its `Cargo.toml` unchanged.
-/// Returns false if that file refers to no challenge.
+/// Sets the challenge of a user's stage, and leaves the rest of its `Cargo.toml` unchanged. Returns false if that file
+/// refers to no challenge.
 pub fn set_challenge(root: &Path, stage: &str, challenge: &str) -> Result<bool, MakeError> {
     let path = root.join(StageCrate::find(root, stage).manifest());
     let text = fs::read_to_string(&path).map_err(MakeError::path("read", &path))?;

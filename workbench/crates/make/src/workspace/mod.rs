@@ -1,4 +1,5 @@
-//! The challenges, the stages and the solutions of a clone. A stage is a crate with a challenge's name.
+//! The challenges, the stages and the solutions in a clone of the tutorial. A challenge is a named set of workbench
+//! flags. A stage is a crate that is tested against the challenge of the same name.
 
 mod challenge;
 mod definition;
@@ -28,7 +29,7 @@ use crate::error::{MakeError, one_of, reject};
 #[derive(Debug)]
 pub struct Workspace {
     root: PathBuf,
-    /// The lines of `challenges.mk` in their order, then the other stages by name.
+    /// The definitions in `challenges.mk`, in file order, then those in stages' `Cargo.toml` files, sorted by name.
     definitions: Vec<Definition>,
 }
 
@@ -85,9 +86,10 @@ impl Workspace {
 
     /// Rewrites the names in each definition's `references` and `previous` to the names under which stages are listed.
     ///
-    /// The book's `stage-counter` is normally listed as `counter`. If a reader has a stage called `counter` too, the
-    /// book's stage is listed as `stage-counter`. A reference to `counter` then means the reader's stage, unless the
-    /// reference is in that stage's own definition or in one of the tutorial's definitions.
+    /// The book's `stage-counter` is normally listed as `counter`. If the user has a stage called `counter` too, the
+    /// book's stage is listed as `stage-counter`. A reference to `counter` then means the user's stage, with two
+    /// exceptions. In the definition of the user's `counter` itself, and in the tutorial's definitions, it means the
+    /// book's stage.
     fn resolve_names(&mut self) {
         let in_book = |name: &str| StageCrate::in_book(name).exists(&self.root);
         let names = self.definitions.iter().map(|one| one.name.as_str());
@@ -144,7 +146,7 @@ impl Workspace {
         &self.root
     }
 
-    /// The names of all challenges, including the reader's stages.
+    /// The names of all challenges, including the challenges that the user's stages define.
     pub fn challenge_names(&self) -> Vec<&str> {
         self.names(&|_| true)
     }
@@ -154,13 +156,13 @@ impl Workspace {
         self.names(&|one| self.has_folder(one))
     }
 
-    /// The names of the reader's own stages.
+    /// The names of the stages that the user has created.
     pub fn own_stages(&self) -> Vec<&str> {
         self.names(&|one| self.has_folder(one) && one.is_own())
     }
 
-    /// The name of the tutorial's last stage before the first stage with `--liveness`. Stages up to this one must
-    /// survive any message loss. No server passes a liveness check reliably while messages are lost.
+    /// The name of the last tutorial stage that must pass under any message loss. This is the stage just before the
+    /// first one with `--liveness`, because no server passes a liveness check reliably while messages are lost.
     pub fn last_stage(&self) -> Option<&str> {
         let checks_liveness = |name| {
             let flags = self.flags(name, FlagsFor::Workbench { draws: false });
@@ -215,17 +217,19 @@ impl Workspace {
         if let Some(targets) = self.find(&format!("{name}{TARGETS}")) {
             flags.append(&mut self.flags_within(&targets.name, FlagsFor::Maelstrom, depth + 1)?);
         }
-        // `--draw` randomises only the flags before it, so put it after the tutorial's flags and before a reader's.
+        // `--draw` randomises only the flags before it, so put it after the tutorial's flags and before the user's.
         if draws && definition.references.is_empty() {
             flags.insert(if definition.is_own() { 0 } else { flags.len() }, "--draw".to_owned());
         }
         Ok(flags)
     }
 
-    /// All challenges with their flags: first the lines of `challenges.mk`, then the reader's stages. A stage comes
-    /// after the challenge that it refers to. If that challenge no longer exists, the stage's flags remain `$(…)`.
+    /// All challenges with their flags: first the lines of `challenges.mk`, then the user's stages. A stage comes after
+    /// the challenge that it refers to. If that challenge no longer exists, the stage's flags are the unexpanded
+    /// reference, `$(…)`.
     ///
-    /// Fails if a line refers to an unknown challenge, or adds targets to one. The error gives the line's number.
+    /// Fails if a line refers to an unknown challenge, or adds targets to an unknown challenge. The error gives the
+    /// line's number.
     pub fn challenges(&self) -> Result<Vec<Challenge>, MakeError> {
         let mut left: Vec<&Definition> =
             self.definitions.iter().filter(|one| one.mistake.is_none()).collect();
@@ -268,8 +272,8 @@ impl Workspace {
         }
     }
 
-    /// A stable name for a challenge. A reader's stage may switch challenges later, so if its flags
-    /// are only a reference to a challenge, this returns that challenge's name.
+    /// A stable name for a challenge. If `name` is a user's stage whose flags are just `$(other)`, this returns
+    /// `other`, because the user may give the stage another challenge later. Otherwise it returns `name`.
     pub fn lasting_name<'a>(&'a self, name: &'a str) -> &'a str {
         let has_targets = self.find(&format!("{name}{TARGETS}")).is_some();
         match self.find(name).map(|one| (&one.references[..], &one.flags[..])) {

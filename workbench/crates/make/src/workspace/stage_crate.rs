@@ -2,11 +2,11 @@
 //!
 //! | stage | folder | package |
 //! |---|---|---|
-//! | the first five, and readers' own | `echo` | `echo` |
+//! | the first five, and users' own | `echo` | `echo` |
 //! | the later ones | `book/stages/counter` | `stage-counter` |
 //!
-//! Cargo rejects a workspace in which two packages have the same name. Without the prefix, adding a
-//! stage to the book would break the clone of every reader who has a stage of that name.
+//! Cargo rejects a workspace in which two packages have the same name. Without the prefix `stage-`, adding a stage to
+//! the book would break the clone of every user who has a stage of that name.
 
 use std::path::{Path, PathBuf};
 
@@ -31,8 +31,8 @@ pub struct StageCrate {
 }
 
 impl StageCrate {
-    /// The crate of a stage in the workspace `root`, whether it exists or not. A folder at the top
-    /// level takes precedence. A stage of the book is also found by the name of its package.
+    /// The crate of a stage in the workspace `root`, whether it exists or not. A folder at the top level takes
+    /// precedence over one in `book/stages`. A stage of the book is also found by the name of its package.
     pub fn find(root: &Path, stage: &str) -> StageCrate {
         let top_level = StageCrate::top_level(stage);
         let in_book = StageCrate::in_book(stage.strip_prefix(PACKAGE_PREFIX).unwrap_or(stage));
@@ -44,7 +44,7 @@ impl StageCrate {
         }
     }
 
-    /// The crate of one of the tutorial's stages, even if a reader's stage has the same name.
+    /// The crate of one of the tutorial's stages, even if a user's stage has the same name.
     pub fn of_tutorial(root: &Path, stage: &str) -> StageCrate {
         let in_book = StageCrate::in_book(stage);
         if in_book.exists(root) { in_book } else { StageCrate::top_level(stage) }
@@ -59,7 +59,7 @@ impl StageCrate {
         StageCrate { folder, package: format!("{PACKAGE_PREFIX}{name}") }
     }
 
-    /// Whether a reader's stage has the name of a stage of the book.
+    /// Whether both the user and the book have a stage called `name`.
     pub(super) fn is_shadowed(root: &Path, name: &str) -> bool {
         StageCrate::top_level(name).exists(root) && StageCrate::in_book(name).exists(root)
     }

@@ -1,7 +1,8 @@
 //! Lines of `challenges.mk` that have no effect.
 //!
-//! An unused line may be a helper for `FLAGS='$(name)'`, so it normally causes only a note. But if its name looks like
-//! a typo for a challenge's line, that challenge is rejected. Otherwise it would pass without the line's checks.
+//! An unused line normally causes only a note, because the user may refer to it on the command line, as in
+//! `FLAGS='$(name)'`. But a name such as `echo_tragets` is probably a typo in a line that was meant for a challenge.
+//! That challenge is then rejected, so that a run can't pass just because the line's checks were skipped.
 
 use std::path::Path;
 
@@ -72,7 +73,7 @@ fn intended_name(line: &Definition, definitions: &[Definition]) -> Option<String
         let as_targets = typos(&line.name, &targets)
             .or(typos(&line.name, &format!("{TARGETS}{name}")))
             .or(follows.then_some(usize::MAX));
-        // A `+=` line that has nothing to add to may have a misspelt challenge name.
+        // If a `+=` line matches no earlier line, its name may be a misspelt challenge name.
         let as_addition = typos(&line.name, name).filter(|_| line.is_addition);
         let lines_below = lines_below.unwrap_or(usize::MAX);
         [(as_targets, targets), (as_addition, name.clone())]

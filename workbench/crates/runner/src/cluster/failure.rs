@@ -1,7 +1,7 @@
 //! The wording of node failures that other code has to recognise.
 //!
-//! `Error::Node` has no field for the cause, and can't get one because it is released. Stored runs also keep only the
-//! error's text. So the cause is parsed from the text, and this module both writes and parses each phrase.
+//! `Error::Node` has no field for the cause, and adding one would break the released API. Stored runs also keep only
+//! the error's text. So the cause is parsed from the text, and this module both writes and parses each phrase.
 
 use std::time::Duration;
 

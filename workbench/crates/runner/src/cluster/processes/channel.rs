@@ -1,4 +1,4 @@
-//! A channel for node events, bounded in bytes. A node has to wait while it is full.
+//! A channel for node events, bounded in bytes. While the channel is full, a node's output has to wait.
 
 use std::sync::Arc;
 use std::time::Duration;

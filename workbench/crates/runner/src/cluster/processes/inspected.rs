@@ -6,7 +6,7 @@ use std::task::{Context, Poll};
 
 use tokio::io::{AsyncRead, ReadBuf};
 
-/// Passes all bytes that are read to a function, and an empty slice at the end of the stream.
+/// Calls a function with each chunk of bytes that is read. At the end of the stream, calls it with an empty slice.
 pub struct Inspected<R, F> {
     stream: R,
     inspect: F,

@@ -96,7 +96,7 @@ impl Marks {
 
     /// Scans all processes and signals the marked ones. Returns the processes that were signalled.
     fn signal_each(&self, signal: Signal) -> Vec<Pid> {
-        // A process that is older than the workbench can't be marked, and that is cheap to check.
+        // Check the start time first, because that is cheap: a process older than the workbench can't have a mark.
         let own_start = Stat::read("/proc/self").map_or(0, |own| own.started);
         let is_marked = |&process: &Pid| {
             living(process).is_some_and(|stat| {
@@ -112,8 +112,8 @@ impl Marks {
             .collect()
     }
 
-    /// Whether any of the groups still has a process, tested with a null signal. Only macOS uses the test: on Linux,
-    /// the signal also succeeds for zombies.
+    /// Whether any of the groups still has a process, tested with a null signal. Always false except on macOS, because
+    /// on Linux the signal also succeeds for zombies, which have already exited.
     fn has_living_group(&self) -> bool {
         cfg!(target_vendor = "apple")
             && self.groups.iter().any(|&group| test_kill_process_group(group).is_ok())

@@ -292,7 +292,8 @@ impl Processes {
         }
     }
 
-    /// The longest time since the last call in which the workbench, or a node that `should_run`, was starved of CPU.
+    /// How long the most starved thread has waited for a CPU since the last call. This covers the calling thread, and
+    /// the threads of each node for which `should_run` returns true.
     pub(crate) fn starved(&mut self, should_run: impl Fn(usize) -> bool) -> Duration {
         let nodes = self.nodes.iter_mut().map(NodeProcess::starved).enumerate();
         let running = nodes.filter_map(|(node, starved)| should_run(node).then_some(starved));

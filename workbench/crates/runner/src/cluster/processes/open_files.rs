@@ -7,7 +7,7 @@ pub fn raise_limit(needed: u64) {
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
     if current.is_some_and(|current| current < needed) {
         let current = Some(maximum.map_or(needed, |maximum| needed.min(maximum)));
-        // If this fails, some node fails to start, with an error that says why.
+        // If this fails, a node may later fail to start, and that error will explain why.
         let _ = setrlimit(Resource::Nofile, Rlimit { current, maximum });
     }
 }

@@ -136,7 +136,8 @@ impl NodeProcess {
     }
 }
 
-/// Like [`timeout`], but divides the wait into steps. A suspension by Ctrl-Z then uses up one step, not all of `limit`.
+/// Like [`timeout`], but divides the wait into steps. If the user suspends the workbench with Ctrl-Z, only the current
+/// step expires, so the future still gets the rest of `limit` afterwards.
 pub async fn within<T>(limit: Duration, future: impl Future<Output = T>) -> Option<T> {
     const STEPS: u32 = 20;
     let mut future = pin!(future);

@@ -163,7 +163,7 @@ fn hint_about(file: &Path, failure: &io::Error) -> &'static str {
 mod tests {
     use super::*;
 
-    /// This test doesn't start the other system's binary, because the result would depend on the host.
+    /// This test doesn't try to run the fake binary, because the result would depend on the operating system.
     #[test]
     fn a_program_for_another_system_is_not_mistaken_for_a_script() {
         let folder = tempfile::tempdir().unwrap();

@@ -58,7 +58,7 @@ impl Reaper {
         writeln!(self.groups, "{group}")
     }
 
-    /// Removes a killed group, because the system may reuse its ID.
+    /// Tells the reaper to forget a process group that has been killed, because the system may reuse the group's ID.
     pub(super) fn forget(&mut self, group: i32) {
         // Ignore the error: writing fails only if the reaper has exited, and then it can't kill the wrong group.
         let _ = writeln!(self.groups, "-{group}");
@@ -98,6 +98,6 @@ pub fn main(mark: &str) {
     let groups = groups.into_iter().filter_map(Pid::from_raw).collect();
     let (values, limits) = (vec![mark.into()], vec![limits_of_run(mark)]);
     Marks { groups, variable: VARIABLE, values, limits }.kill();
-    // A stored run has no temporary folder, so ignore errors.
+    // Ignore errors, because a run that keeps its files in `store/` has no temporary folder.
     let _ = fs::remove_dir_all(temporary_folder(mark));
 }

@@ -92,7 +92,8 @@ impl Sample {
     fn starved_since(self, previous: Sample) -> Duration {
         match self.state {
             'T' => Duration::MAX,
-            // The thread has waited since the previous sample. `waited` omits that, since Linux adds only ended waits.
+            // The thread was runnable in both samples but hasn't run, so it has waited the whole time. `waited` doesn't
+            // show this yet, because Linux adds a wait to the total only when the wait ends.
             'R' if previous.state == 'R' && self.ran == previous.ran => Duration::MAX,
             _ => self.waited.saturating_sub(previous.waited),
         }

@@ -16,7 +16,7 @@ use crate::cluster::NodeEvent;
 use crate::cluster::recent_lines::RecentLines;
 use crate::console::Console;
 
-/// How many bytes are logged after the run ends. Without a limit, some programs print errors forever once stdin closes.
+/// The most bytes to log after the run ends. Some programs print errors forever once their stdin closes.
 const MAX_BYTES_AFTER_RUN: usize = 64 * 1024;
 
 /// Where a node's stderr goes.
@@ -73,7 +73,8 @@ impl StderrLog {
     }
 }
 
-/// Returns a function that appends to a log. It writes an `END_OF_RUN` line before any output that follows the run.
+/// Returns a function that appends to a log. If the node prints anything after the run has ended, the function first
+/// writes one `END_OF_RUN` line.
 fn copy_to(mut file: File, is_run_over: Arc<AtomicBool>) -> impl FnMut(&[u8]) {
     let (mut remaining, mut is_mid_line) = (None, false);
     move |mut bytes| {

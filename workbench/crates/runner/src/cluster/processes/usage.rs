@@ -46,7 +46,7 @@ impl Limits {
         open_files::raise_limit(10_240);
         let limit = |resource| getrlimit(resource).current.unwrap_or(u64::MAX);
         let memory = available_memory().or_else(macos_memory).unwrap_or(GUESSED_MEMORY);
-        // The limit is per user, but we subtract all users' threads, so the estimate may be low.
+        // The thread limit is per user, but we subtract all users' threads, so the estimate may be low.
         let threads = limit(Resource::Nproc).saturating_sub(existing_threads().unwrap_or(0));
         let memory_v1 = left_in_cgroups("memory", "memory.limit_in_bytes", "memory.usage_in_bytes");
         Limits {

@@ -30,8 +30,8 @@ fn relative_paths(program: &NodeCommand) -> impl Iterator<Item = &Path> {
     words.map(Path::new).filter(|path| path.is_relative())
 }
 
-/// Advice for a program that failed to start in `folder`. There is advice only if the arguments or
-/// `stderr` name a file that exists in the workbench's working directory instead.
+/// Advice for a program that failed to start in `folder`. Returns `None` unless the arguments or `stderr` name a file
+/// that is in the workbench's working directory but not in `folder`.
 pub fn hint(program: &NodeCommand, folder: &Path, stderr: &[String]) -> Option<String> {
     let here =
         env::current_dir().ok().filter(|here| Some(here) != folder.canonicalize().ok().as_ref())?;

@@ -16,8 +16,8 @@ const SYNC: Duration = Duration::from_millis(5);
 /// How long the simulated operating system takes to sync a write if the node doesn't ask for a sync.
 const WRITE_BACK: Duration = Duration::from_secs(1);
 
-/// With `--separate-saves`, the most writes of one instant that are stored individually. A further write replaces the
-/// last one, so that a node that writes in a loop can't exhaust memory.
+/// With `--separate-saves`, the disk keeps up to this many writes that were made at the same instant. Each further
+/// write replaces the newest one, so that a node that writes in a loop can't exhaust memory.
 const MAX_SEPARATE_WRITES: usize = 16;
 
 /// How many bytes a detailed replay shows from each end of a long value.
@@ -175,7 +175,7 @@ mod tests {
 
     use super::*;
 
-    /// All possible contents of a disk that holds `old`, gets a `change`, and then crashes. `after` is the delay.
+    /// Saves `old`, applies `change`, and crashes the disk after the delay `after`. Returns all possible contents.
     fn after_crash(change: fn(&mut SimulatedDisk, Instant), after: Duration) -> Vec<String> {
         let contents = (0..100).map(|seed| {
             let mut disk = SimulatedDisk::default();

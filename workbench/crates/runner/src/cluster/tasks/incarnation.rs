@@ -26,11 +26,12 @@ use crate::cluster::watchdog::Watchdog;
 use crate::cluster::{Backlogged, NodeEvent};
 use crate::system::{self, Use, Uses};
 
-/// The line in the log of a node that sends during a pause.
+/// The warning that is logged if a paused node sends a message.
 const STRAY_TASK: &str =
     "--- a simulated pause can't stop a task started with tokio::spawn: use node.spawn ---";
 
-/// How many of a node's claims may be held back during a pause or a disk sync. Further claims are dropped.
+/// How many of a node's claims (log lines that the workbench checks) may be held back during a pause or a disk sync.
+/// Further claims are dropped.
 const MAX_HELD_CLAIMS: usize = 100_000;
 
 /// Where a node sends its output.
@@ -103,7 +104,8 @@ struct Ports {
 struct Held {
     /// Each message is paired with the end time of the disk sync that it waits for.
     messages: VecDeque<(Option<Instant>, Message)>,
-    /// Held-back claims, paired in the same way. They have their own queue, so that they don't crowd out messages.
+    /// Each claim is also paired with the end time of its sync. Claims have a separate queue, so that they don't count
+    /// towards the limit on held messages.
     claims: VecDeque<(Option<Instant>, Claim)>,
     /// When the sync in progress completes, if there is one. A real node would block until then.
     sync_end: Option<Instant>,

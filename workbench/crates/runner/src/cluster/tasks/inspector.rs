@@ -5,9 +5,9 @@
 //! learn a server's state:
 //!
 //! - It asks the server to *show* its state. That has no effect on the run.
-//! - It *probes* the server, by passing a client's read straight to the handler. That works for any
-//!   server, but a read may have side effects. So probes are made only in a second simulation of
-//!   the seed, and their replies are used only if both simulations have the same journal.
+//! - It *probes* the server, by passing a client's read straight to the handler. That works for any server, but a read
+//!   may have side effects. So probes are made only in a second simulation of the seed, and their replies are used only
+//!   if both simulations have the same journal (the record of all messages).
 //!
 //! A server also shows its state just before it reads each message. This separates the effects of
 //! messages that arrive at the same instant.
@@ -29,13 +29,14 @@ const MAX_SHOWN_BYTES: usize = 512 * 1024 * 1024;
 /// A probe's fixed cost, expressed as an equivalent number of request or reply bytes.
 const PROBE_OVERHEAD: usize = 50;
 
-/// Until probes have cost this many bytes, a probe that gets a new reply is repeated, to detect side effects.
+/// To detect side effects, a probe is repeated whenever its reply has changed. The repeats stop once all probes
+/// together have cost this many bytes.
 const CONFIRMED_BYTES: usize = 16 * 1024;
 
 /// A client name that no run uses.
 const PROBING_CLIENT: &str = "c1000000";
 
-/// Which node state a simulation records, if it keeps a journal.
+/// Which node state a simulation records. This applies only if the simulation also records its messages.
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub enum Inspection {

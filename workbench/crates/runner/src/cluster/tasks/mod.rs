@@ -63,8 +63,8 @@ pub struct Tasks {
     spare_names: Vec<[String; 2]>,
 }
 
-// These impls are part of the released API, but the compiler can't infer them through `dyn Fn` and
-// `dyn Storage`. They hold because a panic in the caller can't interrupt a node's own task.
+// These impls are part of the released API, but the compiler can't infer them, because `Tasks` contains `dyn Fn` and
+// `dyn Storage`. `Tasks` is still unwind-safe, because a panic in the caller can't interrupt a node's own task.
 impl UnwindSafe for Tasks {}
 impl RefUnwindSafe for Tasks {}
 

@@ -82,7 +82,8 @@ impl Program {
         self.is_main.then(|| Program { has_processes: true, ..self.clone() })
     }
 
-    /// A copy whose nodes each hold a clone of `mark` for as long as they can send messages.
+    /// A copy whose nodes each hold a clone of `mark` for as long as they can send messages. The reference count of
+    /// `mark` then shows whether any of those nodes is still alive.
     pub fn marked(&self, mark: Arc<()>) -> Program {
         let start = self.start.clone();
         let start = Arc::new(move |outbox: Outbox, seed| {
@@ -106,8 +107,9 @@ impl Program {
         self.server.as_ref()?.own_static()
     }
 
-    /// A copy that adds its cost to `turns`, if nodes run in separate processes. Each turn of a process adds one, and
-    /// starting a process adds a fixed number of turns.
+    /// A copy that counts in `turns` the cost of running nodes in separate processes. Each time that the simulation
+    /// lets a node's process run (a *turn*), the count grows by one. Starting a process counts as a fixed number of
+    /// turns.
     pub fn counting_turns(&self, turns: Arc<AtomicU64>) -> Program {
         Program { turns, ..self.clone() }
     }

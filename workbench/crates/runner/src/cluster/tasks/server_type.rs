@@ -1,4 +1,5 @@
-//! Data about a server type that all its simulations in this process share, because they also share its statics.
+//! Data about a server type. All simulations of that type in this process share the data, because they also share the
+//! server's statics. A *state leak* is state that passes between nodes or runs, for example through a static.
 
 use std::any::{TypeId, type_name};
 use std::collections::BTreeMap;

@@ -94,7 +94,7 @@ impl OwnProcess {
         Ok(OwnProcess { child, turns, actions, has_ended: false, watchdog: watchdog.clone() })
     }
 
-    /// Gives the process a turn whenever messages arrive, and every `TICK` while it has tasks. Fails if it exits.
+    /// Gives the process a turn when messages arrive, and every `TICK` while it has tasks. Fails if the process exits.
     async fn take_turns(
         &mut self,
         node: usize,
@@ -163,7 +163,7 @@ impl OwnProcess {
     }
 }
 
-/// Applies the `SystemEffects` that a node's process has reported to the simulated system of this process.
+/// Updates this process's simulated system with the effects that a node's process has reported.
 fn apply(SystemEffects { clocks, uses, created_files }: SystemEffects) {
     system::with(|system| {
         system.clocks.borrow_mut().catch_up_with(clocks);

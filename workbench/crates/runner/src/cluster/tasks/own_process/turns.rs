@@ -43,7 +43,7 @@ pub enum NodeAction {
     Wrote(Vec<u8>),
     /// The server's shown state changed to this JSON.
     Showed(String),
-    /// The turn is over. A node without tasks has no timers, so only a message can wake it.
+    /// The turn is over. If `has_tasks` is false, the node has no timers, so it needs no turn until a message arrives.
     Waits {
         has_tasks: bool,
         effects: Option<SystemEffects>,
@@ -59,7 +59,8 @@ pub struct SystemEffects {
     pub created_files: Vec<PathBuf>,
 }
 
-/// Encodes a message's body as a string, because raw JSON may contain line breaks.
+/// Encodes a message's body as a string, because raw JSON may contain line breaks, and each value in this protocol must
+/// fit on one line.
 pub fn packed(Message { src, dest, body }: Message) -> Message<String> {
     Message { src, dest, body: Box::<str>::from(body).into() }
 }
