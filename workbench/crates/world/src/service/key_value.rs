@@ -270,7 +270,8 @@ mod tests {
         assert_eq!(text(&cas("4", "6"), Some(json!([5]))), "the value is [5], and not 4");
     }
 
-    /// Writing an equal value is not a change, so seq-kv may answer the request from an old state.
+    /// Writing an equal value is not a change. seq-kv relies on this to decide whether an old state may answer a
+    /// request.
     #[test]
     fn a_write_or_cas_to_an_equal_value_changes_nothing() {
         let held = JsonValue::of(&json!({"a": 1.0, "b": 2}));

@@ -1,4 +1,4 @@
-//! Counts what is written to each key of the key-value services, to find the hottest key.
+//! Counts the writes to each key of the key-value services, to find the key that receives the most bytes.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use crate::json::value::JsonValue;
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Writes {
     pub count: u64,
-    /// The total size of the values that they wrote.
+    /// The total size of the written values.
     pub bytes: u64,
 }
 

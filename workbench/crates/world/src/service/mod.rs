@@ -32,7 +32,7 @@ pub enum Service {
     SeqKv,
     /// A linearizable store.
     LinKv,
-    /// An eventually consistent store, where the last write wins.
+    /// Nominally an eventually consistent store, where the last write wins. In fact, its two replicas never converge.
     LwwKv,
     /// A linearizable source of timestamps.
     LinTso,
@@ -213,7 +213,7 @@ mod tests {
                 assert_eq!(answer(&mut services, service, request), None, "{request}");
             }
         }
-        // No service accepts another kind of service's requests.
+        // The timestamp oracle ignores key-value requests, and a key-value store ignores timestamp requests.
         assert_eq!(answer(&mut services, Service::LinTso, r#"{"type":"read","key":1}"#), None);
         assert_eq!(answer(&mut services, Service::LinKv, r#"{"type":"ts"}"#), None);
     }

@@ -16,8 +16,9 @@ use crate::json::fields::Fields;
 use crate::json::value::JsonValue;
 use crate::random;
 
-/// How many states are kept. A sender that is further behind skips ahead to a kept state. In Maelstrom, the state
-/// number wraps around instead, so the sender may read older values again. No correct node depends on that difference.
+/// How many states are kept. If the last state that a sender saw is no longer kept, the sender skips ahead to a kept
+/// state. Maelstrom differs here: its state number wraps around, so such a sender may read older values again. No
+/// correct node depends on this difference.
 const STATES: u64 = 32;
 
 #[derive(Debug)]
@@ -189,7 +190,7 @@ mod tests {
         assert!((3800..4300).contains(&reads), "{reads} stale reads of 1000 readers");
     }
 
-    /// After writing a unique value, the sender's next read is fresh.
+    /// After a sender writes a unique value, its next read returns the newest value.
     #[test]
     fn a_write_of_something_new_is_a_barrier() {
         for seed in 0..200 {
@@ -213,7 +214,8 @@ mod tests {
         assert_eq!(reads, [Some(1), Some(2), Some(3)].into());
     }
 
-    /// n0 writes 1 and then 2. If n1 then writes 1 in the old state that already holds 1, the newest state keeps 2.
+    /// n0 writes 1 and then 2, and n1 writes 1. If the store picks the old state that already holds 1, then n1's write
+    /// changes nothing, and the newest state still holds 2.
     #[test]
     fn a_write_of_an_old_value_may_vanish() {
         let vanished = (0..300).filter(|&seed| {
@@ -272,7 +274,7 @@ mod tests {
     fn values_that_no_state_needs_are_forgotten() {
         let mut store = written(1, 1000);
         assert!(store.values[&JsonValue::of("k")].len() <= STATES as usize);
-        // A value that never changed is kept.
+        // A key's current value is kept, even if it was written before the oldest kept state.
         store.request("n0", r#"{"type":"write","key":"old","value":7}"#);
         (1001..1100).for_each(|value| store.write("n0", value));
         let read = store.request("n1", r#"{"type":"read","key":"old"}"#);

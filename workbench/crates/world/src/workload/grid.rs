@@ -73,7 +73,7 @@ impl fmt::Display for Grid {
     }
 }
 
-/// Shortens a long number to its last digits, because those tell consecutive numbers apart.
+/// Shortens a long number to its last digits, because consecutive numbers differ in those digits.
 fn last_digits(number: &str) -> String {
     match number.char_indices().nth_back(CELL - 2) {
         Some((start, _)) if number.len() > CELL => format!("…{}", &number[start..]),

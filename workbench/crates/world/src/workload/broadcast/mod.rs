@@ -4,7 +4,7 @@ pub mod topology;
 
 use super::set::{ValueOperation, ValuesWorkload};
 
-/// The definition of the workload. Half of the operations broadcast the next value of 0, 1, 2, …, and half are reads.
+/// The definition of the workload. Half of the operations are reads. The others broadcast 0, 1, 2, … in order.
 pub const BROADCAST: ValuesWorkload = ValuesWorkload {
     name: "broadcast",
     operations: &["broadcast", "read"],

@@ -26,7 +26,7 @@ pub struct DuplicatedCas {
     pub from: JsonValue,
     pub to: JsonValue,
     pub sent: Time,
-    /// When the service applied it.
+    /// When the service applied the `cas`.
     pub applied: Time,
     /// When the error reached the node.
     pub rejected: Time,

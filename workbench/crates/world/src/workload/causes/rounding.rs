@@ -1,7 +1,7 @@
 //! Recognises integers that were rounded by a conversion to a 64-bit float.
 //!
 //! Above 2^53, a float can't represent every integer. JavaScript, and Go with `float64`, silently round such integers,
-//! so distinct IDs or offsets become equal. The digits show the rounding:
+//! so distinct IDs or offsets become equal. A rounded integer can be recognised by its digits:
 //!
 //! ```text
 //! 1790000000123456789    the integer
@@ -17,14 +17,15 @@ const MAX_EXACT: f64 = (1_u64 << f64::MANTISSA_DIGITS) as f64;
 /// The phrase with which explanations describe numbers that look rounded.
 pub const LOOK_ROUNDED: &str = "are above 2^53 and look rounded to 64-bit floats";
 
-/// Whether `values` contain numbers above 2^53, and all of those look rounded.
+/// Whether `values` contain at least one number above 2^53, and every such number looks rounded.
 pub fn look_rounded<'a>(values: impl IntoIterator<Item = &'a JsonValue>) -> bool {
     let large: Vec<(&str, f64)> = values.into_iter().flat_map(large_numbers).collect();
     let is_shortest =
         |&(text, float): &(&str, f64)| text.contains(['.', 'e', 'E']) || text == float.to_string();
     let is_exact = |&(text, float): &(&str, f64)| text == format!("{float:.0}");
-    // A timestamp that was shifted left can equal a float exactly without any rounding. Its lowest mantissa bit is then
-    // always 0, so exact digits count as rounding only if some number has that bit set.
+    // An ID that is a timestamp shifted left ends in zero bits, so it can equal a float exactly without any rounding.
+    // The lowest mantissa bit of such a float is always 0. So numbers that equal floats exactly count as rounded only
+    // if at least one of the floats has that bit set.
     let uses_last_bit = |(_, float): &(&str, f64)| float.to_bits() % 2 == 1;
     !large.is_empty()
         && (large.iter().all(is_shortest)

@@ -1,4 +1,4 @@
-//! Pairs each request to a service in the journal with its reply.
+//! Reads the journal (the record of a run's messages), and pairs each request to a service with its reply.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, BufRead};
@@ -51,7 +51,8 @@ pub enum Done {
     Swapped,
     /// The service rejected a `cas`, because the key held another value.
     Rejected,
-    /// Nothing changed and the node learned nothing. The request may not have arrived.
+    /// Any other outcome. For example, the request never arrived, the reply to a read was lost, or a `cas` kept the
+    /// value.
     Nothing,
 }
 
@@ -63,7 +64,7 @@ pub fn read(
     between_nodes: &mut dyn FnMut(MessageRef),
 ) -> io::Result<Vec<ServiceRequest>> {
     let mut requests: Vec<ServiceRequest> = vec![];
-    // The index and body of each unanswered request, keyed by node, service, `msg_id` and arrival time. Each key has a
+    // The index and body of each unanswered request, keyed by node, service, `msg_id` and arrival time. Each entry is a
     // queue, because a request and its duplicate may arrive at the same time.
     let mut open: BTreeMap<_, VecDeque<_>> = BTreeMap::new();
     let mut replies = BTreeSet::new();

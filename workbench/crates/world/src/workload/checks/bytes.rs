@@ -39,7 +39,7 @@ struct Sizes {
     largest: (u64, Time),
 }
 
-/// Explains why the run missed `target`. `journal` must be at its start.
+/// Explains why the run missed `target`. `journal` is the record of the run's messages, and must be at its start.
 pub fn explain(
     target: &Target,
     nodes: &NodeNames,

@@ -1,4 +1,5 @@
-//! Checks the nodes' claims, in every workload. Two conflicting claims make the run invalid.
+//! Reports conflicting claims, in every workload. A claim is a node's statement that a key, such as "leader of term 3",
+//! has a certain value. Two claims of different values for the same key make the run invalid.
 
 use std::io::{self, BufRead};
 

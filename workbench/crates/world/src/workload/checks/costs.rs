@@ -63,7 +63,7 @@ struct CostCounter {
     costs: Costs,
 }
 
-/// Explains why the run missed `target`. `journal` must be at its start.
+/// Explains why the run missed `target`. `journal` is the record of the run's messages, and must be at its start.
 pub fn explain(
     target: &Target,
     net: &NetResults,

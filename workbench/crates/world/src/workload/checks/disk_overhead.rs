@@ -1,9 +1,9 @@
 //! Checks `--max-disk-overhead`: disk usage may grow with the size of the clients' data, but not
 //! with the number of operations.
 //!
-//! Disks are measured while the cluster is idle, after the faults. During a partition, even a correct leader collects
-//! log entries that it can't compact. A disk may use twice the size of the data, so that a snapshot need not be compact
-//! JSON. Everything beyond that is overhead:
+//! Disks are measured after the faults, while the cluster is idle. Measuring earlier would be unfair: during a
+//! partition, even a correct leader collects log entries that it can't compact. A snapshot may use a larger encoding
+//! than compact JSON, so a disk may hold twice the size of the data. Everything beyond that is overhead:
 //!
 //! ```text
 //! data {"0":[1,2,3],"1":[1]}   21 bytes
@@ -26,7 +26,7 @@ use crate::text::counted;
 use crate::time::Time;
 use crate::workload::explanation::{Explanation, Focus, FocusMessages, Paragraph, Reason};
 
-/// The result of the check: the largest disk in the connected majority, and the limit for it. Sizes are in bytes.
+/// The result of the check: the largest disk in the connected majority, and the limit on its overhead, in bytes.
 #[derive(Debug, Clone, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct DiskOverhead {

@@ -1,8 +1,8 @@
 //! The downtime check: while a minority has faulty links, operations must succeed without a long gap.
 //!
 //! A liveness check is too weak here, because a cluster whose leader is deposed every second still completes some
-//! operations. Counting failures doesn't work either, because retries hide them. So the check measures the longest gap
-//! between two successes, which doesn't depend on how long each operation takes.
+//! operations. Counting failures doesn't work either, because retries hide them. So this check measures the longest gap
+//! between two successes. Unlike latency, that gap doesn't depend on how long each operation takes.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead};
@@ -24,8 +24,8 @@ use crate::text::{ID, counted, joined, listed};
 use crate::time::Time;
 use crate::workload::explanation::{Explanation, Focus, FocusMessages, Paragraph, Reason};
 
-/// The search for a gap's cause starts this long before the gap, because replies that are already
-/// in flight still arrive after the trouble starts.
+/// The search for a gap's cause starts this long before the gap. The cause can come before the last success, because
+/// replies that are already in flight still reach their clients.
 const LEAD_TIME: Duration = Duration::from_millis(100);
 
 /// The longest gap between successes.

@@ -1,8 +1,9 @@
 //! Decides which failures in a scenario could also have happened to a correct server.
 //!
-//! Maelstrom requires that each kind of operation succeeds at least once. That is fair for hundreds of random
-//! operations. But a scenario's only `cas` may be meant to fail, and its only read may go to a node that is down. Such
-//! failures are *excused*: in a scenario, the rule covers only operations that a correct server would complete.
+//! Maelstrom requires that each kind of operation succeeds at least once. That rule is fair for hundreds of random
+//! operations, but not for a scenario, which is a short script. A scenario's only `cas` may be meant to fail, and its
+//! only read may go to a node that is down. Such failures are *excused*: in a scenario, the rule covers only operations
+//! that a correct server would complete.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -38,8 +39,9 @@ pub fn unexcused(input: &Input) -> BTreeSet<&'static str> {
             first_success[operation.node] = first_success[operation.node].min(ok.index);
         }
     }
-    // A cluster that elects a leader may have none during the first `RECOVERY` of a run. Before its first election
-    // timeout, a node has sent no messages, so an "unavailable" reply also counts as a sign that it needs a leader.
+    // A cluster that elects a leader may have none during the first `RECOVERY` of a run. This excuse needs evidence
+    // that the nodes depend on each other. Usually the evidence is a message between servers. But nodes send no
+    // messages before their first election timeout, so an "unavailable" reply counts as evidence too.
     let may_have_no_leader = |failure: &Failure, from: Time| {
         let is_waiting = failure.code() == Some(ErrorCode::TemporarilyUnavailable);
         workload.may_elect_leader() && from < Time::ZERO && (depends_on_others || is_waiting)

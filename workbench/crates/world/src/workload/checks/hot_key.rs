@@ -1,8 +1,9 @@
-//! Explains a run that exceeds `--max-key-share`: one key of a service takes most of what is written.
+//! Explains a run that exceeds `--max-key-share`: a single key receives too large a share of the bytes that are written
+//! to the services.
 //!
-//! A budget in bytes depends on how a server encodes its data, but a share doesn't: a database in a single key takes
-//! 100% in any encoding. The share is of bytes and not of writes, so that a counter, which is written often but is
-//! small, stays far below the limit.
+//! The limit is a share rather than a number of bytes, because a share doesn't depend on how a server encodes its data.
+//! A server that stores its whole database under one key scores 100% in any encoding. The share counts bytes rather
+//! than writes, so a small key that is written often, such as a counter, stays far below the limit.
 
 use crate::json::value::JsonValue;
 use crate::record::hottest_key::HottestKey;

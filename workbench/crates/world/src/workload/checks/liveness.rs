@@ -1,8 +1,8 @@
 //! The liveness check: once the faults have ended, a bare majority must answer in time.
 //!
-//! Safety checks accept a cluster that rejects every request. Requiring that some operation succeeds during the faults
-//! would blame correct servers, because no protocol can guarantee that. So the faults end first, and then the majority
-//! gets a request (a *probe*) every 0.2 s. Each kind of operation must succeed once within the time limit:
+//! Safety checks accept a cluster that rejects every request. But a check can't require operations to succeed during
+//! the faults, because no protocol can guarantee that. So the faults end first, and then the majority gets a request (a
+//! *probe*) every 0.2 s. Each kind of operation must succeed once within the time limit:
 //!
 //! ```text
 //! 4.0 s  the faults end, and only n0 and n2 can communicate

@@ -27,7 +27,8 @@ use crate::edn::Edn;
 use crate::names::NodeNames;
 use crate::record::history::History;
 
-/// What a check of disks reports if every disk is empty. That can mean that a real process keeps its files elsewhere.
+/// What a disk check reports if every node's disk is empty. The check then proves nothing, because a node that runs as
+/// a real process may keep its files somewhere else.
 const EMPTY_DISKS: &str = "not checked, because the nodes' disks are empty";
 
 /// The entry in `results.edn` of a check that compares a number with a limit.
@@ -54,7 +55,8 @@ pub trait Check: fmt::Debug + Send + Sync + 'static {
         None
     }
 
-    /// Whether [`Check::explain`] needs the journal. If so, the journal is copied into memory, to be read twice.
+    /// Whether [`Check::explain`] needs the journal (the record of the run's messages). If so, the journal is copied
+    /// into memory, so that both the workload and the check can read it.
     fn reads_journal(&self) -> bool {
         false
     }

@@ -1,8 +1,9 @@
 //! The liveness check that probes one node alone: in a healthy cluster, every node must answer.
 //!
-//! To a client, a follower that doesn't forward requests looks like a stuck node. Probing the other nodes tells the two
-//! cases apart. If only the leader accepts requests, at most one node completes every probe. If two other nodes do, the
-//! node that was probed alone is stuck.
+//! A node that completes no request may be stuck. It may also be a correct follower that doesn't forward requests to
+//! the leader. To tell the two cases apart, the check then sends requests (*probes*) to the other nodes. If only the
+//! leader accepts requests, at most one node completes every probe. So if two other nodes complete every probe,
+//! followers do serve requests, and the node that was probed alone is stuck.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -38,8 +39,8 @@ pub(super) struct OneNode {
 }
 
 impl OneNode {
-    /// Returns `None` unless one node was probed alone. In such a check, `start.majority` lists every node, so it maps
-    /// a node's index to its name.
+    /// Evaluates the probes. Returns `None` unless one node was probed alone. In such a check, `start.majority` lists
+    /// every node in order, so a node's name can be looked up there by its index.
     pub fn of(start: &LivenessStart, history: &History) -> Option<OneNode> {
         let node = start.solo.clone()?;
         let (mut outcomes, mut first_success, mut has_peer_succeeded) =

@@ -1,8 +1,9 @@
 //! Checks `--write-free-reads`: a read must not make nodes write to their disks.
 //!
-//! Disk writes per operation would be a poor measure: elections raise that ratio, and batching lowers it. So an idle
-//! cluster gets one read at a time. If reads go through a durable log, every read causes a write. The check allows
-//! writes during half of the reads, so that an election or a periodic save doesn't fail a correct server.
+//! Disk writes per operation would be a poor measure: elections raise that ratio, and batching lowers it. So the check
+//! sends one read at a time to an idle cluster. If reads go through a durable log, every read then causes a write. Up
+//! to half of the reads may coincide with a write, so that an election or a periodic save doesn't fail a correct
+//! server.
 
 use std::io::{self, BufRead};
 

@@ -13,9 +13,9 @@
 //! final reads: 6 at n0 and 8 at n1 are acceptable; 7 at n2 makes the history invalid
 //! ```
 //!
-//! Each add in doubt can double the number of sums, so they are stored as ranges, which soon merge
-//! because deltas are small. If there are ever more than `MAX_RANGES`, neighbouring ranges are
-//! joined. The checker may then accept a wrong sum, but it never rejects a correct one.
+//! Each add in doubt can double the number of acceptable sums, so the checker stores the sums as ranges. Deltas are
+//! small, so the ranges soon merge. If there are ever more than `MAX_RANGES` ranges, neighbouring ranges are joined
+//! across their gaps. The checker may then accept a wrong sum, but it never rejects a correct one.
 //!
 //! The counter only has to be eventually consistent, so reads before the final phase are not checked. Each final read
 //! is checked separately: nodes need not agree on the adds in doubt. A final read that did not end `ok` is ignored.
@@ -36,7 +36,7 @@ use crate::text::{MAX_LISTED, joined};
 pub struct CounterResults {
     /// Invalid if a final read is wrong. Earlier reads are not checked.
     pub verdict: Verdict,
-    /// The final reads whose sum matches no subset of the adds.
+    /// The final reads whose sum is not in `acceptable`.
     pub errors: Vec<WrongSum>,
     /// What the final reads returned, in the order of their completion.
     pub final_reads: Vec<i64>,

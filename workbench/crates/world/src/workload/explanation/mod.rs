@@ -49,17 +49,17 @@ pub trait Reason: Any + fmt::Debug + Send + Sync {
         self.focus().operations()
     }
 
-    /// Whether the paragraph's last sentence says that no cause was found. Notes that are added later replace it.
+    /// Whether the paragraph's last sentence says that no cause was found. If notes about a cause are added later, they
+    /// replace that sentence.
     fn reports_no_cause(&self) -> bool {
         false
     }
 }
 
-/// Wraps a reason to add sentences (notes) about causes. The public reason structs can't gain fields for such causes
-/// without a breaking change.
+/// Wraps a reason to add sentences (notes) about its causes. The notes appear in the paragraph, but not in the JSON.
+/// They aren't stored in the reason structs, because adding a field to those public structs would be a breaking change.
 ///
-/// [`Explanation::of`] can look through this wrapper but no other, so don't add another type of wrapper. The notes
-/// appear in the paragraph, but not in the JSON.
+/// Don't add another type of wrapper: [`Explanation::of`] unwraps only this type, so it would miss the wrapped reasons.
 #[derive(Debug)]
 pub(crate) struct Annotated {
     reason: Box<dyn Reason>,
@@ -203,8 +203,8 @@ pub struct TextBox {
 }
 
 impl Explanation {
-    /// Keeps the first [`MAX_EXPLAINED`] `reasons`. `counts` gives the total number of violations of each kind, named
-    /// by its noun, and must list the kinds in the same order as `reasons`.
+    /// Keeps the first [`MAX_EXPLAINED`] `reasons`. `counts` has the noun and the total number of each kind of
+    /// violation. It must list the kinds in the order in which they appear in `reasons`.
     pub fn new<R: Reason>(
         reasons: impl IntoIterator<Item = R>,
         counts: impl IntoIterator<Item = (&'static str, usize)>,
@@ -287,8 +287,8 @@ impl Explanation {
         (!counts.is_empty()).then(|| format!("Not shown: {counts}; {hint}"))
     }
 
-    /// Counts the violations in the range `positions` by noun: `13 lost values and 89 incomplete values`. The positions
-    /// number the explained violations first, and then the unexplained violations.
+    /// Counts the violations in the range `positions` by noun: `13 lost values and 89 incomplete values`. Positions
+    /// start at 0 with the explained violations, and continue through the unexplained violations.
     pub fn counts(&self, positions: Range<usize>) -> String {
         let explained = self.reasons.iter().map(|reason| (reason.noun(), 1));
         let unexplained = self.unexplained.iter().copied();
@@ -351,7 +351,7 @@ pub fn got(failure: &Failure) -> String {
     }
 }
 
-/// Inserts `item` into the sorted list `kept`, and keeps only the [`ENDS`] smallest and largest items.
+/// Inserts `item` into the sorted list `kept`, and keeps only [`ENDS`] items at each end of the list.
 pub fn keep_ends<T: Ord>(kept: &mut Vec<T>, item: T) {
     let position = kept.partition_point(|other| *other <= item);
     kept.insert(position, item);

@@ -11,7 +11,8 @@ use crate::time::Time;
 /// How many outages a paragraph describes. The others are only counted.
 const MAX_DESCRIBED: usize = 3;
 
-/// A pause loses no state, so a pause that ended longer than this before a violation isn't a possible cause.
+/// How long after its end a pause still counts as a possible cause of a violation. A pause loses no state, so its
+/// effects don't last.
 const PAUSE_MATTERS_FOR: Duration = Duration::from_secs(5);
 
 /// Describes the `outages` that may explain a violation. Each suspect is a node, paired with the latest time at which
@@ -32,8 +33,9 @@ pub(super) fn describe(outages: &[Outage], suspects: &[(String, Time)], at: Time
     described.into_iter().map(Outage::in_words).chain(omitted).collect()
 }
 
-/// The outages of `suspects`, most relevant first. For each node, takes its kills since `start`. If there are none,
-/// takes the node's last earlier kill. If the node was never killed, takes its recent pause that is nearest to `start`.
+/// The outages of `suspects`, most relevant first. For each node, selects the kills since `start`. If there are none,
+/// selects the node's last kill before `start`. If there is no such kill either, selects one of the node's recent
+/// pauses: the pause nearest to `start`.
 fn by_relevance<'a>(
     outages: &'a [Outage],
     suspects: &[(String, Time)],
@@ -56,12 +58,12 @@ fn by_relevance<'a>(
             let recent = all.filter(|pause| pause.meets(start - PAUSE_MATTERS_FOR, Time::MAX));
             chosen.extend(kills.next_back().or_else(|| recent.min_by_key(distance)));
         }
-        // Rank every node's first outage ahead of any node's second, so that all nodes appear. Among those, prefer
-        // kills, then the node of the last operation, then outages close to `start`.
+        // Rank every node's first outage ahead of any node's second, so that as many nodes as possible appear. To break
+        // ties, prefer kills, then the suspect with the latest time, then outages close to `start`.
         let rank = |turn, outage| (turn, !is_kill(&outage), *until < end, distance(&outage));
         ranked.extend((0..).zip(chosen).map(|(turn, outage)| (rank(turn, outage), outage)));
     }
-    // If a node was killed after `start`, earlier pauses would only distract.
+    // If a node was killed after `start`, omit the pauses that ended before `start`, which would only distract.
     if ranked.iter().any(|(_, outage)| is_kill(outage) && outage.from >= start) {
         ranked.retain(|(_, outage)| is_kill(outage) || outage.meets(start, Time::MAX));
     }

@@ -10,10 +10,11 @@ use crate::workload::counter::check::{self, Range, whole};
 /// An add that a client sent to a node.
 #[derive(Debug, Clone, Copy)]
 pub struct Add {
-    /// The amount to add. Adds of zero are tracked too, because their write can still overwrite another add.
+    /// The amount to add. Adds of zero are tracked too: a node may write to a service for such an add, and so overwrite
+    /// the effect of another add.
     pub delta: i64,
     pub invoked: Time,
-    /// When the node acknowledged it, if it did.
+    /// When the node acknowledged the add, if it did.
     pub acknowledged: Option<Time>,
 }
 

@@ -10,7 +10,7 @@ use crate::workload::counter::check::CounterResults;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "clue", rename_all = "kebab-case")]
 pub enum Clue {
-    /// The reader returned a different value than it had read from a service.
+    /// The reader returned a value that differs from what it had read from a service.
     Altered {
         /// The service.
         service: String,
@@ -71,7 +71,7 @@ pub enum Clue {
         #[serde(skip_serializing_if = "Option::is_none")]
         refused: Option<Time>,
     },
-    /// A node forwarded a total that differs from what clients had added there.
+    /// The total that a node forwarded differs from the total that clients had added at that node.
     Miscounted {
         /// The node.
         node: String,
@@ -90,13 +90,14 @@ pub enum Clue {
         node: String,
         /// The delta.
         delta: i64,
-        /// When it was sent.
+        /// When the message was sent.
         sent: Time,
         /// What happened to the message.
         #[serde(flatten)]
         fate: Fate,
     },
-    /// An add never reached the reader: it happened after the last message with an add that did reach the reader.
+    /// An add at another node never reached the reader. The add was invoked after the last delta that the reader
+    /// received had been sent.
     Untold {
         /// The node.
         node: String,
@@ -107,7 +108,7 @@ pub enum Clue {
         /// When the add was acknowledged.
         at: Time,
     },
-    /// A node sent the reader an add twice, which took the total above what clients had added.
+    /// The reader received an add twice from a node, and so received more than clients had added at that node.
     ToldTwice {
         /// The node.
         node: String,
@@ -187,8 +188,8 @@ impl Clue {
         }
     }
 
-    /// How much of the sum is missing because of this clue. Negative if the clue makes the sum too
-    /// high, and zero if the amount is unknown.
+    /// How much of the sum is missing because of the event that this clue describes. Negative if the event made the sum
+    /// too high, and zero if the amount is unknown.
     pub fn lacking(&self) -> i128 {
         let difference = |one: &i64, other: &i64| i128::from(*one) - i128::from(*other);
         match self {

@@ -22,7 +22,8 @@ use crate::workload::counter::check::{in_words, off_by};
 pub struct Deltas {
     /// The messages with a `delta` field, by receiver and sender.
     sent: BTreeMap<(String, String), Vec<SentDelta>>,
-    /// The nodes that received messages without a `delta`, which may carry adds in another form.
+    /// The nodes that were sent messages with content other than a `delta`. Such messages may carry adds in another
+    /// form.
     got_other_messages: BTreeSet<String>,
     /// The send time of the last delivered message, by receiver and sender.
     last: BTreeMap<(String, String), Time>,
@@ -106,7 +107,8 @@ impl Deltas {
         ledger::balance(reader, accounts.collect())
     }
 
-    /// Returns a clue if `reader` received only deltas, and its sum doesn't match them.
+    /// Returns a clue if the sum that `reader` returned doesn't match its own clients' adds plus the deltas that it
+    /// received. Returns `None` if the reader was also sent other content, which may have carried adds.
     pub fn disregarded(
         &self,
         reader: &str,
@@ -125,8 +127,8 @@ impl Deltas {
         is_known.then_some(Clue::Disregarded { asked, told: received, returned, off })
     }
 
-    /// Finds a node that was cut off from `reader`: the adds that it acknowledged after its last delivered message must
-    /// total exactly `shortfall`. Returns `None` unless there is exactly one such node.
+    /// Finds a node that was cut off from `reader`. A node qualifies if the acknowledged adds that followed its last
+    /// delivered message to `reader` total exactly `shortfall`. Returns `None` unless exactly one node qualifies.
     pub fn cut_off(&self, reader: &str, shortfall: i128, adds: &Adds) -> Option<Clue> {
         let others = adds.iter().filter(|(node, _)| **node != reader);
         let mut fitting = others.filter_map(|(node, adds)| {
@@ -164,7 +166,8 @@ fn total_received(sent: &[SentDelta], by: Time, deduplicates: bool) -> i64 {
     new.fold(0, |sum: i64, sent| sum.saturating_add(sent.delta))
 }
 
-/// Finds the deltas that `reader` received twice from `node`, and that took the total above what clients had added.
+/// Finds the deltas that `reader` received twice from `node`. A repeated delta counts only if it raised the received
+/// total above what clients had added at `node`.
 fn twice(node: &str, reader: &str, adds: &[Add], received: &[(&SentDelta, Time)]) -> Vec<Clue> {
     let mut received = received.to_vec();
     received.sort_compact_by_key(|(sent, at)| (sent.sent, *at));

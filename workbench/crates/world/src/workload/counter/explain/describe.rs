@@ -47,7 +47,8 @@ impl Reason for WrongRead {
         self.clues.is_empty()
     }
 
-    /// The nodes that returned the wrong sum and the nodes whose adds went wrong, each with the time of a final read.
+    /// The nodes that returned the wrong sum, and the nodes whose adds were lost or miscounted. Each node is paired
+    /// with the time of a final read.
     fn suspects(&self) -> Vec<(String, Time)> {
         let read = self.nodes.iter().map(|(_, at)| *at).max().unwrap_or_default();
         let adders = self.clues.iter().filter_map(|clue| match clue {
@@ -78,7 +79,7 @@ impl WrongRead {
         joined(nodes.map(|reads| &reads[0].0), "and")
     }
 
-    /// The time to look at first: the time of the first clue or, failing that, of the first read.
+    /// The time to look at first: the time of the first clue if it has one, and otherwise the time of the first read.
     fn moment(&self) -> Time {
         let read = self.nodes.first().map_or(Time::ZERO, |(_, at)| *at);
         self.clues.first().and_then(Clue::at).unwrap_or(read)
@@ -86,7 +87,7 @@ impl WrongRead {
 }
 
 impl Clue {
-    /// Describes the clue in a sentence about the final read of `reader`.
+    /// Describes the clue in a sentence. `reader` is the node that returned the wrong sum.
     pub fn in_words(&self, reader: &str) -> String {
         match self {
             Clue::Altered { service, read, at, returned } => {

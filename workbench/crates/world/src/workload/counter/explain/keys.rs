@@ -1,4 +1,5 @@
-//! Tracks the service keys that hold a counter: their values, their writers, and what each node saw.
+//! Tracks the service keys that hold a counter: their values, their writers, and what each node saw. The "reader" is
+//! the node that returned a wrong sum.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter;
@@ -103,9 +104,9 @@ impl Keys {
         keys
     }
 
-    /// The values that `reader` based its sum on. These are the values that it read after `invoked`. If it read nothing
-    /// after `invoked`, they are the last value that it read or wrote for each key. Returns `None` if there are no such
-    /// values, or if any of them is not a number.
+    /// The values that `reader` based its sum on. If the reader read any keys after `invoked`, these are the values
+    /// that it read. Otherwise, they are the last values that it read or wrote, one for each key. Returns `None` if
+    /// there are no such values, or if any of them is not a number.
     pub fn view(&self, reader: &str, invoked: Time, answered: Time) -> Option<ReaderView<'_>> {
         let known = self.known.get(reader)?.iter().filter_map(|(key, known)| {
             let known = known.iter().filter(|known| known.replied <= answered);
@@ -164,7 +165,7 @@ impl Keys {
         let accounts = names.into_iter().map(|node| {
             let changes = self.changes.get(node).map_or(&[][..], Vec::as_slice);
             let adds = adds.get(node).map_or(&[][..], Vec::as_slice);
-            // If the reader never read a key, we can't tell whether the key is part of the sum.
+            // If a key is not in the reader's view, we can't tell whether the key is part of the sum.
             let is_seen =
                 |change: &KeyChange| keys.contains(&change.key) || change.key.0 != *service;
             let mut added =
@@ -184,7 +185,7 @@ impl Keys {
         ledger::balance(service, accounts.collect())
     }
 
-    /// Whether the node retried `cas`: it added `delta` a second time before it acknowledged the client's add.
+    /// Whether the node that sent `cas` retried it, and so added `delta` twice before it acknowledged the client's add.
     pub fn was_retried(&self, cas: &DuplicatedCas, delta: i64, adds: &Adds) -> bool {
         let changes = self.changes.get(&cas.node).into_iter().flatten();
         let mut later =
@@ -205,8 +206,10 @@ impl Keys {
         let (HeldNumber { value, by, since }, wrote) = (before.as_ref()?, (*wrote)?);
         let value = (*value)?;
         let open = || adds.iter().filter(|add| add.is_open(*sent, *at));
-        // A write that equals the newest value plus an add in progress (a `rival`) loses nothing. The match can be a
-        // coincidence if there is only one rival, and this node may have already written the newest value for it.
+        // `value` is what this write replaced. If the write equals `value` plus the delta of an add in progress (a
+        // `rival`), it is probably a correct write for that add, and lost nothing. The exception is a single rival that
+        // may have produced `value` itself, because this node wrote `value` after the rival was invoked. The match may
+        // then be a coincidence.
         let mut on_top = open().filter(|add| value.checked_add(add.delta) == Some(wrote));
         let (rival, has_more) = (on_top.next(), on_top.next().is_some());
         if has_more || rival.is_some_and(|add| by != node || add.invoked > *since) {
@@ -222,8 +225,9 @@ impl Keys {
                 |add: &Add| add.invoked <= known.sent && read.checked_add(add.delta) == Some(wrote);
             open().any(is_based_on_it).then_some((read, known.sent))
         })?;
-        // Continue only if the rival add explains the overwritten value, and so can't explain this write too. For
-        // example, adds of 1 and 2 both read 0, and write 1 and 2. The second write looks like 1 + 1, but it is 0 + 2.
+        // If there is a rival, the match is a coincidence only if `read` plus the rival's delta equals `value`. The
+        // rival then accounts for the earlier write, so it can't account for this write too. For example, adds of 1 and
+        // 2 both read 0, and write 1 and 2. The second write looks like 1 + 1, but it is 0 + 2.
         if rival.is_some_and(|add| read.checked_add(add.delta) != Some(value)) {
             return None;
         }
@@ -320,7 +324,7 @@ impl ReaderView<'_> {
         self.keys.iter().try_fold(0_i64, |sum, (_, _, value)| sum.checked_add(*value))
     }
 
-    /// A clue if the reader returned a different sum than it had read.
+    /// A clue if the sum that the reader returned differs from the sum that it had read.
     pub fn altered(&self, returned: i64) -> Option<Clue> {
         let read = self.sum().filter(|read| *read != returned)?;
         if self.keys.iter().any(|(_, known, _)| known.wrote) {

@@ -10,9 +10,9 @@ pub struct Account<'a> {
     pub adds: &'a [Add],
     /// The total that the node forwarded, or `None` if the messages don't show it.
     pub added: Option<i64>,
-    /// The updates that the node overwrote.
+    /// A clue for each update that the node overwrote.
     pub losses: Vec<Clue>,
-    /// Other possible explanations, the most likely first.
+    /// Other sets of clues that could explain a mismatch, the most likely first.
     pub reasons: Vec<Vec<Clue>>,
 }
 
@@ -27,8 +27,8 @@ pub fn balance(to: &str, accounts: Vec<Account>) -> Vec<Clue> {
         let other = off.map_or(0, |(_, off)| off + shortfall(losses));
         differences.push((off, other, due));
     }
-    // If one node sends too much and another too little, the first may be relaying the second's adds. The totals of
-    // single nodes then prove nothing.
+    // If one node forwards too much and another too little, the first node may be relaying the second node's adds. In
+    // that case, a mismatch at a single node is no evidence of a bug.
     let is_any = |holds: fn(i128) -> bool| differences.iter().any(|(_, other, _)| holds(*other));
     let is_clear = differences.iter().all(|(off, ..)| off.is_some())
         && !(is_any(|other| other > 0) && is_any(|other| other < 0));

@@ -50,7 +50,8 @@ pub struct WrongRead {
 
 /// Explains the first `MAX_EXPLAINED` wrong reads in `results`.
 ///
-/// Fails if the journal is unreadable or invalid. The journal is read only if there are wrong reads.
+/// `journal` is the record of the run's messages. It is read only if there are wrong reads. Fails if the journal is
+/// unreadable or invalid.
 pub fn explain(
     results: &CounterResults,
     nodes: &NodeNames,
@@ -118,8 +119,9 @@ struct Trail<'a> {
 }
 
 impl Trail<'_> {
-    /// Traces a wrong sum to its source: the node that returned it, a stale read, or the stored value. A node may count
-    /// differently than we assume, so the first choice is a set of clues that explains the error exactly.
+    /// Traces a wrong sum to its source: the node that returned it, a stale read, or the stored value. Clues can
+    /// mislead, because a node may compute its sum in a way that we don't expect. So this function prefers a set of
+    /// clues that accounts for exactly the amount by which the sum is wrong.
     fn clues(&self, wrong: &WrongSum, results: &CounterResults) -> Vec<Clue> {
         let WrongSum { node: reader, invocation, completion, value } = wrong;
         let accounts = |clues: &Vec<Clue>| results.is_accounted_for(*value, clues);
@@ -150,7 +152,7 @@ impl Trail<'_> {
         ];
         let found = all.into_iter().map(|clues| clues.concat()).find(accounts);
         found.unwrap_or_else(|| {
-            // Lost updates and stale reads are real even if they explain only part of the error.
+            // No set of clues fits exactly. Report lost updates and stale reads anyway, because they did happen.
             let is_lost = |clue: &Clue| matches!(clue, Clue::Overwritten { .. });
             let lost = store.into_iter().filter(is_lost);
             lost.chain(stale.into_iter().filter(|_| altered.is_empty())).collect()
@@ -192,7 +194,8 @@ impl Trail<'_> {
         added.iter().take(MAX_CLUES).map(sentence).chain(more).collect()
     }
 
-    /// A clue if another node was cut off from the node that returned the sum, and the sum didn't come from a service.
+    /// A clue if another node was cut off from the node that returned the wrong sum. Returns `None` if the sum came
+    /// from a service.
     fn cut_off(&self, wrong: &WrongSum, shortfall: i128) -> Option<Clue> {
         let (invoked, answered) = (wrong.invocation.time, wrong.completion.time);
         let has_read = self.keys.view(&wrong.node, invoked, answered).is_some();

@@ -98,7 +98,7 @@ impl LogAnomaly<'_> {
             LogFault::LostWrite { .. } => "lost-write",
             LogFault::Impossible { why: Impossible::Failed(_), .. } => "G1a",
             LogFault::Impossible { why: Impossible::NotYetSent(_), .. } => "G1c-realtime",
-            // Jepsen has no name for this anomaly, because its checker fails on such a history.
+            // Jepsen has no name for this anomaly, because its checker can't process such a history.
             LogFault::Impossible { why: Impossible::NeverSent, .. } => "never-sent",
             LogFault::Jump { step: Succession::WithinPoll, delta: 2.., .. } => "int-poll-skip",
             LogFault::Jump { step: Succession::WithinPoll, .. } => "int-nonmonotonic-poll",
@@ -191,11 +191,11 @@ impl LogAnomaly<'_> {
 }
 
 /// A poll with more messages than this is abbreviated in `results.edn`. A final poll returns every message of the run,
-/// and would otherwise be repeated in full for each anomaly that refers to it.
+/// so without this limit the file would repeat all those messages for each anomaly that refers to the poll.
 const LONG_POLL: usize = 1_000;
 
-/// Formats an operation as Jepsen does. A long poll has no value, and `:messages` gives its number of messages instead.
-/// The messages themselves are in `history.json`, in the event with the same index.
+/// Formats an operation as Jepsen does. For a poll with more than `LONG_POLL` messages, omits the value and adds the
+/// number of messages as `:messages`. The messages themselves are in `history.json`, in the event with the same index.
 fn operation(operation: &LogOperation) -> Edn {
     let event = operation.completion;
     let polled = if let LogAction::Poll(polled) = &operation.action { &**polled } else { &[] };
@@ -211,7 +211,7 @@ fn operation(operation: &LogOperation) -> Edn {
     }
 }
 
-/// A node listed an impossible committed offset.
+/// A node's reply to `list_committed_offsets` had an impossible offset.
 #[derive(Debug, Clone, Copy)]
 pub struct WrongCommit<'a> {
     /// The `assign` whose client requested the committed offsets.
@@ -267,8 +267,9 @@ pub fn noun(anomaly: &str) -> &'static str {
     }
 }
 
-/// Whether this type is a root cause, and so is reported first. For example, a message that a node
-/// altered also shows up as a lost write and an inconsistent offset.
+/// Whether the anomaly called `name` is a root cause of other anomalies, and so is reported first. For example, if a
+/// node alters a message, the root cause is `never-sent`, but the checker also finds a lost write and an inconsistent
+/// offset.
 pub fn is_root(name: &str) -> bool {
     name == "never-sent"
 }

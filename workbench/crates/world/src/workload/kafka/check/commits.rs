@@ -1,5 +1,5 @@
-//! Checks that nodes list the offsets that clients committed. Jepsen ignores committed offsets, so this rule applies
-//! only in runs whose clients resume from the committed offsets (`--committed-offsets`).
+//! Checks that replies to `list_committed_offsets` match what clients committed. Jepsen ignores committed offsets, so
+//! this rule applies only in runs whose clients resume from the committed offsets (`--committed-offsets`).
 
 use std::collections::BTreeMap;
 
@@ -8,8 +8,9 @@ use crate::compact::CollectCompact;
 use crate::record::history::{Kind, Process};
 use crate::workload::kafka::log_history::{LogAction, LogHistory, LogOperation};
 
-/// Finds wrong committed offsets in replies. An offset is too low if it is below every commit that could have been
-/// applied last, and too high if it is above every commit. So a node may keep either the last or the highest commit.
+/// Finds wrong committed offsets in replies. A node may list either the offset that was committed last or the highest
+/// committed offset. So a listed offset is too low only if it is below every commit that could have been applied last.
+/// It is too high if it is above every commit.
 pub fn find<'a>(history: &'a LogHistory<'a>) -> Vec<LogAnomaly<'a>> {
     let listings = history.operations.iter().filter_map(|assign| match &assign.action {
         LogAction::Assign { keys, committed: Some(listed) } => Some((assign, keys, listed)),

@@ -18,7 +18,7 @@ pub struct KnownLog<'a> {
     pub reads: BTreeMap<&'a LogMessage, &'a LogOperation<'a>>,
     /// Each occupied offset with its messages, by index. A correct log has one message per offset.
     pub offsets: Vec<(i64, Vec<&'a LogMessage>)>,
-    /// The operation that first showed a message at an offset.
+    /// For each pair of an offset and a message, the first operation that reported the pair.
     pub sightings: BTreeMap<(i64, &'a LogMessage), &'a LogOperation<'a>>,
     /// The indices of each message, in ascending order. A message should have only one.
     pub indices: BTreeMap<&'a LogMessage, Vec<usize>>,
@@ -61,8 +61,9 @@ impl<'a> KnownLog<'a> {
         }
     }
 
-    /// The index of a message. In a faulty log, a message can have several offsets, and an offset several messages. In
-    /// that case, returns the highest index among the offsets whose first message is `message`.
+    /// The index of a message. In a faulty log, a message can have several offsets, and an offset can have several
+    /// messages. So this function considers only the offsets at which `message` is listed first in `offsets`, and
+    /// returns the highest of their indices.
     pub fn index(&self, message: &LogMessage) -> Option<usize> {
         let indices = self.indices.get(message)?;
         indices.iter().rev().copied().find(|index| self.offsets[*index].1[0] == message)

@@ -18,7 +18,7 @@ pub struct PollLag {
     pub process: Process,
     /// The key.
     pub key: String,
-    /// How far behind the poll was: the time from when any client first saw a later offset to the start of the poll.
+    /// How long before the poll started some client had already seen a higher offset than the poll reached.
     pub lag: Duration,
 }
 

@@ -18,13 +18,14 @@
 //! poll        [[10, 1], [15, 3]]        0, then 2: int-poll-skip
 //! ```
 //!
-//! The gaps between the offsets are legal, but the poll skipped message 2. If no other poll returns that message, it is
-//! also `unseen`, and a `lost-write` because a later message was read. Any anomaly makes the history invalid. A poll
-//! that lags behind the sends is not an anomaly; the module `lag` only measures how far it lags.
+//! The gaps between the offsets are legal, but the poll skipped message 2. If no other poll returns message 2, there
+//! are two more anomalies: the message is `unseen`, and it is a `lost-write` because a later message was read. Any
+//! anomaly makes the history invalid. A poll that lags behind the sends is not an anomaly; the module `lag` only
+//! measures how far it lags.
 //!
-//! The rules and the names of the anomalies follow Jepsen's `jepsen.tests.kafka`, which Maelstrom uses. Two flags go
-//! further. `--strict` requires every node to return every acknowledged message (see `shown`). `--committed-offsets`
-//! requires nodes to remember committed offsets (see `commits`).
+//! The rules and the names of the anomalies follow Jepsen's `jepsen.tests.kafka`, which Maelstrom uses. Two flags add
+//! rules that Jepsen doesn't have. `--strict` requires every node to return every acknowledged message (see `shown`).
+//! `--committed-offsets` requires nodes to remember committed offsets (see `commits`).
 
 pub mod anomaly;
 mod commits;
@@ -49,7 +50,7 @@ use crate::names::NodeNames;
 use crate::record::history::{Failure, History, Kind};
 use crate::record::jepsen;
 
-/// For each type of anomaly about skipped or out-of-order messages, how many examples `results.edn` shows.
+/// How many examples `results.edn` shows for each type of anomaly that involves skipped or out-of-order messages.
 const SHOWN: usize = 8;
 /// How many entries `results.edn` shows in its other lists.
 pub const MORE_SHOWN: usize = 32;
