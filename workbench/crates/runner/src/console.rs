@@ -1,4 +1,5 @@
-//! Terminal output. Progress goes to stderr: a live line on a terminal, plain lines elsewhere.
+//! Terminal output. Progress goes to stderr. On a terminal, it is shown on a *live line*, which is updated in place.
+//! Otherwise, each update is printed as a new, plain line.
 
 use std::io::{self, IsTerminal, Write};
 use std::path::Path;
@@ -42,7 +43,7 @@ pub enum Phase {
     Main,
     /// The network has healed, and clients send no requests.
     Recovery,
-    /// The last operation of every worker.
+    /// Each worker executes the workload's final operations, such as a last read.
     Final,
 }
 
@@ -173,26 +174,26 @@ pub fn link(path: &Path, is_terminal: bool) -> String {
 /// How many threads are in [`print_stderr`].
 static PRINTING: AtomicUsize = AtomicUsize::new(0);
 
-/// Writes a line to stderr, with control characters escaped, since it may quote what a node wrote. A
-/// closed stderr is not an error.
+/// Writes a line to stderr. Control characters are escaped, because the line may quote a node's output. A closed stderr
+/// is not an error.
 pub fn print_stderr(line: &str) {
     PRINTING.fetch_add(1, Ordering::SeqCst);
     let _ = writeln!(io::stderr(), "{}", escape_control(line));
     PRINTING.fetch_sub(1, Ordering::SeqCst);
 }
 
-/// Whether some thread is writing to stderr. A pager or Ctrl-S can block that for any length of time.
+/// Whether some thread is writing to stderr. A pager or Ctrl-S can block such a write for any length of time.
 pub(crate) fn is_printing() -> bool {
     PRINTING.load(Ordering::SeqCst) > 0
 }
 
-/// Prints to stdout, in colour if the terminal supports it. A closed pipe is not an error, so that it can't change the
-/// exit status, which reports the verdict.
+/// Prints to stdout, in colour if the terminal supports it. A closed pipe is ignored, because an error would replace
+/// the exit status that reports the verdict.
 pub fn print(text: &str) -> Result<(), Error> {
     print_to(anstream::stdout().lock(), text)
 }
 
-/// Prints `text` to `out`, without colour.
+/// Writes `text` to `out` unchanged. A closed pipe is not an error.
 pub fn print_to(mut out: impl Write, text: &str) -> Result<(), Error> {
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
         Err(source) if source.kind() != io::ErrorKind::BrokenPipe => {

@@ -1,7 +1,8 @@
 //! Replacements for `sort` and `collect` that compile quickly.
 //!
-//! The standard library's sort is large, and is compiled again for every call site, including each `collect` into a
-//! `BTreeMap`. It does run faster than these replacements, so code that sorts many items still uses it.
+//! The standard library's sort is a lot of code, and it is compiled again for every call site. That includes each
+//! `collect` into a `BTreeMap`, which sorts its items first. The replacements here are slower at run time, so code that
+//! sorts many items still uses the standard sort.
 
 use std::cmp::Ordering;
 use std::mem::replace;
@@ -33,14 +34,14 @@ impl<T> SortCompact<T> for [T] {
     }
 }
 
-/// The swaps that sort `count` items. `compare` takes their indices.
+/// Returns the swaps that sort `count` items. `compare` takes the indices of two items.
 fn swaps(count: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<(usize, usize)> {
     // `sources[i]` is the current index of the item that belongs at index `i`.
     let mut sources: Vec<usize> = (0..count).collect();
     sources.sort_by(|&one, &other| compare(one, other));
     let mut swaps = vec![];
     for start in 0..count {
-        // Follow one cycle of the permutation, until the item from `start` reaches its index.
+        // Follow one cycle of the permutation, until the item that was at `start` is in its sorted position.
         let mut index = start;
         while sources[index] != start && sources[index] != index {
             let source = replace(&mut sources[index], index);

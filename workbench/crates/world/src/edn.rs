@@ -1,4 +1,4 @@
-//! EDN, the notation of Maelstrom's results, laid out as Maelstrom does.
+//! Writes EDN, the data format of Maelstrom's results, with the same layout as Maelstrom.
 //!
 //! We don't use an EDN library, because `results.edn` needs Maelstrom's line breaks and
 //! indentation, so that the results of both tools can be compared with `diff`.

@@ -1,6 +1,6 @@
 //! Detects the encoding of text files that a user may have edited. Only UTF-8 is supported.
 
-/// Some Windows programs start UTF-8 files with this.
+/// The byte-order mark, which some Windows programs write at the start of a UTF-8 file.
 pub const BYTE_ORDER_MARK: &str = "\u{feff}";
 
 /// Returns an error message with advice if `start`, the first bytes of a file, look like UTF-16.

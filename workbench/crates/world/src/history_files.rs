@@ -52,8 +52,11 @@ fn write_elements(elements: &ValueSet, out: &mut impl Write) -> io::Result<()> {
 }
 
 /// Writes `history.json`: an array with one event per line. `time` is in nanoseconds since the main phase started,
-/// `process` is a number or `"nemesis"`, and `node` is the node that received the request. A read's `value` lists last
-/// any values that had not been broadcast yet, and `never-broadcast` counts them. Fields that don't apply are omitted.
+/// `process` is a number or `"nemesis"`, and `node` is the node that received the request. Fields that don't apply are
+/// omitted.
+///
+/// A read may return values that no client had broadcast yet. Those values come at the end of the read's `value`, and
+/// the field `never-broadcast` says how many there are.
 pub fn write_json(history: &History, nodes: &NodeNames, out: &mut dyn Write) -> io::Result<()> {
     let out = &mut BufWriter::new(out);
     let mut receivers: Vec<Option<&str>> = vec![None; history.events().len()];
@@ -120,7 +123,7 @@ impl<'a> EventLine<'a> {
     }
 }
 
-/// Like [`error`], but adds the kind of a malformed reply, which the checkers group by.
+/// Like [`error`], but for a malformed reply also adds the kind of mistake. The checkers group replies by that kind.
 fn error_and_kind(failure: &Failure) -> Json {
     let mut error = error(failure).to_json();
     if let (Failure::Malformed { kind, .. }, Json::Array(parts)) = (failure, &mut error) {

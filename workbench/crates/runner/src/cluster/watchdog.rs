@@ -1,5 +1,5 @@
-//! The watchdog of a run. It lets another thread see whether the event loop is making progress, and
-//! records the workbench's own problems, so that nodes aren't blamed for them.
+//! The watchdog of a run. It lets another thread see whether the event loop is making progress. It also records
+//! problems that the workbench itself caused, so that nodes aren't blamed for them.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -21,9 +21,9 @@ pub struct Watchdog {
     over: Arc<AtomicBool>,
     /// The index of the running node plus 1, or 0 if none is running.
     current_node: Arc<AtomicUsize>,
-    /// The ID of the process whose turn it is, or 0.
+    /// The ID of the node process that the simulation is waiting for, or 0 if there is none.
     current_process: Arc<AtomicU32>,
-    /// How many turns the processes of nodes have been given.
+    /// How many turns node processes have had. In a turn, the simulation lets one process run, and waits for it.
     turns: Arc<AtomicU64>,
     delivered: Arc<Mutex<VecDeque<Delivery>>>,
     delay: Arc<Mutex<Option<Delay>>>,
@@ -41,9 +41,11 @@ pub struct Watchdog {
 pub struct Delay {
     /// How long the delay was.
     pub time: Duration,
-    /// True if the nodes sent messages faster than the workbench could handle them. The run's clock keeps running
-    /// during such a backlog, because otherwise a node that never stops sending would keep the run from ending. False
-    /// if the workbench or a node was starved of CPU, in which case the clock skips the delay.
+    /// The cause of the delay. True means a backlog: the nodes sent messages faster than the workbench could handle
+    /// them. The run's clock keeps running during a backlog, because otherwise a node that never stops sending would
+    /// keep the run from ending.
+    ///
+    /// False means that the workbench or a node was stopped or starved of CPU. The run's clock skips such a delay.
     pub is_backlog: bool,
 }
 
@@ -104,7 +106,7 @@ impl Watchdog {
         done
     }
 
-    /// The node that is running now. `None` while the workbench itself runs, or a task from `tokio::spawn` does.
+    /// The node that is running now. `None` if the running code is the workbench's, or a task from `tokio::spawn`.
     pub fn current_node(&self) -> Option<usize> {
         self.current_node.load(Ordering::Relaxed).checked_sub(1)
     }
@@ -153,7 +155,7 @@ impl Watchdog {
         self.is_set_up.store(true, Ordering::Relaxed);
     }
 
-    /// Takes the latest measurement of a run with real processes, if there is a new one.
+    /// Takes the latest measurement of resource usage in a run with real processes, if there is a new one.
     pub fn take_usage(&self) -> Option<Usage> {
         self.usage.lock().take()
     }

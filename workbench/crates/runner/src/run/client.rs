@@ -27,7 +27,7 @@ struct Connection<P> {
 pub enum Answer<P> {
     /// The awaited reply, with the purpose of its request.
     Awaited(P),
-    /// A reply to a request that has already timed out. This is not an error.
+    /// A reply to a request that has timed out, or to a client that has been closed. This is not an error.
     Late,
     /// A second reply to the same request.
     Repeated,
@@ -62,7 +62,7 @@ impl<P> Clients<P> {
         number
     }
 
-    /// Closes a client, which no longer waits for a reply.
+    /// Closes a client. Any further reply to it counts as late.
     pub fn close(&mut self, number: u64) {
         self.open.remove(&number);
     }

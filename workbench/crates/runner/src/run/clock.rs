@@ -1,8 +1,8 @@
 //! The clock of a run with real processes: wall time, minus the time in which the run could not make progress.
 //!
-//! All deadlines use this clock: operations, faults, client timeouts, `init` and the recovery
-//! period. So do the history and the journal. As a result, a client doesn't time out if Ctrl-Z
-//! stops the workbench while a reply is on its way:
+//! All deadlines use this clock: operations, faults, client timeouts, `init` and the recovery period. So do the
+//! timestamps in the history and in the journal (the log of all messages). As a result, a client doesn't time out if
+//! Ctrl-Z stops the workbench while a reply is on its way:
 //!
 //! ```text
 //! wall time   run time   event
@@ -67,8 +67,8 @@ impl RunClock {
         self.now
     }
 
-    /// Omits the time since the latest reading. Use this after work that should appear instant,
-    /// such as a kill. Only the part that exceeds one [`WINDOW`] counts as a delay.
+    /// Leaves the time since the latest reading out of the run time. Use this after work that should appear instant,
+    /// such as a kill. If that work took longer than one [`WINDOW`], the excess is reported as a delay.
     pub fn skip(&mut self, wall: Instant) {
         let gap = wall - std::mem::replace(&mut self.read_at, wall);
         self.offset += gap;
@@ -97,7 +97,7 @@ impl RunClock {
         self.window = (self.read_at, self.offset);
     }
 
-    /// Ends a window in which the most starved thread had no CPU for `starved`.
+    /// Ends the current window. `starved` is how long the most starved thread had no CPU during the window.
     pub fn end_window(&mut self, starved: Duration) {
         let (length, offset) = (self.window(), self.window.1);
         let counted = length.saturating_sub(self.offset - offset);
@@ -125,7 +125,7 @@ mod tests {
         Duration::from_millis(millis)
     }
 
-    /// The run time in milliseconds after 10 s of wall time, with `starved` lost in each window.
+    /// The run time in milliseconds after 10 s of wall time, if a thread is starved for `starved` in each window.
     fn after_ten_seconds(starved: Duration) -> u128 {
         let start = Instant::now();
         let mut clock = RunClock::new(start);

@@ -7,8 +7,8 @@ use world::network::Envelope;
 
 use crate::cluster::max_messages_at_once;
 
-/// Counts messages, and reports when there are too many: in the whole run, or at one instant. In
-/// virtual time, an endless exchange would otherwise stop the clock forever.
+/// Counts messages, and reports when there are too many, either in the whole run or at one instant. The second limit
+/// matters in virtual time, where an endless exchange of messages would stop the clock forever.
 ///
 /// Heavy but useful work can look like an endless exchange. However, useful work is bounded: at worst, a node fetches
 /// every key for each client request. So the limits grow with the number of requests and of stored keys.
@@ -41,7 +41,7 @@ impl MessageLimits {
     const FETCH: u64 = 4;
     const MAX_BYTES_IN_FLIGHT: usize = 1024 * 1024 * 1024;
 
-    /// Creates the limits. The total allows each node to send each other node forty messages per operation.
+    /// Creates the limits. Over the whole run, each node may send each other node forty messages per operation.
     pub fn new(nodes: &NodeNames, workers: u64, operations: u64) -> MessageLimits {
         let pairs = (nodes.count() * nodes.count()) as u64;
         MessageLimits {
@@ -71,7 +71,7 @@ impl MessageLimits {
         self.max_in_total = self.max_in_total.saturating_add(MessageLimits::FETCH * keys as u64);
     }
 
-    /// Counts a sent message. Returns an error if it exceeds a limit.
+    /// Counts a sent message. Once a limit is exceeded, collects a few messages as examples, and then returns an error.
     pub fn sent(&mut self, envelope: &Envelope) -> Option<Error> {
         if self.moment != Some(envelope.sent) {
             self.moment = Some(envelope.sent);

@@ -9,7 +9,7 @@ use tokio::time::Instant;
 #[derive(Debug)]
 pub struct EventQueue<T> {
     entries: BinaryHeap<Entry<T>>,
-    /// Timeouts are added in time order, and most are cancelled, so a `VecDeque` is cheaper than the heap.
+    /// The timeouts. They are added in time order, and most are cancelled, so a `VecDeque` is cheaper than the heap.
     timeouts: VecDeque<Entry<T>>,
     next_sequence: u64,
 }
@@ -32,7 +32,8 @@ impl<T> EventQueue<T> {
         self.entries.push(entry);
     }
 
-    /// Adds an event that is likely to be cancelled. It must not be due before the previous timeout.
+    /// Adds a timeout, that is, an event that is likely to be cancelled. `due` must not be earlier than the due time of
+    /// the previous timeout.
     pub fn add_timeout(&mut self, due: Instant, event: T) {
         let entry = self.entry(due, event);
         debug_assert!(self.timeouts.back().is_none_or(|last| last.due <= due));

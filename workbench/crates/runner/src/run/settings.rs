@@ -7,7 +7,7 @@ use world::network::Conditions;
 use world::workload::broadcast::topology::Topology;
 use world::workload::{SessionOptions, WorkloadKind};
 
-/// The settings that apply to a whole run. Timed events are in its plan.
+/// The settings that apply to a whole run. Operations and faults are not included: they are in the run's plan.
 #[derive(Debug, Clone)]
 pub struct RunSettings {
     /// The workload that clients run.

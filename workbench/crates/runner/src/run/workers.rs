@@ -12,7 +12,7 @@ use crate::run::settings::RunSettings;
 #[derive(Default)]
 pub struct Workers {
     workers: Vec<Worker>,
-    /// The number of workers, excluding any that were added because the others were busy.
+    /// The number of workers that the run started with. `of_node` may add more.
     planned: usize,
     busy: usize,
     /// Operations that are due, each with its preferred worker.
@@ -118,8 +118,9 @@ impl Workers {
         (&mut *worker.client, worker.connection)
     }
 
-    /// Completes a worker's operation. If the outcome is unknown, the operation may still take
-    /// effect, so the worker continues as a new process with a new client (Jepsen's rule).
+    /// Completes a worker's operation. If the outcome is unknown, the operation may still take effect later. A process
+    /// in the history can have only one open operation, so the worker then gets a new process number and a new client,
+    /// as in Jepsen.
     pub fn finish<P>(
         &mut self,
         worker: usize,

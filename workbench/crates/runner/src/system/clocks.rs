@@ -23,9 +23,11 @@ const WALL_TICK: Duration = Duration::from_micros(1);
 pub struct Clocks {
     /// Virtual time since the simulation started.
     elapsed: Duration,
-    /// How often the monotonic clock has been read. Each reading permanently adds a nanosecond to that clock, so that a
-    /// sleep never seems shorter than it was. A blocking wait such as `recv_timeout` polls the clock, and advances it
-    /// so slowly that the wait tends to be reported as a stall.
+    /// How many times the monotonic clock has been read. Each reading advances that clock by a nanosecond. These
+    /// nanoseconds are never taken back, so that a sleep never seems shorter than it was.
+    ///
+    /// A blocking wait such as `recv_timeout` polls the clock until its deadline. At one nanosecond per reading, that
+    /// takes so long that the wait is usually reported as a stall.
     monotonic_readings: u64,
     /// The last wall clock reading, before adding a node's error. It may be ahead of `elapsed`.
     last_wall: Duration,
@@ -80,13 +82,15 @@ impl Clocks {
         ClockState { elapsed, last_wall, offset_nanos: self.offset_nanos(node) }
     }
 
-    /// Adopts the simulation's clocks. This is called in a node's own process, where the node's index is always 0.
+    /// In a node's separate process, sets the clocks to the `state` that the simulation sent. Within that process, the
+    /// node's index is always 0.
     pub fn resume_from(&mut self, state: ClockState) {
         (self.elapsed, self.last_wall) = (state.elapsed, state.last_wall);
         self.set_error(0, ClockError::new(state.offset_nanos, 0));
     }
 
-    /// Advances the simulation's wall clock past the readings that a node's own process has made.
+    /// Advances the simulation's wall clock to the last reading that a node made in its separate process, so that the
+    /// next reading on any node is later.
     pub fn catch_up_with(&mut self, state: ClockState) {
         self.last_wall = self.last_wall.max(state.last_wall);
     }

@@ -44,7 +44,7 @@ pub fn note_if_new(path: &Path) {
     }
 }
 
-/// Call this before a node renames a file. If the file existed before the run, it is kept under its new name too.
+/// Call this before a node renames a file. A file that existed before the run is never removed, even after a rename.
 pub fn note_rename(from: &Path, to: &Path) {
     let is_created = CREATED.lock().paths.contains(&normalised(from));
     if is_created {
@@ -74,7 +74,7 @@ pub fn remove_created_files() {
 }
 
 impl CreatedFiles {
-    /// Removes files before their directories, and keeps a directory that is still not empty.
+    /// Removes the recorded paths, each file before its directory. A directory that still has other files is kept.
     fn remove(&mut self) {
         for path in std::mem::take(&mut self.paths).iter().rev() {
             let _ = fs::remove_file(path).or_else(|_| fs::remove_dir(path));

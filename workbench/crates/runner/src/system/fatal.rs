@@ -1,8 +1,9 @@
-//! Explains why the whole program ends when a simulated node aborts or exits.
+//! If a simulated node aborts or exits, the whole program ends. This module tells the user what happened.
 //!
-//! Rust reports a stack overflow or a failed allocation on stderr, and aborts without a panic. A sweep discards the
-//! nodes' stderr, so this module keeps the last bytes, and prints them when the program ends. This code may run in a
-//! signal handler or without free memory, so it neither allocates nor takes a lock.
+//! Rust reports a stack overflow or a failed allocation on stderr, and aborts without a panic. But a sweep discards the
+//! nodes' stderr, so the user wouldn't see that report. This module therefore keeps the last discarded bytes, and
+//! prints them when the program ends. The code may run in a signal handler or without free memory, so it neither
+//! allocates nor takes a lock.
 
 use std::fmt::Arguments;
 use std::io::Write;
@@ -14,7 +15,7 @@ const KEPT_BYTES: usize = 1024;
 pub enum Purpose {
     /// A run with this seed.
     Run(u64),
-    /// Anything else, such as the state leak probe.
+    /// A trial of the server before the run, such as the test in `virtual_time::state_leak`.
     Trial,
 }
 

@@ -28,7 +28,8 @@ pub enum Use {
     Service,
 }
 
-/// A set of [`Use`]s. Clones share the set, so it covers all runs of a program, on all threads.
+/// A set of [`Use`]s. Clones share the same set, so one set can collect the uses of all runs of a program, on all
+/// threads.
 #[derive(Debug, Clone, Default)]
 pub struct Uses(Arc<AtomicU16>);
 

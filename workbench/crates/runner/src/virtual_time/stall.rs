@@ -4,11 +4,12 @@ use std::time::Duration;
 
 use super::thread_time::is_hardly_any;
 
-/// How long a simulation may loop or sleep without progress, excluding waits for a processor.
+/// How long a simulation may loop or sleep without progress. Time spent waiting for a processor doesn't count.
 pub const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Some systems can't tell a sleeping thread from one that waits for a processor. There, idle time without progress is
-/// divided by this factor, so that a busy machine isn't mistaken for a stall.
+/// Some systems don't report whether an idle thread is asleep or waiting for a processor. On those systems, an idle
+/// interval without progress counts as only `1 / UNSURE` of its length, so that a busy machine isn't mistaken for a
+/// stall.
 const UNSURE: u32 = 10;
 
 /// One sample of a simulation's progress.
@@ -41,7 +42,8 @@ impl StallDetector {
     /// Adds a sample, and returns whether the simulation has stalled.
     pub fn finds_a_stall(&mut self, look: Look) -> bool {
         let is_still = look.rounds == self.rounds;
-        // Sampling may have been suspended, as by Ctrl-Z, so count at most one interval of CPU time per sample.
+        // The previous sample may be much older than one interval, for example after Ctrl-Z. So count at most one
+        // interval of CPU time per sample.
         let worked = look.worked.saturating_sub(self.worked).min(Self::INTERVAL);
         (self.rounds, self.worked) = (look.rounds, look.worked);
         let has_slept = look.is_asleep == Some(true) && is_hardly_any(worked, Self::INTERVAL);

@@ -1,5 +1,7 @@
-//! Decides whether each simulated node needs its own process, which is far slower than a task. Tasks share every
-//! `static`, and a simulated kill doesn't clear statics. So a server that uses one can pass here but fail in real runs.
+//! Decides whether each simulated node needs its own process, which is far slower than a task.
+//!
+//! Tasks share every `static`, and a simulated kill doesn't clear statics. So a server that keeps state in a static
+//! could pass when its nodes are tasks, but fail in a run with real processes.
 
 use world::error::Error;
 use world::plan::Plan;
@@ -48,8 +50,8 @@ pub fn hosting(program: &Program, settings: &RunSettings, plan: &Plan) -> Result
     Ok(Hosting { program, note })
 }
 
-/// Why the nodes need separate processes, if they do. A static may be just a logger or a lookup table. So in a run
-/// without kills, a static needs processes only if the state leak probe finds that it affects replies.
+/// Why the nodes need separate processes, if they do. A static may be harmless, like a logger or a lookup table. So in
+/// a run without kills, a static is a reason only if the test in `state_leak` finds that state leaks into replies.
 fn why_processes(program: &Program, settings: &RunSettings, plan: &Plan) -> Option<String> {
     match (program.server.as_ref()?.own_static(), plan.has_kills()) {
         (Some(name), true) => Some(format!("A kill has to clear the static {name}.")),

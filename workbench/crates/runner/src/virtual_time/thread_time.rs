@@ -11,7 +11,7 @@ use rustix::time::{ClockId, clock_gettime};
 /// A thread counts as blocked if it uses less than this fraction of the CPU time available to it.
 const LEAST_SHARE: f64 = 0.05;
 
-/// Whether `worked` is so small a share of `could_work` that the thread must have been blocked.
+/// Whether a thread must have been blocked, given that it used `worked` of CPU time when `could_work` was available.
 pub fn is_hardly_any(worked: Duration, could_work: Duration) -> bool {
     worked < could_work.mul_f64(LEAST_SHARE)
 }

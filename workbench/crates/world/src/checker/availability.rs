@@ -80,7 +80,7 @@ pub fn check(history: &History, demanded: Option<Availability>) -> AvailabilityR
     check_excusing(history, demanded, 0)
 }
 
-/// Like [`check`], but omits `excused` failed operations from the total.
+/// Like [`check`], but doesn't count excused failures as operations. `excused` is the number of such failures.
 pub fn check_excusing(
     history: &History,
     demanded: Option<Availability>,

@@ -20,7 +20,8 @@ impl Finding {
     pub const NEVER_OK: Finding = Finding("never-ok");
     /// After the faults ended, the probed nodes did not answer in time (`--liveness`).
     pub const NO_PROGRESS: Finding = Finding("no-progress");
-    /// No operation succeeded for too long, although only a minority had faulty links (`--max-downtime`).
+    /// Too much time passed without a successful operation, although only a minority of the nodes had faulty links
+    /// (`--max-downtime`).
     pub const DOWNTIME: Finding = Finding("downtime");
     /// A disk held too many bytes besides the clients' data (`--max-disk-overhead`).
     pub const DISK_OVERHEAD: Finding = Finding("disk-overhead");
@@ -30,7 +31,7 @@ impl Finding {
     pub const FAILURES: Finding = Finding("failures");
     /// Replies with the wrong type or fields.
     pub const MALFORMED_REPLIES: Finding = Finding("malformed-replies");
-    /// Lines on stdout that are not valid messages, or that have no receiver.
+    /// Lines on stdout that are not valid messages, or that name an unknown sender or receiver.
     pub const INVALID_OUTPUT: Finding = Finding("invalid-output");
     /// Replies that match no request. Late replies don't count.
     pub const UNEXPECTED_REPLIES: Finding = Finding("unexpected-replies");

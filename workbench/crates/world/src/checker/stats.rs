@@ -55,8 +55,9 @@ pub struct StatsResults {
 }
 
 impl StatsResults {
-    /// Sets `unreachable`. The verdict becomes unknown instead of invalid if every attempt at the operations in
-    /// `never_ok` failed during an outage, and such failures are excused.
+    /// Sets `unreachable`, and may change the verdict. An operation in `never_ok` had no chance to succeed if every
+    /// attempt failed during an outage. If that is true of all operations in `never_ok`, and outages are excused, the
+    /// verdict becomes unknown instead of invalid.
     pub fn with_unreachable(mut self, unreachable: Unreachable) -> StatsResults {
         let had_no_chance = |f: &&str| unreachable.by_f.get(f) == Some(&self.by_f[f].count());
         if unreachable.is_excused

@@ -1,5 +1,5 @@
-//! Optional limits on the cost of a run. Gossip Glomers sets them for challenges 3d and 3e;
-//! Maelstrom has none, and leaves the comparison to its user.
+//! Targets: optional limits on the cost of a run. Gossip Glomers sets such limits for challenges 3d and 3e. Maelstrom
+//! only reports the costs, and its user has to compare them with the limits.
 
 use clap::Args;
 use serde::{Deserialize, Serialize};
@@ -48,11 +48,11 @@ pub const MESSAGES: &str = "server-msgs-per-op";
 /// The name of the target that limits the bytes sent between servers.
 pub const BYTES: &str = "server-bytes-per-op";
 
-/// The name of the target for the hottest key of the services.
+/// The name of the target that limits the hottest key's share of the bytes written to the services.
 pub(crate) const HOT_KEY: &str = "hot-key-share";
 
-/// The share of the hottest key is judged only if this many operations succeeded, besides the final ones. A few
-/// operations may all use the same key.
+/// The hottest key's share is judged only if at least this many operations succeeded, not counting final operations. In
+/// a smaller run, all operations might use the same key by chance.
 const MIN_OPERATIONS_FOR_SHARE: usize = 40;
 
 /// The name of the target for operations that failed.
@@ -68,7 +68,8 @@ pub struct Target {
     pub unit: &'static str,
     /// The highest value that is allowed.
     pub limit: f64,
-    /// The measurement, or `None` if there was nothing to measure. For example, a latency needs a stable value.
+    /// The measurement, or `None` if there was nothing to measure. For example, there is no latency if no value became
+    /// stable, that is, appeared in all later reads.
     pub measured: Option<f64>,
 }
 

@@ -36,7 +36,7 @@ impl Unreachable {
         self.by_f.values().sum()
     }
 
-    /// The number of excused operations: all with `--excuse-outages`, and otherwise none.
+    /// The number of these operations that are excused: all of them with `--excuse-outages`, and otherwise none.
     pub fn excused(&self) -> usize {
         if self.is_excused { self.count() } else { 0 }
     }

@@ -1,5 +1,5 @@
-//! Names from earlier releases of this crate. They keep old programs compiling; new code does not
-//! use them. The `compat` module of the workbench has the rest.
+//! Names from earlier releases of this crate. They keep old programs compiling; new code does not use them. More old
+//! names are in the `compat` module of the `workbench` crate.
 
 #![allow(missing_docs, reason = "each item is documented under its current name")]
 

@@ -3,7 +3,7 @@
 use crate::record::partitions::PartitionSpan;
 use crate::record::propagation::Propagation;
 
-/// The `Deref` target of a recording.
+/// A recording dereferences to this struct, so that old code such as `recording.cuts` still compiles.
 #[derive(Debug)]
 pub struct EarlierFields {
     /// The old name of `partitions`.

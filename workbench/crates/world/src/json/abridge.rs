@@ -1,4 +1,4 @@
-//! Shortens JSON values, so that they fit into a picture and a trace stays small.
+//! Shortens JSON values, so that they fit into diagrams and keep a run's trace small.
 //!
 //! A long array keeps its first elements, followed by a string such as `… 7 more`. A long object
 //! gets the same string in an extra field named `…`.
@@ -21,8 +21,10 @@ const MAX_KEYS: usize = 8;
 /// JavaScript represents every integer with up to this many digits exactly.
 const MAX_DIGITS: usize = 15;
 
-/// Returns `json` unchanged if it is short and JavaScript reads it exactly. Otherwise, an array without nested arrays
-/// keeps its first elements, each abridged, and any other value becomes a truncated string.
+/// Shortens a JSON value. A short value is returned unchanged, unless JavaScript would round a number in it.
+///
+/// Otherwise, the result depends on the value's type. An array without nested arrays is cut to its first elements, and
+/// each of those is abridged. Any other value becomes a truncated string.
 pub(crate) fn abridge(json: &str) -> String {
     if json.len() <= MAX_CHARS && is_exact(json) {
         return json.to_owned();

@@ -121,7 +121,8 @@ pub fn in_words(error: &serde_json::Error) -> String {
     if error.line() == 0 { words } else { format!("{words}, at column {}", error.column()) }
 }
 
-/// Describes a parse error in a fragment of a larger text, where a column would mislead.
+/// Describes a parse error in a value that was taken from a larger text. The column is omitted, because it would count
+/// from the start of the value, not of that text.
 pub fn value_in_words(error: &serde_json::Error) -> String {
     match without_place(error) {
         // Serde reports "trailing characters" if an array is longer than the tuple that is read from it.

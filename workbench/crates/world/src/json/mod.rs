@@ -1,9 +1,9 @@
 //! JSON exactly as a node wrote it.
 //!
-//! A checker must compare integers of any size, and a report must quote what was sent. A
-//! `serde_json::Value` keeps such integers only with the feature `arbitrary_precision`, which breaks
-//! floats in the tagged enums of every program that links this crate. So these modules work on the
-//! text itself.
+//! A checker must compare integers of any size, and a report must quote what was sent. A `serde_json::Value` keeps
+//! large integers only with the feature `arbitrary_precision`. We can't enable that feature: it would apply to every
+//! program that links this crate, and it breaks the parsing of floats in tagged enums. So these modules work on the
+//! JSON text itself.
 
 pub mod abridge;
 pub mod fields;

@@ -1,5 +1,5 @@
-//! Tokenises text that is known to be valid JSON, such as a `RawValue`. Serde would validate it
-//! again, which is too slow to do for every simulated message.
+//! Tokenises text that is known to be valid JSON, such as a `RawValue`. Serde would validate the text again, and that
+//! is too slow to do for every simulated message.
 
 use memchr::memchr3;
 
@@ -50,8 +50,8 @@ fn word_length(text: &[u8]) -> usize {
     text.iter().position(ends_it).unwrap_or(text.len())
 }
 
-/// The length of an array or an object. Only the given kind of bracket is counted, because the
-/// other kind is always balanced inside it.
+/// The length of the array or object that `text` starts with. Only `opening` and `closing` are counted. Brackets of the
+/// other kind can be ignored, because in valid JSON they are balanced within the value.
 fn nested_length(text: &[u8], opening: u8, closing: u8) -> usize {
     let (mut depth, mut end) = (1_usize, 1);
     while depth > 0 {

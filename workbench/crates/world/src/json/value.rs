@@ -26,7 +26,8 @@ impl JsonValue {
     pub fn read(text: &RawValue) -> serde_json::Result<JsonValue> {
         let bytes = text.get().as_bytes();
         let brackets = bytes.iter().filter(|byte| matches!(byte, b'[' | b'{')).count();
-        // Skip the slow check if it can't fail: deep nesting needs many brackets, and a malformed string an escape.
+        // Skip the slow check if it can't fail. A value can be nested too deeply only if it has many brackets, and a
+        // string can be malformed only if it contains an escape.
         if brackets > MAX_DEPTH || bytes.contains(&b'\\') {
             JsonKey::read(text, MAX_DEPTH)?;
         }
@@ -48,7 +49,7 @@ impl JsonValue {
         serde_json::from_str(self.0.get()).ok()
     }
 
-    /// Converts to [`Json`], unless that would change its text.
+    /// Converts to [`Json`]. Returns `None` if the result would serialise to a different text.
     pub fn to_json(&self) -> Option<Json> {
         json_written_as(self.0.get())
     }
@@ -70,7 +71,8 @@ pub(crate) fn json_written_as(text: &str) -> Option<Json> {
     (written == text.as_bytes()).then_some(json)
 }
 
-/// Whether there is only one way to write the value, apart from spaces and escapes. Floats and objects have several.
+/// Whether the value can be written in only one way, apart from spaces and escapes. A float can be written in several
+/// ways (`1.0`, `1e0`), and so can an object, whose fields may be in any order.
 fn has_one_spelling(json: &Json) -> bool {
     match json {
         Json::Null | Json::Bool(_) | Json::String(_) => true,

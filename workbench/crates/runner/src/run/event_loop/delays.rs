@@ -8,7 +8,8 @@ use super::EventLoop;
 use crate::cluster::Cluster;
 use crate::cluster::watchdog::Delay;
 
-/// The shortest delay that is reported. A shorter delay rarely matters, because most nodes' timeouts are no shorter.
+/// The shortest delay that is reported. A shorter delay rarely matters, because most nodes' timeouts are at least this
+/// long.
 const SIGNIFICANT: Duration = Duration::from_secs(1);
 
 impl EventLoop<'_> {
@@ -18,7 +19,8 @@ impl EventLoop<'_> {
         let (previous, moment) =
             (self.moment, self.clock.as_mut().map_or(now, |clock| clock.read(now)));
         self.moment = moment;
-        // Convert each activity's wall time to run time. Clamp it, so that it can't precede the previous reading.
+        // The nodes' recorded activity has wall-clock timestamps. Convert each timestamp to run time, and clamp the
+        // result so that it isn't earlier than the previous reading of the clock.
         self.cluster.convert_activity_times(|wall| moment - (now - wall).min(moment - previous));
     }
 

@@ -1,5 +1,5 @@
-//! The final phase: each worker executes the workload's final operations in order. The workload may
-//! request another round, for all workers.
+//! The final phase: each worker executes the workload's final operations in order. When all workers have finished, the
+//! workload may ask for another round.
 
 use rand::rngs::StdRng;
 use world::record::final_reader;
@@ -30,7 +30,7 @@ impl EventLoop<'_> {
         let (rng, mut order) = (self.plan.final_randomness(), self.plan.final_order());
         if self.plan.has_one_final_reader {
             let (nodes, now) = (&self.settings.nodes, self.now());
-            // Workers are assigned to the nodes in turn.
+            // Keep only the workers of node 0. Worker i talks to node i modulo the number of nodes.
             order.retain(|worker| worker.is_multiple_of(nodes.count()));
             final_reader::record(&mut self.history, now, &nodes[0]);
         }

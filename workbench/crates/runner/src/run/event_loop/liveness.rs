@@ -1,5 +1,6 @@
-//! The liveness check: ends the faults, isolates all nodes outside a bare majority, and sends operations (probes) to
-//! that majority. A variant of the check sends its probes to a single node, and isolates no node.
+//! The liveness check. It ends the faults, picks a smallest possible majority, and isolates all other nodes. It then
+//! sends operations, called probes, to that majority. A variant of the check sends its probes to a single node, and
+//! isolates no node.
 
 use world::plan::nemesis::NemesisAction;
 use world::record::liveness::{record, record_one_node};

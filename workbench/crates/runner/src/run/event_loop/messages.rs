@@ -167,7 +167,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Records a message to a client that no request was waiting for. It does not affect the verdict.
+    /// Records a message that a client wasn't waiting for. Such a message does not affect the verdict.
     pub(super) fn record_unexpected_reply(&mut self, envelope: &Envelope, reason: &str) {
         let line = excerpt(envelope.body.get());
         if let Endpoint::Node(node) = envelope.src {

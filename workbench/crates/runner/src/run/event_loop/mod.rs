@@ -1,11 +1,12 @@
 //! The event loop of a run: handles messages, operations, faults and deadlines, one at a time.
 //!
-//! Events have two sources. The *queue* holds everything that is scheduled for a known time, such
-//! as the next operation, the next fault, a message's arrival or a client's timeout. The *cluster*
-//! reports what nodes do: send a message, print an invalid line or exit. Each call of `advance`
-//! handles the scheduled events that are due, or else one event from a node, or else waits for
-//! either. Scheduled events have priority, so that a partition starts on time, and events that are
-//! due at the same time keep the order in which they were scheduled.
+//! Events have two sources. The *queue* holds everything that is scheduled for a known time, such as the next
+//! operation, the next fault, a message's arrival or a client's timeout. The *cluster* reports what nodes do: send a
+//! message, print an invalid line or exit.
+//!
+//! Each call of `advance` handles the scheduled events that are due. If none is due, it handles one event from a node.
+//! If there is no such event either, it waits. Scheduled events have priority, so that a partition starts on time.
+//! Events that are due at the same time keep the order in which they were scheduled.
 //!
 //! Handling an event often schedules another. Here is one broadcast with a latency of 100 ms:
 //!
@@ -18,9 +19,9 @@
 //! 100 ms  queue    the message arrives    drop it, and record that in the journal
 //! ```
 //!
-//! A message without latency, such as a client's request, bypasses the queue. The loop only records
-//! the history and the journal: the checkers run afterwards. The parent module decides which phase
-//! comes next, and calls `advance` until that phase is over.
+//! A message without latency, such as a client's request, bypasses the queue. The loop only records the history (the
+//! operations) and the journal (the messages); the checkers run afterwards. The parent module decides which phase comes
+//! next, and calls `advance` until that phase is over.
 //!
 //! This is the main loop of a discrete-event simulation. It reads only tokio's clock, so the same
 //! code drives processes in real time and tasks in virtual time. Jepsen's counterpart is
@@ -165,7 +166,7 @@ pub(crate) struct EventLoop<'a> {
     propagation: Propagation,
     invalid_output: InvalidOutputLog,
     unexpected_replies: InvalidOutputLog,
-    /// The nodes whose unfinished line has been reported.
+    /// The nodes that have already been reported for writing a line without a newline.
     unfinished: BTreeSet<usize>,
     message_limits: MessageLimits,
     /// The bytes of the messages that have been delivered between servers.
@@ -181,7 +182,8 @@ pub(crate) struct EventLoop<'a> {
     origin: Instant,
     /// How many nodes have yet to answer during set-up, or after a restart.
     unready: usize,
-    /// When the current phase ended, if it has. Each operation that completes afterwards moves this time forward.
+    /// When the current phase ended, or `None` if it hasn't. If an operation completes after that, this field is set to
+    /// the time of the completion.
     phase_end: Option<Time>,
     /// Why the run cannot continue.
     failure: Option<Error>,
@@ -190,7 +192,8 @@ pub(crate) struct EventLoop<'a> {
 impl<'a> EventLoop<'a> {
     pub fn new(settings: &'a RunSettings, inputs: RunInputs<'a>) -> EventLoop<'a> {
         let RunInputs { seed, mut plan, cluster, journal, console, ctrl_c, watchdog } = inputs;
-        // Use a normal run's message limits even for a scenario with few operations, because idle nodes send too.
+        // A scenario may list only a few operations, but nodes also send messages while they are idle. So base the
+        // message limits on at least as many operations as a normal run has.
         let operations = settings.operations.max(plan.written_operations() as u64);
         let plan_size = Some(plan.written_operations())
             .filter(|written| *written > 0)
@@ -261,8 +264,9 @@ impl<'a> EventLoop<'a> {
 
     /// Waits for the next event and handles it. Fails if the run cannot continue, or is interrupted.
     ///
-    /// Each call must use exactly two units of tokio's cooperative task budget. The event loop yields to simulated
-    /// nodes when the budget is spent, so any other number would change the run that each seed produces.
+    /// Each call must use exactly two units of tokio's cooperative task budget. The event loop yields to the simulated
+    /// nodes when its budget is spent. Using more or fewer units would change when the nodes run, and so the same seed
+    /// would produce a different run.
     pub async fn advance(&mut self) -> Result<(), Error> {
         self.watchdog.tick();
         // Check for Ctrl-C here too, because a run that lags behind never reaches `wait`.
@@ -316,11 +320,12 @@ impl<'a> EventLoop<'a> {
         Ok(())
     }
 
-    /// Handles the events that are due. Stops at the end of a phase, so that the caller can start
-    /// the next one. The batch size is limited, because a lagging run always has more events due.
+    /// Handles the events that are due. Stops at the end of a phase, so that the caller can start the next phase. Also
+    /// stops after `LIMIT` events, because a run that lags behind always has more events due.
     ///
-    /// Also stops, and returns true, after injecting a fault into real processes. Injection is
-    /// slow, so the next fault may already be due, but node output and Ctrl-C must be read first.
+    /// Returns true if it stopped early because it injected a fault into real processes. Injection is slow, so the next
+    /// fault may already be due. The caller must then yield, so that the nodes' output and Ctrl-C are read before that
+    /// fault is injected.
     fn handle_due(&mut self) -> bool {
         const LIMIT: usize = 1000;
         for _ in 0..LIMIT {
@@ -346,7 +351,8 @@ impl<'a> EventLoop<'a> {
                 self.inject_node_faults(planned.time);
                 self.set_clocks(planned.time);
                 self.start_holds(planned.time);
-                // An operation after the plan's end is a check's probe, so there is no next operation to plan.
+                // An operation after the end of the plan is a probe, sent by the liveness check or a later check. No
+                // planned operation follows a probe.
                 self.may_plan = planned.time < self.plan.end();
                 match planned.assignment {
                     Assignment::Turn(worker) => self.workers.enqueue(worker, planned.request),

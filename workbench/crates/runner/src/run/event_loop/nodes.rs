@@ -75,7 +75,8 @@ impl EventLoop<'_> {
         }
     }
 
-    /// After a timeout, reports a line without a newline, which may be the missing reply.
+    /// Call this after a timeout. If the node has written text without a final newline, reports that text, because it
+    /// may be the missing reply.
     pub(super) fn look_for_a_newline(&mut self, node: usize) {
         if let Some(Pending { bytes, text }) = self.cluster.pending(node)
             && self.nodes[node].outage.is_none()
@@ -128,7 +129,7 @@ impl EventLoop<'_> {
             return;
         }
         if self.cluster.has_loaded_torn_write(node) {
-            // Put this on the first line, because a sweep shows only that line.
+            // Mention the torn write on the error's first line, because a sweep shows only that line.
             what = format!("loaded a write that a kill tore before it was synced, and then {what}");
         }
         if let Some(note) = self.note_on_failure(node) {

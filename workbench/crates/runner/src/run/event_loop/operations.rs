@@ -15,7 +15,7 @@ pub(super) struct OpenOperation {
     worker: usize,
     id: OperationId,
     request: Request,
-    /// If the operation's latest request was sent to a restarted node before `init`, the time of that restart.
+    /// When the node restarted. Set only if the operation's latest request was sent between that restart and `init`.
     before_init: Option<Time>,
 }
 
@@ -36,7 +36,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Assigns queued operations to free workers, and plans the next one unless the queue is full.
+    /// Assigns queued operations to free workers. Then schedules the plan's next operation, unless too many are queued.
     pub(super) fn invoke_next(&mut self) {
         while let Some((worker, request)) = self.workers.take_turn() {
             self.invoke(worker, request, false);

@@ -18,8 +18,8 @@ use crate::cluster::Backlogged;
 /// The delay between a restart and `init`. As under Maelstrom, other messages can arrive first.
 const INIT_DELAY: Duration = Duration::from_millis(10);
 
-/// How many buffered messages a resumed node gets per millisecond. After a long pause, delivering them all at once
-/// could be mistaken for a message storm, or for a node that has stopped reading.
+/// How many buffered messages a resumed node gets per millisecond. If a long pause's messages were all delivered at
+/// once, the workbench might wrongly report a message storm, or a node that has stopped reading.
 const CATCH_UP: usize = 100;
 
 /// The event loop's record of a node's faults and restarts.
@@ -33,7 +33,8 @@ pub(super) struct NodeState {
     init_client: Option<u64>,
     /// Whether this incarnation has answered `init`.
     pub has_answered_init: bool,
-    /// The first unexpected reply since the node started or last answered a set-up request. It may explain a timeout.
+    /// The first unexpected reply since the node started or last answered a set-up request. The reply is shown if a
+    /// set-up request times out, because it may be the cause.
     pub unexpected_reply: Option<String>,
     /// The first invalid line since the node started or last answered a set-up request.
     pub invalid_line: Option<String>,
@@ -132,7 +133,7 @@ impl EventLoop<'_> {
         self.note_missing_init_ok(node);
         let NodeState { init_client, waiting, .. } = std::mem::take(&mut self.nodes[node]);
         waiting.iter().for_each(|envelope| self.message_limits.arrived(envelope));
-        // `init` is that client's only request, so its `msg_id` is 1.
+        // The client that sent `init` sends nothing else, so the request's `msg_id` is 1.
         if init_client.is_some_and(|client| self.clients.give_up(client, 1).is_some()) {
             self.unready -= 1;
         }
@@ -159,7 +160,8 @@ impl EventLoop<'_> {
         (init_due.is_some() || init_client.is_some()) && !has_answered_init
     }
 
-    /// Whether this client sent `init` to a node that was paused while it waited. Its timeout is then extended.
+    /// Whether this client sent `init` to a node that is paused, or was resumed less than `SET_UP_LIMIT` ago. If so,
+    /// the caller extends the timeout of that `init`.
     pub(super) fn is_init_held_up(&self, client: u64) -> bool {
         self.unready > 0
             && self.nodes.iter().any(|node| {

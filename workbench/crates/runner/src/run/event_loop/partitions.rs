@@ -9,8 +9,8 @@ use world::time::Time;
 use super::{EventLoop, Scheduled};
 
 impl EventLoop<'_> {
-    /// Starts or heals a partition. The history gets the planned `time`, even if a real timer fires a millisecond late.
-    /// That is safe, because no message is handled between the planned time and the action.
+    /// Starts or heals a partition. The history records the planned `time`, even if a real timer fires a millisecond
+    /// late. The difference doesn't matter, because no message is handled between the planned time and the action.
     pub fn act(&mut self, time: Time, act: NemesisAction) {
         match act {
             NemesisAction::Start(partition) => {

@@ -106,7 +106,7 @@ impl EventLoop<'_> {
         self.phase_end.is_some()
     }
 
-    /// When the phase ended. That is after its planned end if an operation completed later.
+    /// When the phase ended: at its planned end, or when its last operation completed, whichever is later.
     pub fn phase_end(&self) -> Time {
         self.phase_end.unwrap_or_else(|| self.now())
     }
@@ -124,7 +124,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Records the hottest key of the services so far, if there is a limit on its share.
+    /// Records the hottest key in the services so far, if the plan limits one key's share of the bytes written.
     pub fn record_hottest_key(&mut self) {
         if let Some(limit) = self.plan.max_key_share
             && let Some(hottest) = HottestKey::of(&self.services, limit)
@@ -176,7 +176,8 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Stops the nodes and closes the journal. Returns the recording, with an error after Ctrl-C or a failed write.
+    /// Stops the nodes and closes the journal (the log of all messages). Always returns the recording. The second value
+    /// is an error if the journal couldn't be written, or if Ctrl-C was pressed while the nodes were stopping.
     pub async fn tear_down(mut self, is_interrupted: bool) -> (Recording, Result<(), Error>) {
         self.console.clear();
         self.report_faults_left();
@@ -196,7 +197,8 @@ impl EventLoop<'_> {
             }
         }
         self.cluster.stop().await;
-        // Check the claims only now, because a process's last log lines are read while it stops.
+        // Claims are facts that nodes log for the workbench to compare. Compare them only after the nodes have stopped,
+        // because until then some of a process's log lines may be unread.
         let conflict = claims.lock().conflict(&self.settings.nodes, self.origin);
         let envelope =
             |due| if let Scheduled::Arrival(envelope) = due { Some(envelope) } else { None };

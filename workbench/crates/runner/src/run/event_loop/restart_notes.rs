@@ -1,8 +1,8 @@
-//! Explains how restarts work when a node seems to have mishandled one.
+//! Notes that tell the user how restarts work. They are shown when a node seems to have mishandled a restart.
 //!
-//! If the node crashes, the explanation is added to the error. Two other notes are printed, each at most once per run:
-//! when a process mishandles a message that came before `init`, and when it is slow to answer `init`. Simulated nodes
-//! never need these two notes, because `common` handles `init` for them.
+//! If the node crashes, a note is added to the error. Two other notes are printed, each at most once per run. One is
+//! for a process that mishandles a message that came before `init`, and the other is for a process that is slow to
+//! answer `init`. Simulated nodes never need these two notes, because `common` handles `init` for them.
 
 use std::time::Duration;
 
@@ -86,15 +86,16 @@ impl EventLoop<'_> {
         state.init_due.and(state.restart).map(|restart| restart.at)
     }
 
-    /// The time of the node's restart, if the node then got a message before `init` and may still be handling it. That
-    /// is assumed until `GRACE` after the node has answered `init`.
+    /// If the node got a message between its restart and `init`, and may still be handling that message, returns the
+    /// time of the restart. We assume that the node has finished with the message `GRACE` after it has answered `init`.
     pub(super) fn reacts_to_early_message_since(&self, node: usize) -> Option<Time> {
         let Restart { at, has_early_message, answered } = self.nodes[node].restart?;
         let is_recent = answered.is_none_or(|answered| self.now() < answered + GRACE);
         (has_early_message && is_recent).then_some(at)
     }
 
-    /// Explains that `what` happened after a restart at `restarted`.
+    /// Prints the note about messages that arrive before `init`, unless it has been printed already. `what` says what
+    /// happened to the node after its restart at time `restarted`.
     pub(super) fn note_early_message(&mut self, node: usize, restarted: Time, what: &str) {
         if !std::mem::replace(&mut self.restart_notes.early_message, true) {
             let rule = "A restarted node can receive other messages before init. \
@@ -114,7 +115,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Prints a note if `init` is overdue when the node is killed or the run ends.
+    /// Call this when the node is killed or the run ends. Prints a note if the node's reply to `init` is overdue.
     pub(super) fn note_missing_init_ok(&mut self, node: usize) {
         self.note_slow_init(node, "had still not answered init");
     }

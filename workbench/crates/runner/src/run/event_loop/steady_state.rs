@@ -1,4 +1,5 @@
-//! The checks that follow a passed liveness check: disk size, disk writes on reads, and downtime.
+//! Checks that run once the liveness check has passed. They measure the size of each disk, whether reads cause disk
+//! writes, and downtime.
 
 use std::time::Duration;
 
@@ -18,8 +19,8 @@ use crate::cluster::disk_usage::DiskUsage;
 /// How long the cluster is left idle before its disks are examined.
 const QUIET: Duration = Duration::from_secs(1);
 
-/// The time between two samples of a disk's size. The smaller sample is used, because a process
-/// that is replacing a file briefly has two copies of it.
+/// The time between two samples of a disk's size. The smaller sample is used, because a disk briefly holds two copies
+/// of a file while a process replaces that file.
 const BETWEEN_SAMPLES: Duration = Duration::from_millis(30);
 
 /// How many reads `--write-free-reads` sends.
