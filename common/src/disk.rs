@@ -18,8 +18,8 @@ use crate::{Error, ErrorCode, Mutex, Result};
 /// # Ok(starts) }
 /// ```
 ///
-/// No method is `async`, so you can call them in `init`, and while you hold a lock. Every error has the indefinite code
-/// [`ErrorCode::Crash`], because a failed write may still have stored the value.
+/// No method is `async`, so you can access the disk in `init`, and while you hold a lock. Every error has the code
+/// [`ErrorCode::Crash`], which means that the outcome is unknown: a failed write may still have stored the value.
 pub struct Disk(pub(crate) Arc<dyn Storage>);
 
 impl Disk {

@@ -23,8 +23,8 @@ pub trait Handler: Send + Sync + Sized + 'static {
     /// method panics, the `init` message gets error 13 (crash), and the sender may retry it.
     fn init(node: Node) -> Self;
 
-    /// Starts background tasks that need the server. Called once, right after [`init`](Self::init) and before any
-    /// request. A panic here is treated like a panic in `init`. By default, this method does nothing.
+    /// Starts background tasks that need access to the server. Called once, right after [`init`](Self::init) and before
+    /// any request. A panic here is treated like a panic in `init`. By default, this method does nothing.
     ///
     /// ```
     /// # use {common::{Handler, Node}, serde_json::Value, std::sync::Arc};
@@ -88,9 +88,11 @@ pub trait Handler: Send + Sync + Sized + 'static {
     /// ```
     ///
     /// The simulator calls this method between messages, and when all tasks are waiting. Sweeps and real processes
-    /// never call it. The method must only read the state. The lab or replay shows an error instead of the state if the
-    /// method panics, locks a [`Mutex`](crate::Mutex) twice, or causes a side effect through its [`Node`]: sending,
-    /// logging, spawning, choosing at random or accessing the disk.
+    /// never call it.
+    ///
+    /// This method must only read the state. It must not panic, lock a [`Mutex`](crate::Mutex) twice, or use its
+    /// [`Node`] to send, log, spawn, choose at random or access the disk. If it does, the lab or replay shows an error
+    /// instead of the state.
     fn show(&self, view: &mut View) {
         let _ = view;
     }

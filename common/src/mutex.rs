@@ -1,6 +1,6 @@
 //! A mutex that a panic does not poison.
 //!
-//! `parking_lot` has such a mutex too, but these few lines spare every stage that dependency.
+//! `parking_lot` has such a mutex too, but we define our own so that the stages don't need that dependency.
 
 use std::sync::{MutexGuard, PoisonError, TryLockError};
 

@@ -21,7 +21,7 @@ impl View {
         View { fields: String::new() }
     }
 
-    /// Shows a value under a name. Fields named `role` and `term` get special styling for Raft.
+    /// Shows a value under a name. The lab and replays give special styling to Raft's fields `role` and `term`.
     pub fn field(&mut self, name: impl Display, value: impl Serialize) -> &mut View {
         self.fields.extend([&json(name.to_string()), ":", &json(value), ","]);
         self
@@ -77,7 +77,8 @@ pub(crate) fn read_only<T>(show: impl FnOnce() -> T) -> T {
     result
 }
 
-/// Call this before every side effect. It panics inside [`read_only`], with a message that ends in `effect`.
+/// Call this before every side effect. Inside [`read_only`], it panics with a message such as "it must not send a
+/// message", where `effect` is "send a message".
 #[inline]
 pub(crate) fn check_effect(effect: &str) {
     assert!(!IS_READ_ONLY.get(), "it must not {effect}");

@@ -1,8 +1,9 @@
-//! Presents a request's body to serde. An enum with `#[serde(tag = "type")]` reads the body as a map. For an enum
-//! without that attribute, this module selects the variant that the `type` field names.
+//! Lets serde deserialise a request's body into an enum, with or without `#[serde(tag = "type")]`. An enum with that
+//! attribute reads the body as a map, and finds the `type` field itself. For an enum without the attribute, this module
+//! selects the variant that the `type` field names.
 //!
-//! With the attribute, serde buffers all fields first, which turns integers of more than 64 bits into floats. Without
-//! the attribute, each field is read directly, so a `RawValue` keeps its exact text.
+//! The two differ in precision. With the attribute, serde buffers all fields first, which turns integers of more than
+//! 64 bits into floats. Without the attribute, each field is read directly, so a `RawValue` keeps its exact text.
 
 use std::borrow::Cow;
 use std::vec;

@@ -124,8 +124,9 @@ fn text(line: &[u8]) -> Result<&str, &'static str> {
     }
 }
 
-/// Serde's error message without the position, which may count from the start of the body rather than of the line. The
-/// message may quote untrusted input, so it is escaped and truncated.
+/// Serde's error message, without the line and column. They would mislead, because serde may have counted from the
+/// start of the body rather than the start of the input line. The error message may quote untrusted input, so it is
+/// escaped and truncated.
 fn describe(error: &serde_json::Error) -> String {
     let location = format!(" at line {} column {}", error.line(), error.column());
     let description = error.to_string();

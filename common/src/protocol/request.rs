@@ -39,8 +39,8 @@ fn describe_failure(kind: &str, why: &str, known: Option<&[&str]>) -> Error {
     Error::new(ErrorCode::NotSupported, format!("unknown type `{kind}`; this node knows {known}"))
 }
 
-/// A `T` that is deserialised from a body without `msg_id` and `in_reply_to`. Handlers don't need these fields, and
-/// `#[serde(deny_unknown_fields)]` would reject them.
+/// Deserialises a `T` from a body, skipping `msg_id` and `in_reply_to`. Handlers don't need these two fields, and a `T`
+/// with `#[serde(deny_unknown_fields)]` would reject them.
 struct Request<T>(T);
 
 impl<'de, T: Deserialize<'de>> Deserialize<'de> for Request<T> {
@@ -89,8 +89,8 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for WithoutIds<A> {
 
 /// If `T` doesn't know the message type `kind`, returns the types that it does know.
 ///
-/// A serde error says only in prose whether the type or a field was wrong. So we deserialise a body
-/// that has only the type, using our own error type to distinguish the two cases.
+/// An ordinary serde error is only text, so code can't tell an unknown message type from an invalid field. We therefore
+/// deserialise a body that has only the `type` field, with an error type that distinguishes the two cases.
 fn probe<T: DeserializeOwned>(kind: &str) -> Option<&'static [&'static str]> {
     let fields = MapDeserializer::<_, Probe>::new(std::iter::once(("type", kind)));
     match T::deserialize(RequestFields(fields)) {

@@ -31,8 +31,8 @@ thread_local! {
     static LOCATION: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
-/// Calls `function`, and returns its panic as an error. Prints nothing, so that the caller can
-/// write the panic to the right node's log.
+/// Calls `function`. If it panics, returns the panic as an error. The panic isn't printed, so the caller can write it
+/// to the right node's log.
 pub fn catch_panic<T>(function: impl FnOnce() -> T) -> Result<T, Panic> {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| {

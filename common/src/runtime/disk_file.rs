@@ -15,10 +15,13 @@ pub struct DiskFile {
 }
 
 impl DiskFile {
-    /// The disk of the node `id`. The workbench passes its folder in an environment variable. Maelstrom doesn't, so
-    /// under Maelstrom the folder is named after the parent process's ID, which stays the same across restarts. This
-    /// fallback has two limits. With `--test-count`, all runs have the same parent, so they share a disk. A wrapper
-    /// script without `exec` is a new parent at each restart, so the node loses its disk.
+    /// The disk of the node `id`. The workbench names the disk's folder in an environment variable. Maelstrom doesn't
+    /// set that variable, so the folder is then named after the parent process's ID, which stays the same across
+    /// restarts.
+    ///
+    /// This fallback fails in two cases. With Maelstrom's `--test-count`, all runs have the same parent process, so a
+    /// node finds the previous run's disk. And if a wrapper script starts the node without `exec`, the node has a new
+    /// parent after each restart, so it loses its disk.
     pub fn of_node(id: &str) -> DiskFile {
         let unnamed = || {
             let id = id.replace('%', "%25").replace('/', "%2F");
@@ -61,8 +64,8 @@ impl Storage for DiskFile {
     }
 }
 
-/// Ignores the error from a file system that can't sync. Many network shares and shared folders of virtual machines
-/// can't. The data then survives a node crash, but not a power failure.
+/// Ignores the error if the file system doesn't support syncing, as is common for network shares and for the shared
+/// folders of virtual machines. Without a sync, the data survives a node crash, but not a power failure.
 fn unless_unsupported(synced: io::Result<()>) -> io::Result<()> {
     /// The error number with which macOS rejects an unsupported sync. Rust has no `ErrorKind` for it.
     const ENOTSUP: i32 = 45;

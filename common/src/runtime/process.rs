@@ -8,7 +8,8 @@ use super::host::{Host, msg_id_base_after};
 
 impl Host {
     /// The host for this process. A restarted node must not reuse message IDs, so the first ID depends on the restart
-    /// count in the environment. If that count is missing and `is_in_cluster` is true, the first ID is random.
+    /// count, which the workbench passes in an environment variable. Without that variable, the first ID is random if
+    /// `is_in_cluster` is true, and 1 otherwise.
     pub(crate) fn of_process(is_in_cluster: bool) -> Host {
         let restarts = env::var(Host::RESTARTS_VARIABLE).ok().and_then(|text| text.parse().ok());
         let msg_id_base = match restarts {

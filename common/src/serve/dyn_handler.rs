@@ -1,4 +1,4 @@
-//! A [`Handler`] behind a trait object, so that the node's loop does not depend on its types.
+//! Wraps a [`Handler`] in a trait object, so that the node's loop isn't generic over the handler's types.
 //!
 //! The code in this file is compiled again for each server type, but the loop is compiled only once.
 
@@ -22,7 +22,7 @@ pub trait DynHandler: Inspect {
     fn prepare(self: Arc<Self>, message: &Message, header: &Header) -> Result<BoxFuture>;
 }
 
-/// A function that creates a server, once `init` has told the node its name.
+/// A function that creates a server. It is called when the `init` message has told the node its name.
 pub type Init = fn(Node, Outbox) -> Arc<dyn DynHandler>;
 
 /// The [`Init`] of a server of type `H`.

@@ -23,9 +23,9 @@ const BATCH: usize = 64 * 1024;
 
 /// Runs a node on stdin and stdout until stdin ends (Maelstrom protocol, Nodes and Networks).
 ///
-/// Returns success when stdin has ended and all output is written (see [`serve`](crate::serve)), and also when stdout
-/// is closed by its reader. Returns failure, and logs the reason to stderr, if the node cannot be started or stdout
-/// fails in any other way. See [`serve_streams`] for how lines are read and written.
+/// Returns success when stdin has ended and all output is written (see [`serve`](crate::serve)), and also when the
+/// other end of stdout is closed. Returns failure, and logs the reason to stderr, if the node cannot be started or
+/// stdout fails in any other way. See [`serve_streams`] for how lines are read and written.
 ///
 /// Return this function's result from `main` at once. A thread may still be reading stdin, and that thread ends only
 /// when the process exits.
@@ -54,7 +54,8 @@ fn run_until_end(init: Init) -> io::Result<()> {
     ended
 }
 
-/// Whether this node may be part of a cluster. It is not if stdin is a terminal or a file, which a person has typed.
+/// Whether this node may be part of a cluster. If stdin is a terminal or a file, we assume that a person is running the
+/// node on its own.
 fn is_in_cluster() -> bool {
     let file = io::stdin().as_fd().try_clone_to_owned().map(File::from);
     let is_file = file.and_then(|file| file.metadata()).is_ok_and(|metadata| metadata.is_file());
@@ -73,9 +74,9 @@ fn stdin() -> Box<dyn AsyncRead + Unpin> {
 
 /// Runs a node on the given streams, with one message per line, until `input` ends.
 ///
-/// If a line is not a message or is longer than 16 MiB, an excerpt goes to `log` and the node
-/// continues. Output is flushed whenever no input is ready. While `output` blocks, no input is
-/// read, so a slow reader cannot make the node buffer without bound.
+/// If a line is not a message or is longer than 16 MiB, an excerpt goes to `log` and the node continues. Output is
+/// flushed whenever no input is ready. While a write to `output` blocks, no input is read, so the node's buffer stays
+/// bounded even if its output is consumed slowly.
 ///
 /// `seed` is used as in [`serve`](crate::serve). Fails if writing to `output` fails.
 pub async fn serve_streams<H: Handler>(

@@ -21,7 +21,8 @@ impl Renderer for Pages {
     fn render(&self, context: &RenderContext) -> mdbook_renderer::errors::Result<()> {
         let source = context.source_dir();
         let mut context = context.clone();
-        // The pages are already loaded, so point mdBook's source at the output folder. It then has nothing to copy.
+        // mdBook copies the files in its source folder. The pages are already loaded, so we can prevent the copying by
+        // setting the source folder to the output folder, which is still empty.
         context.config.book.src = context.config.build.build_dir.clone();
         HtmlHandlebars::new().render(&context)?;
         for file in files(&source)?.iter().filter(|file| file.extension() != Some("md".as_ref())) {

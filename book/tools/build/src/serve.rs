@@ -14,7 +14,7 @@ use workbench::http::{HostName, HttpResponse, LocalServer};
 use crate::files::files;
 use crate::{Error, build};
 
-/// The URL path that returns the book's version: the number of rebuilds so far.
+/// The URL path that returns the book's version, which is the number of successful rebuilds so far.
 const VERSION: &str = "/.version";
 /// The script that the server adds to each page. It reloads the page when the version changes.
 const SCRIPT: &str = "<script>(() => { let first; setInterval(async () => { try { \

@@ -1,7 +1,7 @@
-//! Detects a clone without symbolic links.
+//! Detects a git clone in which symbolic links were checked out as plain files.
 //!
-//! The theme has symbolic links to the workbench's replay player and lab. With `core.symlinks=false`, git checks out
-//! each link as a plain file, and mdBook would only report "Not a directory".
+//! The theme has symbolic links to folders of the workbench. With `core.symlinks=false`, git checks out each link as a
+//! plain file. Without this check, the only error would be mdBook's "Not a directory".
 
 use std::collections::BTreeSet;
 

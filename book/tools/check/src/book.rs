@@ -11,14 +11,14 @@ use crate::{block, check};
 
 const HOW_TO_ACCEPT: &str = "If this is intended: INSTA_UPDATE=always make test-all";
 
-/// The Markdown pages of a repository. When a check fails, its error lists every problem with its page and line.
+/// The Markdown pages of a repository. A failed check returns an error that lists each problem's page and line.
 pub struct Book {
     repository: Repository,
     accepts: bool,
 }
 
 impl Book {
-    /// The book of this repository. As with snapshots, `INSTA_UPDATE=always` accepts changes.
+    /// The book of this repository. If `INSTA_UPDATE=always` is set, outdated blocks are updated, like insta snapshots.
     pub fn here() -> Book {
         let accepts = std::env::var("INSTA_UPDATE").is_ok_and(|update| update == "always");
         Book::of(Path::new(env!("CARGO_WORKSPACE_DIR")), accepts)
@@ -62,7 +62,8 @@ impl Book {
         Ok(names)
     }
 
-    /// Compares `made`, a test's output, picture or trace, with every block that shows `name`.
+    /// Checks that every block that shows `name` is up to date. `made` is the output, picture or trace that a test has
+    /// just produced under that name. Also fails if no page shows `name`.
     pub fn keep(&self, name: &str, made: &str) -> Result<(), String> {
         let mut problems = Vec::new();
         let (mut is_shown, mut asset) = (false, None);
@@ -105,7 +106,7 @@ impl Book {
     }
 
     /// Compares each mark's block with the text that `wanted` returns for that mark, and returns the problems. If
-    /// `accepts` is set, updates outdated blocks instead. Skips a mark if `wanted` returns `None`.
+    /// `accepts` is set, outdated blocks are updated instead of reported. Skips a mark if `wanted` returns `None`.
     fn update(
         &self,
         page: &str,

@@ -2,11 +2,12 @@
 
 use crate::page::{Fault, Mark};
 
-/// Appends each of the mark's callouts to a line, in a comment that starts with `comment`. For
-/// example, the callout `① while node.rpc` puts `①` on the line that contains `while node.rpc`.
+/// Adds the mark's callouts to `lines`. For example, the callout `① while node.rpc` appends `①` to the line that
+/// contains `while node.rpc`. The number follows `comment`, which is the language's comment marker, such as `//`.
 ///
 /// # Errors
-/// Fails if a callout is malformed, or doesn't match exactly one line. Only lines that `may_hold` accepts can match.
+/// Fails if a callout is malformed, or doesn't match exactly one line. A line can match only if `may_hold` returns true
+/// for it.
 pub fn place(
     mark: &Mark,
     lines: &[String],

@@ -18,7 +18,7 @@ pub struct Mark {
     pub kind: String,
     /// The remaining words of the first line.
     pub words: Vec<String>,
-    /// The comment's other lines, trimmed, with their line numbers.
+    /// The comment's lines after the first, trimmed, with their line numbers. Each line should be a callout.
     pub callouts: Vec<(usize, String)>,
     /// The text after the comment, up to the first empty line outside a code block.
     pub block: String,

@@ -1,8 +1,8 @@
 //! Adds the puzzles to the built book, for `make site`. The result needs no server.
 //!
 //! The pages of `make lab` go into the book's `play` folder, together with the simulator as WebAssembly. A chapter
-//! links to its puzzle, as in `[lose a value](puzzles.md#partition)`. After that link's paragraph, this module inserts
-//! a box from which the reader starts the puzzle.
+//! links to its puzzle, as in `[lose a value](puzzles.md#partition)`. After the paragraph that contains the link, this
+//! module inserts a box for starting the puzzle.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -24,7 +24,7 @@ const STANDALONE: &str =
 /// Adds the puzzles to the built book in the folder `book`. `simulator` is the path of the
 /// `simulator` example, as gzipped WebAssembly.
 ///
-/// Fails if a file can't be read or written, or if a chapter doesn't mark the position of its puzzle.
+/// Fails if a file can't be read or written, or if a chapter has no paragraph that links to its puzzle.
 pub fn export(puzzles: &[Puzzle], simulator: &Path, book: &Path) -> Result<(), Error> {
     let simulator = fs::read(simulator).map_err(Error::path("read", simulator))?;
     add_boxes(puzzles, book, (simulator.len() as f64 / 1e6).round() as usize)?;
@@ -60,7 +60,7 @@ fn add_boxes(puzzles: &[Puzzle], book: &Path, megabytes: usize) -> Result<(), Er
     Ok(())
 }
 
-/// The end of the first paragraph outside `<details>` that links to the puzzle.
+/// The byte offset just after the first paragraph that links to the puzzle. Skips paragraphs inside `<details>`.
 fn box_position(page: &str, Puzzle { name, chapter, .. }: &Puzzle) -> Result<usize, Error> {
     let link = format!("href=\"puzzles.html#{name}\"");
     let mut end = 0;

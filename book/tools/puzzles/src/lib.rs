@@ -5,7 +5,8 @@
 //! the program starts a copy of itself that simulates the puzzle's server. That way, runs don't share any `static`, and
 //! a node that blocks can be stopped.
 //!
-//! In the published book, the pages send their requests to `simulator`, which runs in the browser.
+//! The published book has no web server. Its pages send their requests to this crate's `simulator` example, which runs
+//! in the browser as WebAssembly.
 
 #![warn(missing_docs)]
 

@@ -10,7 +10,7 @@ use world::plan::scenario::ScenarioFile;
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Puzzle {
-    /// The name in the puzzle's URL, in its anchor in the book, and in `PUZZLE=`.
+    /// The puzzle's name, as used in its URL, in its anchor in the book, and in `make lab PUZZLE=NAME`.
     pub name: String,
     /// The idea that the puzzle teaches.
     pub title: String,
@@ -18,7 +18,7 @@ pub struct Puzzle {
     pub chapter: String,
     /// The name of the buggy server: an entry of `mutations.toml`, a solution that is wrong on purpose, or a stage.
     pub server: String,
-    /// The stage without the bug. It keeps the guarantee under the steps that break `server`.
+    /// The stage without the bug. The steps that make `server` violate the guarantee don't make this stage violate it.
     pub correct: String,
     /// What is wrong with the server.
     pub bug: String,
@@ -37,7 +37,7 @@ pub struct Puzzle {
     pub allows: Vec<Map<String, Json>>,
     /// The shortest known solution.
     pub solution: Vec<LabStep>,
-    /// A phrase that must appear in the verdict on `solution`.
+    /// A phrase that must appear in the verdict when `server` is run with the steps of `solution`.
     pub violation: String,
 }
 

@@ -1,5 +1,6 @@
-//! The README's animation of how the broadcast value 0 spreads in two runs, side by side. It is an SVG animated by CSS,
-//! because GitHub runs no scripts. A reader who prefers reduced motion sees only the end of the runs.
+//! Draws the README's animation, which shows two runs side by side and how the broadcast value 0 spreads in each. The
+//! animation is an SVG with CSS, because GitHub runs no scripts. With `prefers-reduced-motion`, it shows only the end
+//! of the runs.
 
 use std::f64::consts::TAU;
 
@@ -72,8 +73,8 @@ struct Film {
 }
 
 impl Film {
-    /// Draws the links, and a caption that describes the network. A link that the partition cuts is hidden until it
-    /// heals.
+    /// Draws the links, and a caption that describes the network. Links that the partition cuts are hidden until the
+    /// partition heals.
     fn network(&mut self, run: &MessageWindow) {
         let partition = &run.info.partitions[0];
         let heal = partition.until.expect("a heal");
@@ -127,7 +128,7 @@ impl Film {
     fn animate(&mut self, shape: &str, ends: [(Time, (i32, i32)); 2]) {
         let name = format!("a{}", self.keyframes.len());
         let [first, last] = ends.map(|(at, (x, y))| {
-            // Stay above 0%, where every shape already has a keyframe.
+            // Every shape already has a keyframe at 0%, which hides it, so this keyframe must come later.
             let percent = (100.0 * at.seconds() / self.end.seconds()).max(0.1);
             format!("{percent:.1}% {{ opacity: 1; transform: translate({x}px, {y}px); animation-timing-function:")
         });

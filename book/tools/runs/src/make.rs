@@ -31,7 +31,8 @@ pub struct Make {
     seeds: Option<u64>,
 }
 
-/// Parses a command. Fails unless the goal is `simulate`, `sweep` or `compare`, or if the goal ignores a variable.
+/// Parses a command. Only `make simulate` with `SEED=`, and `make sweep` or `make compare` with `SEEDS=`, are accepted.
+/// Also fails if the command sets `SCENARIO=`, or a variable that its goal doesn't use.
 impl FromStr for Make {
     type Err = String;
 
@@ -60,7 +61,8 @@ impl FromStr for Make {
 }
 
 impl Make {
-    /// Sets the extra flags from a stage's `Cargo.toml`. They follow the challenge's flags, unless `CHALLENGE=` is set.
+    /// Sets the extra flags from a stage's `Cargo.toml`. They are appended to the challenge's flags. If the command
+    /// sets `CHALLENGE=`, they are ignored.
     pub fn with_own_flags(self, own_flags: &str) -> Make {
         Make { own_flags: own_flags.to_owned(), ..self }
     }
@@ -78,7 +80,8 @@ impl Make {
     /// Returns the command's stdout, or its stderr if there is no verdict. Omits the leading empty line, and the path
     /// that a sweep prints at the end.
     ///
-    /// Simulates `program` with the flags of the challenge `stage`, unless `CHALLENGE=` is set.
+    /// Simulates `program` with the flags of the challenge that `CHALLENGE=` names. If the command has no `CHALLENGE=`,
+    /// `stage` names the challenge.
     ///
     /// Panics if the flags are invalid. Only tests call this.
     pub fn prints(&self, program: &Program, stage: &str) -> String {
@@ -134,7 +137,7 @@ impl Make {
     }
 
     /// The run's messages between `from` and `to` milliseconds, for a picture. The `init` and `topology` messages are
-    /// omitted. This works even if the run has no verdict.
+    /// omitted. The messages are returned even if the run has no verdict.
     ///
     /// Panics as [`Make::prints`] does.
     pub fn window(&self, program: &Program, stage: &str, from: i64, to: i64) -> MessageWindow {
@@ -193,7 +196,7 @@ pub fn leave_out_set_up(message_window: &mut MessageWindow) {
     message_window.messages.retain(|message| !is_set_up(message));
 }
 
-/// A shared buffer into which another thread writes the run's journal.
+/// A shared buffer into which another thread writes the run's journal: the record of every message.
 #[derive(Clone, Default)]
 struct Written(Arc<Mutex<Vec<u8>>>);
 

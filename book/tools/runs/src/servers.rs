@@ -7,8 +7,8 @@ use crate::solutions::{self, wrong};
 /// A server's name and constructor.
 pub type Named = (&'static str, fn() -> Program);
 
-/// The stages, in the order of the book. This is a `static` because, with a `const`, each crate
-/// that uses it would compile all the servers again.
+/// The stages, in the order of the book. This list is a `static` because a `const` would make each crate that uses the
+/// list compile all the servers again.
 pub static STAGES: &[Named] = &[
     ("echo", Program::of::<echo::Server>),
     ("unique-ids", Program::of::<unique_ids::Server>),

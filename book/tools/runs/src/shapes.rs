@@ -1,4 +1,4 @@
-//! Pictures of the four partition shapes. A line joins two nodes that can reach each other.
+//! Pictures of the four partition shapes. A solid line joins two nodes that can reach each other.
 
 use std::f64::consts::TAU;
 use std::fmt::Write;

@@ -21,7 +21,7 @@ const VALUES: u64 = 200;
 
 static SENT: AtomicU64 = AtomicU64::new(0);
 
-/// What a simulator offers a host: a socket, tasks and a clock.
+/// What a simulator provides to each simulated machine: a socket, tasks and a clock.
 #[expect(async_fn_in_trait, reason = "a simulation has one thread")]
 pub trait Host: 'static {
     async fn send(&self, to: SocketAddr, bytes: &[u8]);

@@ -12,7 +12,7 @@ use crate::{Page, Result, View};
 pub struct Browser {
     chromium: Chromium,
     messages: JoinHandle<()>,
-    // Dropping this field deletes the profile folder, which Chromium writes to until it exits.
+    // Dropping this field deletes the profile folder. We keep the field because Chromium writes there until it exits.
     _profile: TempDir,
 }
 

@@ -2,7 +2,7 @@
 
 use crate::{Page, Result};
 
-/// How many times `focus_problems` presses Tab at most.
+/// The maximum number of times that `focus_problems` presses Tab.
 const STOPS: usize = 150;
 
 impl Page {

@@ -18,8 +18,8 @@ pub use page::{Page, View};
 /// The result of a test or a browser command.
 pub type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
-/// The folder in which Cargo has built the workbench, such as `target/debug`. We search upwards
-/// from this executable, because its depth in that folder depends on Cargo's version.
+/// The folder in which Cargo has built the workbench, such as `target/debug`. We search upwards from the running
+/// executable, because different versions of Cargo put test executables at different depths below that folder.
 ///
 /// Fails if the workbench has not been built.
 pub fn built() -> Result<PathBuf> {

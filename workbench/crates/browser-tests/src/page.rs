@@ -58,7 +58,7 @@ impl View {
     }
 }
 
-/// A page, with all its errors and requests since it was opened.
+/// A page in the browser. It collects errors and network requests from the moment it is opened.
 pub struct Page {
     page: chromiumoxide::Page,
     view: Cell<View>,
@@ -305,7 +305,8 @@ impl Page {
         self.picture(name, true).await?;
         // The screenshot resized the window, so restore the view.
         self.look(self.view.get()).await?;
-        // A replay player notices the new size in one animation frame, and updates in the next.
+        // Wait for any replay on the page to adapt. Its player notices the new size in one animation frame, and redraws
+        // in the next.
         for _ in 0..3 {
             self.run("new Promise(requestAnimationFrame)").await?;
         }

@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 
 use crate::Result;
 
-/// The names to look for in the `PATH`, best first. Google Chrome comes first because of Ubuntu, which blocks the
-/// sandbox of some Chromium builds. Ubuntu's own Chromium is a snap, which can't see files outside the home folder.
+/// The names to look for in the `PATH`, in order of preference. Google Chrome comes first because Chromium has two
+/// problems on Ubuntu. Ubuntu blocks the sandbox of some Chromium builds, and its own Chromium package is a snap, which
+/// can't see files outside the home folder.
 const NAMES: [&str; 5] =
     ["google-chrome", "google-chrome-stable", "chromium", "chromium-browser", "chrome"];
 
@@ -33,7 +34,7 @@ pub fn program() -> Result<PathBuf> {
     })
 }
 
-/// The best program in the folders of `path`, or else the first of the applications that exists.
+/// The first of `NAMES` that is in a folder of `path`, or else the first of `applications` that exists.
 fn find(path: &OsStr, applications: &[&Path]) -> Option<PathBuf> {
     let in_path = NAMES.iter().flat_map(|name| env::split_paths(path).map(move |f| f.join(name)));
     let applications = applications.iter().map(|file| file.to_path_buf());

@@ -11,9 +11,10 @@
 //! ```
 //!
 //! A node's code is therefore simulated without any change. For other code, the overhead is one flag check and a jump.
-//! This works on 64-bit Linux with a dynamically linked glibc. The definitions for macOS have never been run, so the
-//! `runner` crate checks that they work before it relies on them. Nothing is intercepted on other platforms, or in a
-//! fuzzer, whose sanitizer needs its own definition of `pthread_create`.
+//!
+//! Interception works on 64-bit Linux with a dynamically linked glibc. The definitions for macOS have never been run,
+//! so the `runner` crate checks that they work before it relies on them. Nothing is intercepted on other platforms.
+//! Fuzzing builds intercept nothing either, because their sanitizer needs its own definition of `pthread_create`.
 //!
 //! All of the workspace's `unsafe` code is in `libc_functions.rs`. The workbench tests it through
 //! simulations, in `tests/standard_library.rs` and `tests/processes/unsimulated.rs`.
@@ -36,7 +37,8 @@ use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
 
-/// Handles a thread's intercepted calls. Calls that these methods make are not intercepted.
+/// Handles a thread's intercepted calls. If these methods call the C library themselves, their calls aren't
+/// intercepted.
 pub trait System {
     /// The time that `Instant::now()` should return.
     fn monotonic_time(&self) -> Duration;
@@ -53,7 +55,7 @@ pub trait System {
     /// Called for each write to stderr. Returns whether the written bytes should be discarded.
     fn discards_stderr(&self) -> bool;
 
-    /// Called when the process is about to exit. Returns the status to use instead.
+    /// Called when the process is about to exit with `status`. Returns the status that the process should exit with.
     fn exit_status(&self, status: i32) -> i32 {
         status
     }

@@ -102,8 +102,8 @@ replace! {
         None
     }
 
-    // This is defined only on Linux. In C, `mode` is a variadic argument. Linux passes variadic arguments like ordinary
-    // ones, so this signature works there, but Apple silicon passes them differently.
+    // We replace `open64` only on Linux. In C, `mode` is a variadic argument, but here it is an ordinary one. That
+    // works on Linux, which passes both kinds of argument in the same way. Apple silicon passes them differently.
     #[cfg(target_os = "linux")]
     fn open64(path: *const c_char, flags: c_int, _mode: mode_t) -> c_int {
         if flags & libc::O_ACCMODE != libc::O_RDONLY {
@@ -196,8 +196,10 @@ fn monotonic_time(system: &dyn System) -> std::time::Duration {
 }
 
 /// Stops mimalloc from reading the clock, which it does to decide when to free memory. Every read advances the
-/// simulated clock a little, so a node's time would depend on the state of the heap. This function runs before any node
-/// does, because tokio reads the clock while it builds a runtime.
+/// simulated clock a little, so mimalloc's reads would make a node's time depend on the state of the heap.
+///
+/// This function is called on the first simulated clock read. That is before any node runs, because tokio reads the
+/// clock while it builds a runtime.
 #[cfg(feature = "mimalloc")]
 fn stop_allocator_from_reading_the_clock() {
     use mimalloc as _;

@@ -22,8 +22,8 @@ pub struct MakeArgs<'a> {
 impl MakeArgs<'_> {
     /// The invocation of one goal, with the variables that apply to it.
     ///
-    /// Fails if a value is invalid. Also fails if the command line sets a variable that no goal uses, or sets both a
-    /// variable and its alias.
+    /// Fails if a value is invalid. Also fails if the command line sets a variable that none of its goals uses, or sets
+    /// both a variable and its alias.
     pub fn invocation(&self, goal: Goal) -> Result<Invocation, MakeError> {
         let mut invocation = Invocation::of(goal);
         for name in &self.names {
@@ -98,8 +98,8 @@ impl MakeArgs<'_> {
     }
 
     /// Whether a variable is set and applies to the goal. If two variables exclude each other, the one on the command
-    /// line wins. For example, `MODULE=` overrules a `BIN` in the environment, which is probably meant for another
-    /// program.
+    /// line wins. For example, `MODULE=` on the command line overrules `BIN` in the environment, because that `BIN` was
+    /// probably set for some other tool.
     fn applies(&self, goal: Goal, variable: Variable) -> bool {
         let is_maelstrom = goal == Goal::Run && self.value(Bench.name()) == "maelstrom";
         let is_overruled = match variable {

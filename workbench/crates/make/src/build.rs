@@ -8,7 +8,8 @@ use crate::error::{MakeError, reject};
 /// The crates in which a simulation spends its time.
 const SIMULATOR: [&str; 3] = ["workbench-world", "workbench-runner", "common"];
 
-/// Large crates that readers don't edit. Their first build is faster without an incremental cache.
+/// Large crates that someone who works through the book doesn't edit. We build them without incremental compilation,
+/// which makes the first build faster.
 const RARELY_REBUILT: [&str; 2] = ["workbench", "workbench-runner"];
 
 /// Makes cargo report the built files as JSON on stdout, and still print its diagnostics as usual.
@@ -17,14 +18,15 @@ const JSON_MESSAGES: [&str; 2] = ["--message-format", "json-render-diagnostics"]
 /// The prefix of the name of each stage's simulation executable.
 pub const SIMULATION_PREFIX: &str = "simulate-";
 
-/// The name of the example that simulates a stage. As in [`Build`], `stage` is a package name.
+/// The name of the cargo example that simulates a stage. As in [`Build`], `stage` is a package name.
 pub fn simulation_of(stage: &str) -> String {
     format!("{SIMULATION_PREFIX}{stage}")
 }
 
-/// Turns debug assertions off in a simulation's own crate. That crate is almost entirely generic code from other
-/// crates, where the assertions only check the standard library. A cargo profile can't do this: it would also turn them
-/// off in the stage's library, which is in the same package.
+/// Compiler flags that turn debug assertions off in the example crate that simulates a stage. That crate consists
+/// almost entirely of generic code from other crates, so its assertions would only check the standard library. We can't
+/// use a cargo profile, because it would also turn the assertions off in the stage's library, which is in the same
+/// package.
 const WITHOUT_ASSERTIONS: [&str; 2] = ["-Cdebug-assertions=off", "-Coverflow-checks=on"];
 
 /// How much a simulation executable is optimised.
@@ -34,7 +36,7 @@ pub enum Profile {
     Dev,
     /// Like `Dev`, but the stage is one codegen unit. The build takes a few seconds longer, and the result runs faster.
     Sweep,
-    /// The profile `sweep`: the fastest simulation, which takes minutes to build.
+    /// Cargo's profile `sweep`. It gives the fastest simulation, but takes minutes to build.
     LongSweep,
 }
 
@@ -42,7 +44,8 @@ pub enum Profile {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Build {
     /// The executables of these packages: the workbench, or a stage's node. The simulator's crates aren't optimised,
-    /// because that takes long, and a run at a low `--rate` is mostly idle. High rates need [`optimised_workbench`].
+    /// because optimising them is slow, and a run at a low `--rate` is mostly idle anyway. For high rates, use
+    /// [`optimised_workbench`].
     Programs(Vec<String>),
     /// The program that simulates this stage.
     Simulation(String, Profile),
@@ -151,7 +154,7 @@ pub fn last_built() -> Option<PathBuf> {
     programs.into_iter().filter(|path| path.is_file()).max_by_key(|path| modified(path))
 }
 
-/// A file's modification time. None if it is missing.
+/// A file's modification time, or `None` if the file is missing.
 pub(crate) fn modified(path: &Path) -> Option<impl Ord + use<>> {
     path.metadata().ok()?.modified().ok()
 }

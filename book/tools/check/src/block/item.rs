@@ -90,7 +90,7 @@ fn collect(items: &[Item], named: &mut Vec<Named>) {
     }
 }
 
-/// Adds the associated items of the impl or trait `of` to `named`, as `of::name`.
+/// Adds associated items to `named`, with names such as `Server::init`. `of` is the name of their type or trait.
 fn inside<T: Spanned>(
     of: &str,
     items: &[T],

@@ -18,7 +18,7 @@ pub fn is_kept(mark: &Mark) -> bool {
     ["output", "picture", "replay", "lab"].contains(&mark.kind.as_str())
 }
 
-/// Generates a mark's block on `page` from `made`, the content that a test has produced.
+/// Generates the block for a mark on `page`. `made` is the output, picture or trace that a test has produced.
 pub fn of_test(mark: &Mark, page: &str, made: &str) -> Result<String, Fault> {
     without_callouts(
         mark,
@@ -63,7 +63,8 @@ fn without_callouts(mark: &Mark, block: Result<String, String>) -> Result<String
     }
 }
 
-/// Formats lines as a fenced code block. Trims trailing spaces, because editors would remove them.
+/// Formats lines as a fenced code block. Trims trailing spaces: an editor would remove them from the page, and the
+/// block would then look outdated.
 fn fenced(language: &str, lines: &[impl AsRef<str>]) -> String {
     let code: String = lines.iter().map(|line| format!("{}\n", line.as_ref().trim_end())).collect();
     let mut fence = "```".to_owned();

@@ -1,7 +1,8 @@
 //! Generates the blocks for `replay NAME` and `lab NAME` marks. Each embeds a trace: a run that a test has recorded.
 //!
-//! A page opened from `file://` can't fetch a file, so the trace has to be inside the built page. To keep it out of
-//! the Markdown, the block is a comment that mdBook fills in: `<!-- {{#include traces/NAME}} -->`.
+//! A page opened from `file://` can't fetch a file, so the trace has to be inside the built page. We don't want the
+//! trace in the Markdown, so the block is only `<!-- {{#include traces/NAME}} -->`. When mdBook builds the page, it
+//! inserts the trace into this HTML comment.
 
 use crate::page::Mark;
 

@@ -1,4 +1,4 @@
-//! Checks the block quote below each replay, from which the book's script reads the replay's label and captions.
+//! Checks the block quote below each replay. The book's script reads the replay's label and captions from this quote.
 
 use crate::page::{Fault, Part};
 

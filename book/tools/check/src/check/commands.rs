@@ -7,8 +7,8 @@ use workbench_make::{Goal, Invocation, Variable, Workspace};
 use crate::page::{Fault, Part};
 use crate::repository::Repository;
 
-/// The problems with the commands in a page's `sh` blocks. `earlier` is the text of the preceding pages. A stage that
-/// `make new` creates, on this page or in `earlier`, counts as existing.
+/// The problems with the commands in a page's `sh` blocks. `earlier` is the text of the preceding pages. A command may
+/// name a stage that isn't in the repository, if a previous `make new` on this page or in `earlier` creates that stage.
 pub fn faults(parts: &[Part], earlier: &str, repository: &Repository) -> Vec<Fault> {
     // A line that ends in a backslash continues on the next.
     let makefile = repository.read("Makefile").unwrap_or_default().replace("\\\n", " ");
@@ -58,7 +58,7 @@ fn new_stage(command: &str) -> Option<String> {
     new.get(Variable::Stage).map(str::to_owned)
 }
 
-/// The lines that begin with `make` in `sh` blocks, with their numbers.
+/// The lines in `sh` blocks that start with `make`, with their line numbers.
 fn commands(parts: &[Part]) -> Vec<(usize, &str)> {
     let mut commands = Vec::new();
     let mut shell = false;

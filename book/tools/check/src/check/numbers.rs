@@ -1,6 +1,6 @@
-//! Checks the numbers in a page's handwritten text, so that they can't go out of date. A number
-//! with three or more digits must also appear in a tested block on the page, or be listed in
-//! `book/numbers.toml` with a reason. Years and external links are exempt.
+//! Checks the numbers in a page's handwritten text, so that they can't go out of date. A number with three or more
+//! digits must also appear in a generated block or shell command on the page, or be the result of a calculation in the
+//! text. Otherwise, it must be listed in `book/numbers.toml` with a reason. Years and external links are exempt.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -11,7 +11,7 @@ use super::captions::caption;
 use crate::page::{Fault, Mark, Part, marks};
 use crate::repository::{PAGES, PICTURES, Repository};
 
-/// The file of exceptions. Each exception has a page, a number as that page writes it, and a reason.
+/// The file of exceptions. Each exception has a page, a number (spelled exactly as on that page), and a reason.
 const FILE: &str = "book/numbers.toml";
 
 /// Numbers with fewer digits than this are not checked.
@@ -70,7 +70,7 @@ fn exceptions(page: &str, repository: &Repository) -> Result<BTreeSet<String>, S
     Ok(pages.remove(page).unwrap_or_default().into_keys().collect())
 }
 
-/// The text of a block that a reader can see.
+/// The part of a mark's block that is visible as text on the page.
 fn shown_by(mark: &Mark, repository: &Repository) -> String {
     match mark.kind.as_str() {
         "picture" => {
@@ -126,7 +126,7 @@ fn without_references(text: &str) -> String {
     REFERENCE.replace_all(text, line_breaks).into_owned()
 }
 
-/// Whether a number looks like a year. Other four-digit numbers are written with a comma.
+/// Whether a number looks like a year. The book writes quantities with a comma, as in `2,000`, so they don't match.
 fn is_year(number: &str) -> bool {
     number.parse().is_ok_and(|year: u16| (1900..2100).contains(&year))
 }
@@ -137,8 +137,8 @@ fn text_of(svg: &str) -> String {
     texts.collect::<Vec<_>>().join(" ")
 }
 
-/// The numbers in a text, as they are written: `7`, `3.25`, `10,000`. Digits in names such as `n0`
-/// are skipped. A comma before three digits is a thousands separator.
+/// The numbers in a text, as they are written: `7`, `3.25`, `10,000`. Digits in names such as `n0` are skipped. A comma
+/// that is followed by exactly three digits counts as a thousands separator.
 fn numbers(text: &str) -> Vec<String> {
     static NUMBER_OR_NAME: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r"[\pL_]\d[\d.,]*|\d+(,\d{3}\b)*(\.\d+)*").expect("an expression")

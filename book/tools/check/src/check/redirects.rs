@@ -1,5 +1,5 @@
-//! The redirects in `book.toml`, which keep the old addresses of pages and sections working. mdBook doesn't check
-//! where they lead.
+//! Checks the redirects in `book.toml`, which keep the old addresses of pages and sections working. mdBook doesn't
+//! check that a redirect's target exists.
 
 use toml::Value;
 

@@ -102,7 +102,7 @@ impl Rendered {
         page
     }
 
-    /// Adds the id that GitHub gives a heading.
+    /// Records the ID that GitHub gives a heading. If that ID is taken, GitHub appends `-1`, `-2` and so on.
     fn heading(&mut self, words: &str) {
         let mut id = words.to_lowercase().replace(' ', "-");
         id.retain(|sign| sign.is_alphanumeric() || "-_".contains(sign));

@@ -61,8 +61,9 @@ fn main() {
     verdicts(&names, &programs);
 }
 
-/// Pins this process and its children to one core. They then alternate every few milliseconds, so background
-/// load affects them equally. It also limits a sweep to one core, like the other simulators.
+/// Pins this process and its children to one core. The children then take turns every few milliseconds, so background
+/// load affects them equally. Pinning also stops our sweeps from using several cores, which the other simulators don't
+/// do.
 #[cfg(target_os = "linux")]
 fn keep_to_one_core() {
     use nix::sched::{CpuSet, sched_getcpu, sched_setaffinity};
@@ -86,7 +87,8 @@ fn messages(names: &[&str], programs: &[&str], latency: u32) {
         command.args([seeds, latency].map(|number| number.to_string()));
         command
     };
-    // Use twice the rate of madsim and turmoil, because half of our operations are reads, and they perform none.
+    // The madsim and turmoil programs perform 10 broadcasts per second, and no reads. Half of our operations are reads,
+    // so we need `--rate 20` for the same number of broadcasts.
     let flags = format!(
         "-w broadcast --node-count 5 --time-limit 20 --rate 20 --latency {latency} --latency-dist uniform"
     );
@@ -104,7 +106,7 @@ fn messages(names: &[&str], programs: &[&str], latency: u32) {
 }
 
 fn verdicts(names: &[&str], programs: &[&str]) {
-    // Builds of older commits have no `--draw` flag. Runs without that flag are longer, so they need fewer seeds.
+    // Builds of older commits have no `--draw` flag. Runs without that flag take longer, so we then use fewer seeds.
     let can_draw = sweep(programs[0], "echo", 1, "-w echo --draw")
         .output()
         .is_ok_and(|ended| ended.status.success());
@@ -145,8 +147,8 @@ fn sweep(program: &str, challenge: &str, seeds: u32, flags: &str) -> Command {
     command
 }
 
-/// Repeats the commands concurrently for `time`, and times them. A command's result is `None` if it fails, as a build
-/// of an old commit does on a newer challenge.
+/// Repeats the commands concurrently for `time`, and times them. A command's result is `None` if the command fails. For
+/// example, a build of an old commit fails on a challenge that was added later.
 fn in_turns(commands: Vec<Command>, time: Duration) -> Vec<Option<Timed>> {
     let end = Instant::now() + time;
     let start = |command| thread::spawn(move || repeat(command, end));
@@ -164,7 +166,8 @@ fn repeat(mut command: Command, end: Instant) -> Option<Timed> {
 }
 
 fn once(command: &mut Command) -> Option<Timed> {
-    /// A child's CPU time is added to the total when it is waited for, so wait for one child at a time.
+    /// We measure a child's CPU time as the increase in the total for all children. The kernel adds a child's time to
+    /// that total during `wait`, so only one thread may wait at a time.
     static WAITING: Mutex<()> = Mutex::new(());
     let started = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn();
     let mut child = started.unwrap_or_else(|error| panic!("{command:?}: {error}"));

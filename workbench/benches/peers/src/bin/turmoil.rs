@@ -1,4 +1,4 @@
-//! Runs the broadcast protocol under turmoil, whose clock steps through every millisecond.
+//! Runs the broadcast protocol under turmoil, which advances its clock one millisecond at a time.
 
 use std::net::SocketAddr;
 use std::time::Duration;
