@@ -27,7 +27,7 @@ pub struct NodeNames(Arc<Names>);
 struct Names {
     in_order: Vec<String>,
     indices: BTreeMap<String, usize>,
-    /// Whether the names are `n0`, `n1`, …, as in most runs.
+    /// Whether the names are `n0`, `n1`, …, as in most runs. If so, `place` can parse a name instead of looking it up.
     are_numbered: bool,
 }
 
@@ -92,7 +92,8 @@ impl NodeNames {
         }
     }
 
-    /// The node, service or client called `name`. A client's number has no leading zeros.
+    /// The node, service or client called `name`, if there is one. A number with leading zeros, as in `c01`, doesn't
+    /// name a client.
     pub fn endpoint(&self, name: &str) -> Option<Endpoint> {
         let client = || number_after('c', name).map(Endpoint::Client);
         let service = || Service::of_name(name).map(Endpoint::Service);

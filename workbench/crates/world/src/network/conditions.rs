@@ -34,7 +34,7 @@ pub struct Conditions {
 }
 
 impl Conditions {
-    /// Whether the fate of a message depends on random numbers.
+    /// Whether the latency, loss or duplication of a message depends on random numbers.
     pub(super) fn are_random(&self) -> bool {
         self.draws_latencies() || self.loss > 0.0 || self.duplicate > 0.0
     }

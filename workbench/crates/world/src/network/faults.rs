@@ -34,8 +34,8 @@ pub struct MessageFault {
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 pub struct MessageFaults {
     messages: BTreeMap<MessagePlace, MessageFault>,
-    // Clock steps and holds are stored here because adding a field to the public struct `Scenario` would be a breaking
-    // change. See `plan::scenario::timeline`.
+    // A scenario's clock steps and holds aren't message faults. They are stored here only because adding a field to the
+    // public struct `Scenario` would be a breaking change. See `plan::scenario::timeline`.
     pub(crate) clock_steps: Vec<ClockStep>,
     pub(crate) holds: Vec<Hold>,
 }
@@ -65,7 +65,7 @@ impl MessageFaults {
         }
     }
 
-    /// Sets these latencies, and clears all others.
+    /// Gives the listed messages these latencies, and removes the latency overrides of all other messages.
     pub fn set_latencies(&mut self, latencies: impl Iterator<Item = (MessagePlace, Duration)>) {
         self.messages.values_mut().for_each(|fault| fault.latency = None);
         self.messages.retain(|_, fault| *fault != MessageFault::default());

@@ -16,7 +16,8 @@ pub struct Hold {
     pub from: usize,
     /// The receiver.
     pub to: usize,
-    /// If this is set, messages that are sent from this time on aren't held, and so overtake the held messages.
+    /// If this is set, messages that are sent at or after this time aren't held, so they can overtake the held
+    /// messages.
     pub sent_before: Option<Time>,
 }
 
@@ -36,7 +37,8 @@ impl Hold {
         self.sent_before.map_or(self.until, |time| time.min(self.until))
     }
 
-    /// Applies the function `time` to each of the hold's times. Returns `None` if the resulting hold is empty.
+    /// Applies the function `time` to each of the hold's times. Returns `None` if the new cutoff isn't after the new
+    /// start, because such a hold would apply to no message.
     pub fn retimed(self, time: impl Fn(Time) -> Time) -> Option<Hold> {
         let hold = Hold { at: time(self.at), until: time(self.until), ..self };
         let hold = hold.only_sent_before(time(self.cutoff()));

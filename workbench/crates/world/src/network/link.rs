@@ -44,7 +44,7 @@ impl Link {
         Link { ends: (src, dest), rng: random::generator(seed, &purpose), sent: 0, last: None }
     }
 
-    /// Registers a message. `at` is its send time, measured from the run's first message.
+    /// Counts a message, and samples its random numbers. `at` is the send time, measured from the run's first message.
     pub fn send(&mut self, at: Duration) -> (MessagePlace, Departure, Chance) {
         self.sent += 1;
         let rank = self.last.filter(|last| last.at == at).map_or(0, |last| last.rank + 1);

@@ -17,8 +17,8 @@
 //! partitions only separate nodes from other nodes.
 //!
 //! A [hold](hold::Hold) delays the messages that are sent on a link during some period, and then releases them
-//! together. They arrive in the order of sending, unless a partition drops them on arrival. A hold can stop taking new
-//! messages before it releases the old messages, so that the new messages overtake the old.
+//! together. They arrive in the order of sending, unless a partition drops them on arrival. The period can end before
+//! the release. In that case, messages that are sent after the period can overtake the held messages.
 //!
 //! Random faults are sampled per link (see `link`). A scenario can also give a single message a
 //! fault, by its position on its link.
@@ -62,7 +62,7 @@ pub struct Network {
     faults: MessageFaults,
     /// The messages lost or duplicated so far, at random or by a scenario.
     happened: MessageFaults,
-    /// The latencies of messages that have yet to be sent. `None` unless latencies are tracked.
+    /// The latencies that are planned for messages not yet sent. `None` unless `track_delays` has been called.
     planned_delays: Option<BTreeMap<Departure, Duration>>,
     delays: Vec<Delay>,
     start: Option<Instant>,
@@ -106,7 +106,8 @@ impl Network {
         self.planned_delays = Some(planned.collect_compact());
     }
 
-    /// From `end` on, messages have no latency unless a scenario gives them one.
+    /// From `end` on, the network's conditions add no latency. A latency that is planned for a single message still
+    /// applies.
     pub fn end_latency_at(&mut self, end: Instant) {
         self.latency_end = Some(end);
     }
@@ -129,8 +130,8 @@ impl Network {
         holds.iter().map(|hold| hold.release).fold(now, Instant::max)
     }
 
-    /// Numbers a message and decides when it is due. If the message is duplicated, also returns the second copy. As in
-    /// Maelstrom, a message from or to a client is due at once, and is never lost.
+    /// Numbers a message, and decides when it is due and whether it is lost. If the message is duplicated, also returns
+    /// the second copy. As in Maelstrom, a message from or to a client is due at once, and is never lost.
     pub fn send(
         &mut self,
         src: Endpoint,
@@ -191,13 +192,13 @@ impl Network {
         std::mem::take(&mut self.happened)
     }
 
-    /// The messages that have a planned fault but were never sent.
+    /// The messages that have a planned fault but haven't been sent.
     pub fn faults_left(&self) -> impl Iterator<Item = MessagePlace> {
         self.faults.places()
     }
 
-    /// How many messages `src` has sent to `dest`. Messages are counted only while the network has pending message
-    /// faults, has random conditions, or tracks latencies.
+    /// How many messages `src` has sent to `dest`. The count can be too low: the network skips counting whenever its
+    /// conditions aren't random, no planned message faults remain, and it isn't tracking latencies.
     pub fn sent(&self, src: Endpoint, dest: Endpoint) -> u64 {
         self.links.get(&(src, dest)).map_or(0, |link| link.sent)
     }
@@ -212,8 +213,8 @@ impl Network {
         self.partition.take()
     }
 
-    /// The partition that blocks a message now, if one does. Clients and services are never cut off, and
-    /// a node can always reach itself.
+    /// The partition that blocks this message now, if any. Clients and services are never cut off, and a node can
+    /// always reach itself.
     pub fn blocks(&self, envelope: &Envelope) -> Option<&Partition> {
         let (Endpoint::Node(src), Endpoint::Node(dest)) = (envelope.src, envelope.dest) else {
             return None;

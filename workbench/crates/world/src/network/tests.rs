@@ -121,7 +121,7 @@ fn the_second_copy_of_a_message_has_a_latency_of_its_own() {
     assert!(earlier > 400 && later > 400, "{earlier} earlier, {later} later");
 }
 
-/// Shrinking relies on this: removing one operation must not change the latencies in the rest of a run.
+/// The shrinker relies on this property: removing one operation must not change the latencies on unrelated links.
 #[test]
 fn latencies_do_not_depend_on_other_links_or_on_loss() {
     let (latency, distribution) = (Duration::from_millis(100), Distribution::Uniform);
@@ -142,7 +142,7 @@ fn latencies_do_not_depend_on_other_links_or_on_loss() {
     assert_eq!(alone, dues(Conditions { loss: 0.5, duplicate: 0.5, ..late }, false));
 }
 
-/// Shrinking relies on this to replace random faults with a list that it can minimise.
+/// The shrinker relies on this property when it replaces random faults with an explicit list, which it can minimise.
 #[test]
 fn recorded_faults_reproduce_random_ones() {
     let now = Instant::now();

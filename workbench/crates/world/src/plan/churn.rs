@@ -1,7 +1,8 @@
 //! Churn: a plan in which nodes are cut off or restarted in quick succession.
 //!
-//! The deep bugs of a consensus protocol need several changes of leader in a row, each with a request in progress.
-//! Churn makes such sequences likely without knowing which node leads. At random intervals, it strikes a random node:
+//! The deep bugs of a consensus protocol appear only after several changes of leader in a row, each while a request is
+//! in progress. Churn makes such sequences likely without knowing which node leads. At random intervals, it injects a
+//! fault at a random node:
 //!
 //! ```text
 //! 0.21 s  partition n1 | n0 n2   n1 is cut off with a minority,
@@ -11,8 +12,8 @@
 //! 0.55 s  kill n2                a restart takes 1 ms, so it costs only the node's memory
 //! ```
 //!
-//! Other requests go to random nodes at the given rate, and never wait for a free client. The result is a scenario,
-//! so it is stored, reproduced and shrunk like any other.
+//! Besides the requests to nodes that were just cut off, requests go to random nodes at the run's rate. No request
+//! waits for a free client. The plan is a scenario, so it is stored, reproduced and shrunk like any other scenario.
 
 use std::time::Duration;
 
@@ -41,8 +42,8 @@ enum Strike {
     Outage(OutageKind),
 }
 
-/// Generates the churn plan for `seed`. `gap` is the mean time between faults. The faults are the given kinds of
-/// `outages`. If `draw` has a nemesis interval, partitions occur too, twice as often as each kind of outage.
+/// Generates the churn plan for `seed`. `gap` is the mean time between faults, and `outages` lists the kinds of node
+/// fault to inject. If `draw` has a nemesis interval, partitions occur too, twice as often as each kind of outage.
 pub fn churn(
     draw: &Draw,
     gap: Duration,
@@ -75,7 +76,8 @@ pub fn churn(
     Scenario { steps, time_limit: Some(end), ..Scenario::default() }
 }
 
-/// Returns the faults before `end`. Also returns, for each partition, the time and node of a request to the minority.
+/// Returns the fault steps before `end`, and one request per partition. Each request is given as the partition's start
+/// time and the node that was cut off.
 fn faults(
     nodes: &NodeNames,
     strikes: &[Strike],

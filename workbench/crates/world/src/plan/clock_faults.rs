@@ -11,7 +11,8 @@ use crate::clock::{ClockError, ClockStep};
 use crate::random;
 use crate::time::Time;
 
-/// The steps that give each of the `nodes` a random offset from the start, without drift or jumps.
+/// Returns one step per node, which sets the node's clock to a random offset at the start of the run. The clocks don't
+/// drift or jump afterwards.
 pub(super) fn skew(nodes: usize, max_millis: u64, seed: u64) -> VecDeque<ClockStep> {
     let (mut rng, max) = (random::generator(seed, "clock skew"), max_millis as i64);
     let step = |node| {
@@ -29,7 +30,7 @@ pub struct ClockNemesis {
     nodes: usize,
     interval: Duration,
     /// The largest clock offset in this run. A small offset reorders the timestamps of nearly simultaneous events. A
-    /// large offset also reorders those of events that are seconds apart.
+    /// large offset also reorders the timestamps of events that are seconds apart.
     max_offset_millis: i64,
     time: Time,
     steps: usize,

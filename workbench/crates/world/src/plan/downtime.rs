@@ -1,8 +1,10 @@
 //! The plan of a downtime check: a minority with faulty links must not disturb a connected majority.
 //!
-//! An isolated node is harmless, because its messages reach nobody. A node with only some working links can do harm. As
-//! a leader, it may keep followers that it can't serve. As a follower, it may depose one leader after another. The
-//! check has three periods, each as long as the time limit that `--liveness` sets:
+//! An isolated node is harmless, because its messages reach nobody. But a node with only some working links can do
+//! harm. If it is the leader, its heartbeats may stop the followers from electing a new leader, even though it can't
+//! commit anything. If it is a follower, it may keep starting elections, and so depose one leader after another.
+//!
+//! The check has three periods, each as long as the time limit that `--liveness` sets:
 //!
 //! ```text
 //!  0 s  the network heals          any election from the earlier faults has time to finish
@@ -102,9 +104,11 @@ impl DowntimeCheck {
         }
     }
 
-    /// Schedules the check's requests (probes), given that the minority's links failed at the time `failed`. During the
-    /// recovery, the nodes get probes in turn, in case a design elects a leader only on demand. During the measurement,
-    /// every possible leader gets a probe in each `PROBE_INTERVAL`, in case only the leader accepts requests.
+    /// Schedules the check's requests (probes), given that the minority's links failed at the time `failed`.
+    ///
+    /// While the majority recovers, the possible leaders get probes in turn, because some servers elect a leader only
+    /// when a request arrives. During the measurement, every possible leader gets a probe in each `PROBE_INTERVAL`,
+    /// because some servers accept requests only at the leader.
     pub fn probes(
         &self,
         failed: Time,
@@ -131,8 +135,9 @@ impl DowntimeCheck {
         times.enumerate().filter_map(schedule).collect()
     }
 
-    /// The nodes that are connected to a quorum. In a partial partition of three nodes, these include the minority's
-    /// node, because that node and the bridge form a quorum.
+    /// The nodes that are connected to a quorum. Usually these are just the majority's nodes. But in a partial
+    /// partition of three nodes, the single node of the minority also counts, because it forms a quorum with the
+    /// bridge.
     fn possible_leaders(&self) -> Vec<usize> {
         let has_quorum = self.links == MinorityLinks::Partial && self.majority.len() == 2;
         self.majority.iter().chain(self.minority.iter().filter(|_| has_quorum)).copied().collect()

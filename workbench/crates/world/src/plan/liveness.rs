@@ -3,8 +3,9 @@
 //!
 //! Healing the whole network would be a weaker test: a cluster that needs all its nodes would pass.
 //!
-//! A node might fail every request until a request to another node brings it up to date. Probing the nodes in turn
-//! would hide that bug. So a second kind of check heals the network, and probes a single node for a long time first.
+//! There is a second kind of check, for another bug: a lagging node may fail all its requests until a request to a
+//! different node brings it up to date. Probing the nodes in turn would hide that bug. So the second kind of check
+//! heals the network, and probes a single node for a long time before it probes the other nodes.
 
 use std::time::Duration;
 
@@ -26,7 +27,7 @@ pub const PROBE_INTERVAL: Duration = Duration::from_millis(200);
 /// How many requests a node gets when it is probed alone.
 const SOLO_PROBES: u32 = 20;
 
-/// How many requests each of the other nodes gets after the solo probes. Three are enough for every kind of operation.
+/// How many requests each of the other nodes gets after the solo probes. Three requests cover every kind of operation.
 const PEER_PROBES: usize = 3;
 
 /// Chooses the node that is probed alone, in a cluster of `nodes` nodes.
@@ -52,8 +53,8 @@ impl LivenessCheck {
         LivenessCheck { majority, limit, solo: None }
     }
 
-    /// Plans a check in which all nodes are connected, and one node, chosen by `seed`, must answer.
-    /// The node gets twice `limit`, because the cluster may need the first half to recover.
+    /// Plans a check in which all nodes are connected, and one node, chosen by `seed`, must answer. The node has twice
+    /// `limit` to answer, because the cluster may need the first half of that time to recover.
     pub fn of_one_node(nodes: usize, limit: Duration, seed: u64) -> LivenessCheck {
         let solo = Some(probed_node(nodes, seed));
         LivenessCheck { majority: (0..nodes).collect(), limit: limit * 2, solo }
@@ -90,8 +91,8 @@ impl LivenessCheck {
         (self.majority.len() < nodes.count()).then(|| Partition::blocking(number, nodes, pairs))
     }
 
-    /// The probes of a check that starts at `start`. Each probed node gets every kind of operation in turn. So in a
-    /// check of a majority, the leader gets requests even if no other node forwards them.
+    /// The probes of a check that starts at `start`. Each probed node gets every kind of operation in turn. A check of
+    /// a majority probes all of the majority's nodes, so the leader gets requests even if no node forwards them.
     pub fn probes(
         &self,
         start: Time,

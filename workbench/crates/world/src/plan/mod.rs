@@ -38,7 +38,7 @@ use crate::workload::Session;
 /// How long nodes have to recover between the last heal and the final operations, as under Maelstrom.
 const RECOVERY: Duration = Duration::from_secs(10);
 
-/// The parameters of a random plan, besides the seed.
+/// The parameters of a random plan, apart from the seed.
 #[derive(Debug, Clone)]
 pub struct Draw {
     /// The nodes.
@@ -49,7 +49,8 @@ pub struct Draw {
     pub rate: f64,
     /// How long the main phase lasts.
     pub time_limit: Duration,
-    /// The mean time between the start or end of one partition and the next such event. `None` means no partitions.
+    /// The mean time from the start of a partition to its heal, and from a heal to the next partition. `None` means no
+    /// partitions.
     pub nemesis_interval: Option<Duration>,
 }
 
@@ -68,13 +69,13 @@ pub struct Plan {
     pub downtime: Option<DowntimeCheck>,
     /// Whether a node fails if it calls a service (`--no-services`).
     pub forbids_services: bool,
-    /// Whether a kill can fall between two consecutive saves (`--separate-saves`).
+    /// Whether a node can be killed between two consecutive saves to its disk (`--separate-saves`).
     pub has_separate_saves: bool,
     /// The share of operations that is made read-only (`--read-fraction`).
     pub read_fraction: Option<f64>,
     /// How many bytes servers may receive from each other per operation (`--max-bytes-per-op`).
     pub max_bytes_per_op: Option<u64>,
-    /// The percentage of the bytes written to the services that one key may take (`--max-key-share`).
+    /// The largest share that one key may have of all bytes written to the services, in per cent (`--max-key-share`).
     pub max_key_share: Option<u64>,
     /// How long nodes have to recover before the final operations, if not the default (`--recovery-time`).
     pub recovery_time: Option<Duration>,
@@ -168,7 +169,7 @@ impl Plan {
         Plan { clock_steps, clock_nemesis: Some(Box::new(nemesis)), ..self }
     }
 
-    /// Makes the wall clock of each of the `nodes` wrong by a constant offset, of up to `max_millis` either way.
+    /// Gives each node's wall clock a constant random offset, of up to `max_millis` ahead or behind.
     pub fn with_clock_skew(self, nodes: usize, max_millis: u64) -> Plan {
         Plan { clock_steps: clock_faults::skew(nodes, max_millis, self.seed), ..self }
     }
@@ -219,7 +220,7 @@ impl Plan {
         (planned.time < self.end).then_some(planned)
     }
 
-    /// The next action of the nemesis, or `None` if the main phase has no more.
+    /// The next start or heal of a partition, or `None` if the main phase has no more.
     pub fn next_action(&mut self) -> Option<(Time, NemesisAction)> {
         let (time, action) = match &mut self.source {
             Source::Drawn { nemesis, .. } => nemesis.as_mut()?.next()?,
@@ -315,7 +316,7 @@ impl Plan {
         }
     }
 
-    /// The random generator for the final operations. It is independent of the main phase.
+    /// The random generator for the final operations. Its numbers don't depend on how many the main phase has used.
     pub fn final_randomness(&self) -> StdRng {
         random::generator(self.seed, "final gaps")
     }

@@ -12,7 +12,8 @@ use crate::random;
 use crate::record::outages::{OutageKind, Verb};
 use crate::time::Time;
 
-/// A kill, start, pause or resume of some nodes. It skips nodes to which it can't apply, as when starting a live node.
+/// A kill, start, pause or resume of some nodes. Nodes in the wrong state are skipped: for example, starting a node
+/// that is already running does nothing.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodeFault {
     /// What happens to the nodes.
@@ -30,7 +31,7 @@ pub struct NodeNemesis {
     nodes: usize,
     interval: Duration,
     time: Time,
-    /// The next two steps of each series.
+    /// The next two verbs of each series. The pair is swapped after each step, so that the verbs alternate.
     series: Vec<[Verb; 2]>,
 }
 
@@ -55,8 +56,8 @@ impl NodeNemesis {
         self.series.as_flattened().contains(&Verb::Kill)
     }
 
-    /// Chooses the nodes to kill or pause. As in Jepsen, their number is one of: a random count, one, fewer than a
-    /// third, a minority, a majority, or all. In a small cluster, the result may be empty.
+    /// Chooses the nodes to kill or pause. As in Jepsen, it first picks how many: a random number of nodes, one node,
+    /// fewer than a third, a minority, a majority, or all nodes. In a small cluster, the result may be empty.
     fn victims(&mut self) -> Vec<usize> {
         let all = self.nodes;
         let counts = [self.rng.random_range(1..=all), 1, (all - 1) / 3, all / 2, all / 2 + 1, all];

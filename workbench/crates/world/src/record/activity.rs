@@ -1,7 +1,7 @@
 //! Node activity: what nodes do apart from sending messages, such as logging and using their disks.
 //!
-//! The history records what clients saw, and the journal records what crossed the network. Only the
-//! activity shows why a restarted node has lost a value:
+//! The history records what clients saw, and the journal records every message that crossed the network. Neither shows
+//! why a restarted node has lost a value, but the activity does:
 //!
 //! ```text
 //! time     node  incarnation  kind
@@ -9,9 +9,10 @@
 //! 0.110 s  n0    1            LoadedTorn("[1")
 //! ```
 //!
-//! Activity is recorded only in runs that keep a journal, so it doesn't slow down simulated runs over many seeds. It
-//! stays in memory, and is not saved with a stored run. For a node that is a real process, the only visible activity is
-//! what it writes to stderr. To record something new, add a variant to [`ActivityKind`].
+//! Activity is recorded only in runs that write a journal. Simulated runs over many seeds don't write one, so they
+//! aren't slowed down. The activity stays in memory, and is not saved with a stored run. If a node is a real process,
+//! the only visible activity is what the process writes to stderr. To record something new, add a variant to
+//! [`ActivityKind`].
 
 use std::borrow::Cow;
 
@@ -26,7 +27,8 @@ use crate::time::Time;
 pub const TORN_LOAD: &str =
     "--- load() found a torn write: a kill tore a write that was not synced ---";
 
-/// The line that marks the end of the run in a process's log. What the process logs while it exits follows this line.
+/// The line that marks the end of the run in a process's log. Any later lines were logged while the process was
+/// exiting.
 pub const END_OF_RUN: &str = "--- the run is over: the workbench closed this node's stdin ---";
 
 /// One thing that a node did.
@@ -39,7 +41,8 @@ pub struct Activity<T = Time> {
     pub node: usize,
     /// How often the node had been restarted.
     pub incarnation: usize,
-    /// The ID of the last message delivered to this incarnation. It orders the entry among simultaneous deliveries.
+    /// The ID of the last message delivered to this incarnation. If several messages arrive at the same instant, the ID
+    /// shows which of them this entry follows.
     pub last_message: Option<u64>,
     /// What the node did.
     pub kind: ActivityKind,
@@ -61,7 +64,8 @@ pub enum ActivityKind {
     Wrote(String),
     /// The node logged this line.
     Logged(String),
-    /// The node claimed that a key has a value. The time is when the claim left the node.
+    /// The node claimed that a key has a value (see the `claims` module). The entry's time is when the claim left the
+    /// node.
     Claimed {
         /// The claim's key.
         key: String,
@@ -85,7 +89,7 @@ pub fn observes_disks(activity: &[Activity]) -> bool {
     activity.first().is_none_or(|first| first.kind != ActivityKind::DiskUnobserved)
 }
 
-/// Text from a log, without the escape sequences that set its colours. Other control characters remain.
+/// Removes the escape sequences that set colours from the text of a log. Other control characters remain.
 pub fn without_colours(text: &[u8]) -> Cow<'_, [u8]> {
     const ESCAPE: u8 = 0x1b;
     if !text.contains(&ESCAPE) {
@@ -151,7 +155,7 @@ struct Position {
 }
 
 impl ActivityLog {
-    /// This limit stops a node that logs in a loop from exhausting memory.
+    /// Stops a node that logs in a loop from exhausting memory.
     const MAX_ENTRIES: usize = 50_000;
 
     /// Creates an empty log for a cluster of `nodes` nodes.

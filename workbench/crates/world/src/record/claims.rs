@@ -1,6 +1,7 @@
 //! Claims: invariants that nodes report. All claims about the same key must have the same value.
 //!
-//! A claim is a line in a node's log, so a node in any language can make claims, and Maelstrom ignores them:
+//! A claim is a line in a node's log. So a node in any language can make claims, and the node still runs under
+//! Maelstrom, which ignores such lines:
 //!
 //! ```text
 //! claim: {"key":"leader of term 3","value":"n0"}
@@ -77,7 +78,7 @@ pub struct Conflict {
 pub struct ClaimedValue {
     /// The node that made the claim.
     pub node: String,
-    /// When the claim left the node. If the claim waited for a disk sync, this is after the sync.
+    /// When the claim left the node. If the claim was delayed until a disk sync finished, this time is after the sync.
     pub time: Time,
     /// The value that the node claimed.
     pub value: JsonValue,

@@ -1,5 +1,5 @@
-//! The only node that gets final reads (`--one-final-reader`). The history records it, so that the checker doesn't
-//! expect final reads at the other nodes.
+//! Records which node gets the final reads if only one node does (`--one-final-reader`). This event tells the checker
+//! not to expect final reads at the other nodes.
 
 use serde_json::json;
 

@@ -15,8 +15,8 @@ use crate::time::Time;
 
 /// The source of an event: a client's process, or the nemesis.
 ///
-/// A process runs one operation at a time. An operation that ended in [`Kind::Info`] may still take effect, so, as in
-/// Jepsen, its client continues under a new process number.
+/// A process runs one operation at a time. An operation that ended in [`Kind::Info`] may still take effect, so its
+/// process can't start another. As in Jepsen, the client continues under a new process number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Process {
     /// A client's process, by number.
@@ -34,7 +34,7 @@ impl fmt::Display for Process {
     }
 }
 
-/// Whether an event starts an operation, or how it ends the operation.
+/// Whether an event starts an operation or ends it, and if it ends it, with what outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     /// The operation starts.
@@ -66,7 +66,8 @@ pub enum Value {
     None,
     /// A JSON value, such as a text to echo, a value to broadcast, an ID or a partition.
     Json(Json),
-    /// A value from a node, kept as text because [`Json`] would alter it: `1E2`, or an integer of more than 64 bits.
+    /// A value from a node that is kept as text, because parsing it as [`Json`] would alter it. Examples are `1E2` and
+    /// integers of more than 64 bits.
     Text(JsonValue),
     /// The values that a read returned.
     Set(ValueSet),
@@ -248,7 +249,7 @@ impl History {
         History { activity, ..self }
     }
 
-    /// What the nodes did, in order. `None` for runs without a journal and for stored runs.
+    /// What the nodes did, in order. `None` if the run wrote no message journal, or was loaded from a stored run.
     pub fn activity(&self) -> Option<&[Activity]> {
         self.activity.as_deref()
     }
@@ -258,7 +259,8 @@ impl History {
         History { states, ..self }
     }
 
-    /// The state of simulated nodes over time. Empty if the nodes are real processes, or if the run keeps no journal.
+    /// The state of simulated nodes over time. Empty if the nodes are real processes, or if the run wrote no message
+    /// journal.
     pub fn states(&self) -> &[NodeTrack] {
         &self.states
     }
@@ -322,7 +324,7 @@ impl History {
         self.end(operation, time, kind, value, failure);
     }
 
-    /// Records that a planned client crash ended the operation. This is not a failure.
+    /// Records that a planned client crash ended the operation. The outcome is `Info`, and the event has no `Failure`.
     pub fn crash(&mut self, operation: OperationId, time: Time) {
         self.end(operation, time, Kind::Info, Value::None, None);
     }

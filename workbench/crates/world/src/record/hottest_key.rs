@@ -1,5 +1,5 @@
-//! The key of the key-value services to which the most bytes were written (`--max-key-share`). It is recorded only if
-//! there is a limit, as an event of the history, so that a stored run can be checked again.
+//! The hottest key: the key in the key-value services to which the most bytes were written. If `--max-key-share` sets a
+//! limit, the history records this key as an event, so that a stored run can be checked again.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,26 +10,26 @@ use crate::text::cut;
 /// How many characters of the key are kept.
 const MAX_KEY_CHARS: usize = 60;
 
-/// The key to which the most bytes were written. Only the values of successful writes count, and only until the
-/// final phase.
+/// The key to which the most bytes were written. The counts include only the values of successful writes, and stop when
+/// the final phase starts.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct HottestKey {
     pub(crate) service: String,
     /// The key as JSON, truncated.
     pub(crate) key: String,
-    /// How often it was written, and with how many bytes in total.
+    /// How often this key was written. `bytes` is the total size of those writes.
     pub(crate) writes: u64,
     pub(crate) bytes: u64,
-    /// How many keys were written, and with how many bytes in total.
+    /// How many keys were written. `all_bytes` is the total size of the writes to all keys.
     pub(crate) all_keys: u64,
     pub(crate) all_bytes: u64,
-    /// The largest share of those bytes that one key may take.
+    /// The largest percentage of `all_bytes` that one key may have.
     pub(crate) max_percent: u64,
 }
 
 impl HottestKey {
-    /// The hottest key of the `services`. Returns `None` if they have counted no write.
+    /// The hottest key of the `services`. Returns `None` if the services haven't counted any writes.
     pub fn of(services: &Services, max_percent: u64) -> Option<HottestKey> {
         let all = &services.writes()?.0;
         let ((service, key), hottest) = all.iter().max_by_key(|(_, writes)| writes.bytes)?;
@@ -44,7 +44,7 @@ impl HottestKey {
         })
     }
 
-    /// Its share of all bytes. It is rounded up, so that rounding never hides a miss.
+    /// This key's percentage of all bytes written. It is rounded up, so that a share just over the limit still fails.
     pub(crate) fn percent(&self) -> u64 {
         self.bytes.saturating_mul(100).div_ceil(self.all_bytes.max(1))
     }

@@ -1,4 +1,4 @@
-//! Events as Jepsen writes them, in EDN.
+//! Formats history events as Jepsen does, in EDN (Clojure's data notation).
 
 use crate::edn::Edn;
 use crate::error_code::ErrorCode;
@@ -23,8 +23,8 @@ pub fn operation(event: &Event, value: Edn) -> Edn {
     Edn::Tagged("jepsen.history.Op", Box::new(fields))
 }
 
-/// An event's value in EDN. As in Jepsen, the nemesis's events use keywords, and list blocked
-/// senders as a set: `[:isolated {"n1" #{"n2"}}]`.
+/// An event's value in EDN. As in Jepsen, a nemesis event uses keywords instead of plain words, and a partition lists
+/// each node's blocked senders as a set: `[:isolated {"n1" #{"n2"}}]`.
 pub fn value(event: &Event) -> Edn {
     match &event.value {
         Value::None => Edn::Nil,

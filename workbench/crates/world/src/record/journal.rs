@@ -64,12 +64,13 @@ pub struct TrafficByKind {
     pub servers: MessageCounts,
 }
 
-/// Counts the messages of a run, and writes a [`JournalLine`] for each. A line is written as soon as the message's fate
-/// is known, so a long run needs no more memory than a short one.
+/// Counts the messages of a run, and writes a [`JournalLine`] for each. Once the main phase has started, a line is
+/// written as soon as the message's fate is known, so a long run needs no more memory than a short one.
 pub struct Journal {
     /// The output and the nodes' names, or `None` if messages are only counted.
     out: Option<(Box<dyn Write + Send>, NodeNames)>,
-    /// When the main phase started. Lines have times relative to this instant, so messages wait in `held` until then.
+    /// When the main phase started. The times in the journal are relative to this instant, so earlier messages are
+    /// buffered in `held` until the instant is known.
     origin: Option<Instant>,
     held: Vec<(Envelope, Fate<Instant>)>,
     held_bytes: usize,
@@ -79,8 +80,9 @@ pub struct Journal {
 }
 
 /// A line of the journal: a JSON object with these fields in this order. The optional fields give the message's fate:
-/// `delivered`, `dropped` (with `partition`), `lost` or `missed`. All are absent if the run ended first. The second
-/// copy of a message (`--duplicate`) has a line of its own. Times are nanoseconds since the main phase started.
+/// `delivered`, `dropped` (with `partition`), `lost` or `missed`. All of them are absent if the message was still in
+/// flight when the run ended. The second copy of a message (`--duplicate`) has a separate line. Times are nanoseconds
+/// since the main phase started.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct JournalLine<'a> {
     /// Messages are numbered in the order of sending.
@@ -118,7 +120,7 @@ pub struct JournalLine<'a> {
 
 /// Reads a journal, and calls `take` with each line.
 ///
-/// Fails if it cannot be read, or is not a journal.
+/// Fails if `journal` cannot be read, or has an invalid line.
 pub fn read_journal(
     mut journal: impl BufRead,
     mut take: impl FnMut(JournalLine),
@@ -242,7 +244,7 @@ impl Journal {
         &self.traffic
     }
 
-    /// Takes the first write error, if there was one.
+    /// Takes the first error from buffering or writing a message, if there was one.
     pub fn failure(&mut self) -> Option<io::Error> {
         self.failure.take()
     }

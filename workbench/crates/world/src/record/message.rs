@@ -1,4 +1,5 @@
-//! The messages of a finished run, read from the journal for explanations and pictures.
+//! The messages of a finished run. They are read back from the journal (the log of all messages) to explain failures
+//! and to draw diagrams.
 
 use std::io::{self, BufRead};
 

@@ -60,7 +60,7 @@ impl Propagation {
         }
     }
 
-    /// Whether `node` is missing a value. If it has all values, the caller need not search its messages for values.
+    /// Whether `node` is missing a value. If it isn't, the caller needn't search the messages that `node` receives.
     pub fn lacks_any(&self, node: usize) -> bool {
         self.known[node] < self.values.len()
     }
@@ -124,7 +124,8 @@ impl Propagation {
     }
 
     /// Returns two counts. The first is the number of distinct values in the messages that `partition` dropped. The
-    /// second is how many of those values still reached every node before the heal.
+    /// second is how many of those values nevertheless reached every node before the time `healed` (or at any time, if
+    /// `healed` is `None`).
     pub fn dropped_by(&self, partition: usize, healed: Option<Time>) -> (usize, usize) {
         let Some(dropped) = self.dropped.get(partition) else { return (0, 0) };
         let is_delivered_before_heal = |&value: &usize| {

@@ -32,7 +32,8 @@ pub struct Recording {
     pub invalid_output: InvalidOutput,
     /// Replies that match no request. A reply that arrives after its request has timed out is not included.
     pub unexpected_replies: InvalidOutput,
-    /// Copies of fields under the names that earlier releases used, for compatibility. They are computed on first use.
+    /// Copies of some fields under their names from earlier releases, for compatibility. The copies are made on first
+    /// use.
     pub earlier: OnceLock<EarlierFields>,
 }
 

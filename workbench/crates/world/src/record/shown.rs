@@ -47,8 +47,8 @@ fn convert(json: &str, limits: &ShownLimits) -> String {
     object(kept.iter().map(String::as_str), fields.iter().count().saturating_sub(limits.fields))
 }
 
-/// Replaces each command in a list of `[term, command]` pairs with its label. Returns `None` if
-/// `log` has another shape.
+/// Replaces each command in a list of `[term, command]` pairs with a short label. Returns `None` if `log` isn't such a
+/// list.
 fn log(log: &RawValue, label_chars: usize) -> Option<String> {
     let entries: Vec<(u64, &RawValue)> = serde_json::from_str(log.get()).ok()?;
     let entry = |(term, command): &(u64, &RawValue)| {
@@ -57,8 +57,8 @@ fn log(log: &RawValue, label_chars: usize) -> Option<String> {
     Some(format!("[{}]", entries.iter().map(entry).collect::<Vec<_>>().join(",")))
 }
 
-/// Strips JSON's punctuation from a command, and returns a JSON string. For example,
-/// `[["append",1,2],["r",1,null]]` becomes `append 1 2, r 1`.
+/// Makes a short label for a command by removing JSON's punctuation and nulls. For example,
+/// `[["append",1,2],["r",1,null]]` becomes `append 1 2, r 1`. The label is returned as a JSON string.
 fn label(command: &str, max_chars: usize) -> String {
     let words = |part: &str| {
         let words = part.split(['[', ']', '{', '}', ',', ':', '"']);

@@ -8,13 +8,14 @@
 //! 0.102 s  null
 //! ```
 //!
-//! The save had also scheduled a change to `"synced":true` for 0.105 s. The kill cancelled that change, because setting
-//! a value discards all changes at the same or a later time. `null` means empty or unknown.
+//! The save had also scheduled a change to `"synced":true` for 0.105 s, but the kill cancelled that change: setting a
+//! value discards all changes that are scheduled for the same time or later. `null` means empty or unknown.
 //!
-//! A node can read many messages in one instant, and a replay shows its state after each. So each change names the last
-//! message that the node read. Changes in one instant replace each other only if they follow the same message.
+//! A node can read many messages in one instant, and a replay shows the node's state after each message. So each change
+//! also records the last message that the node had read. A change replaces an earlier change in the same instant only
+//! if the node read no message between the two.
 //!
-//! Like [activity](super::activity), state is recorded only in runs that keep a journal.
+//! Like [activity](super::activity), state is recorded only in runs that write a journal of their messages.
 
 use std::collections::BTreeMap;
 
@@ -64,7 +65,7 @@ impl<T: Ord> Track<T> {
         &self.changes
     }
 
-    /// Discards the values that had already been replaced by `time`.
+    /// Discards the values that are older than the value in effect at `time`.
     pub fn forget_before(&mut self, time: T) {
         let past = self.changes.partition_point(|(since, _)| *since <= time);
         self.changes.drain(..past.saturating_sub(1));
@@ -142,7 +143,7 @@ impl StateLog {
     /// Recording stops at this size, so that a long run can't exhaust memory.
     const MAX_BYTES: usize = 16 * 1024 * 1024;
 
-    /// Long values are kept in full until the log reaches this size.
+    /// Long values are kept in full until the recorded values reach this total size.
     const DETAILED_BYTES: usize = 512 * 1024;
 
     /// How many lines of each node's log are kept.
@@ -181,7 +182,7 @@ impl StateLog {
         self.bytes < StateLog::DETAILED_BYTES
     }
 
-    /// Sets a node's state from `time` (now or later) on. Returns whether the state changed.
+    /// Sets a node's state, starting at `time`, which must be now or later. Returns whether the state changed.
     pub fn set(&mut self, node: usize, kind: StateKind, time: Instant, json: &str) -> bool {
         let position = self.position(node, time);
         if self.is_closed || !self.tracks.entry((node, kind)).or_default().set(position, json) {

@@ -7,8 +7,8 @@ use serde_json::value::RawValue;
 use crate::json::tokens::number_and_comma;
 use crate::json::value::JsonValue;
 
-/// A set of values. Clients issue the values 0, 1, 2, …, which are stored as bits, so a read of ten thousand values
-/// takes 1.2 KB. Any other value that a node returned is stored separately.
+/// A set of values. Clients send ("issue") the values 0, 1, 2, …, and the set stores these values as bits, so a read of
+/// ten thousand values takes 1.2 KB. Any other value that a node returned is stored separately.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct ValueSet {
     issued: FixedBitSet,

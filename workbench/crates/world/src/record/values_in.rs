@@ -6,10 +6,10 @@ use crate::json::tokens::{number_and_comma, token_length};
 
 /// The non-negative whole numbers in `body`, each as often as it occurs.
 ///
-/// The workbench doesn't understand the nodes' protocol, so it guesses: a message carries the value
-/// V if the number V appears anywhere in its body, even as a field name (JSON keys are strings).
-/// The `msg_id`, the `in_reply_to` and everything in an `error` are ignored. This rule misses
-/// values that are packed into strings, and can mistake sequence numbers or timestamps for values.
+/// The workbench doesn't understand the nodes' protocol, so it guesses: a message carries the value V if the number V
+/// appears anywhere in its body. A field name such as `"7"` counts too, because JSON keys must be strings. The fields
+/// `msg_id` and `in_reply_to` are ignored, and so are messages of type `error`. This rule misses values that are packed
+/// into strings, and can mistake sequence numbers or timestamps for values.
 ///
 /// A `RawValue` is valid JSON, so tokenising is enough: a string followed by a colon is a name, and
 /// a token that starts with a digit is a number. Escapes in names are not decoded.

@@ -17,13 +17,13 @@ use crate::names::NodeNames;
 pub enum PartitionShape {
     /// One random node is cut off from all others.
     One,
-    /// Fewer than a third of the nodes, chosen at random, are cut off. With three nodes, that cuts off no node.
+    /// Fewer than a third of the nodes, chosen at random, are cut off. In a cluster of three, no node is cut off.
     MinorityThird,
     /// A random split into two halves. If the count is odd, the second half has the extra node.
     Majority,
     /// Each node can be reached by a majority of the nodes. With up to five nodes, each node has a different majority.
     MajoritiesRing,
-    /// Any other shape. Only scenarios have these.
+    /// Any other shape. `Partition::random` never produces this shape.
     Other,
 }
 
@@ -118,7 +118,8 @@ impl Partition {
         self.senders.len()
     }
 
-    /// Maps each node to the nodes that cannot reach it, which Jepsen calls a grudge. Omits nodes that all can reach.
+    /// Maps each node to the nodes that cannot reach it. Jepsen calls this map a grudge. A node that every other node
+    /// can reach is omitted.
     pub fn blocked_by_name(&self) -> BTreeMap<String, Vec<String>> {
         let name = |node: usize| self.nodes[node].to_owned();
         let blocked = |node: usize| self.blocked(node).map(name).collect::<Vec<_>>();
@@ -132,8 +133,9 @@ impl Partition {
     }
 }
 
-/// Writes the sides: `n1 n4 | n0 n2 n3`. A ring is written as `n0 hears n0 n1 n4, n1 hears …`, or,
-/// with more than five nodes, as `each of 25 nodes hears 13 or more`.
+/// Writes the sides: `n1 n4 | n0 n2 n3`. A partition without separate sides, such as a ring, is written as
+/// `n0 hears n0 n1 n4, n1 hears …`. A random ring of more than five nodes is summarised as
+/// `each of 25 nodes hears 13 or more`.
 impl fmt::Display for Partition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.words)

@@ -56,7 +56,8 @@ fn two_sides(nodes: &NodeNames, order: &[usize], size: usize) -> (Vec<FixedBitSe
     (senders, words.join(" | "))
 }
 
-/// Builds a ring in which each node is reached only by itself and its nearest neighbours: a bare majority.
+/// Builds a ring in which each node is reached only by itself and its nearest neighbours, which together form a bare
+/// majority.
 fn exact_ring(nodes: &NodeNames, ring: &[usize]) -> (Vec<FixedBitSet>, String) {
     let majority = ring.len() / 2 + 1;
     let mut senders = vec![FixedBitSet::new(); ring.len()];
@@ -69,13 +70,14 @@ fn exact_ring(nodes: &NodeNames, ring: &[usize]) -> (Vec<FixedBitSet>, String) {
     (senders, words)
 }
 
-/// Repeatedly links the two least connected nodes that aren't linked yet, until each node is linked to a majority.
+/// Repeatedly takes the node with the fewest links, and links it to the least connected node that it isn't linked to
+/// yet. Stops when every node is reached by a majority.
 fn linked_majorities(order: &[usize], rng: &mut StdRng) -> (Vec<FixedBitSet>, String) {
     let nodes = order.len();
     let majority = nodes / 2 + 1;
     let mut senders: Vec<FixedBitSet> = (0..nodes).map(|node| set(nodes, &[node])).collect();
     loop {
-        // A fresh order each time breaks ties at random.
+        // Shuffle before each sort, so that ties are broken at random.
         let mut order: Vec<usize> = (0..nodes).collect();
         order.shuffle(rng);
         order.sort_compact_by_key(|&node| senders[node].count_ones(..));
@@ -257,7 +259,8 @@ mod tests {
                     let names = NodeNames::numbered(nodes);
                     let described = Partition::blocking(0, &names, drawn.pairs());
                     assert_eq!(described.senders, drawn.senders);
-                    // With under seven nodes, `MinorityThird` cuts off one node, so its shape is `One`.
+                    // With fewer than seven nodes, `MinorityThird` cuts off one node, so the rebuilt partition is
+                    // classified as `One`.
                     let is_one = shape == PartitionShape::MinorityThird && nodes < 7;
                     let expected = if is_one { PartitionShape::One } else { shape };
                     assert_eq!(described.shape, expected, "{drawn}");

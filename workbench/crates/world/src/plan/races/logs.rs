@@ -1,4 +1,4 @@
-//! The races against a replicated log and its leader. Each function plans one round.
+//! The races that target a replicated log and its leader. Each function plans one round.
 //!
 //! `Left`, `Middle` and `Right` are groups of nodes. Middle forms a majority with either of the other two. A race can't
 //! know which node leads. Most rounds assume that the leader is in Left, and find nothing if it isn't.
@@ -27,8 +27,8 @@ pub fn handover(plan: &mut Planner) {
     plan.wait(plan.timeout * 2);
 }
 
-/// Cuts Left off while the other groups write, and then reads from Left. During the read, Left gets Middle's held
-/// replies, which date from before the cut. A leader must not take those replies as proof that it still leads.
+/// Cuts Left off while the other groups write, and then reads from Left. Middle's last replies from before the cut are
+/// held, and reach Left during the read. A leader must not take those replies as proof that it still leads.
 pub fn late_replies(plan: &mut Planner) {
     plan.start_round_with(plan.node(Right));
     plan.cut(&[(Left, Right), (Right, Left)]);
@@ -48,8 +48,8 @@ pub fn late_replies(plan: &mut Planner) {
     plan.wait(plan.timeout);
 }
 
-/// Cuts the link between Left and Right, so that they keep deposing each other with Middle's vote. Middle's replies to
-/// Left are held. Left and Right both get writes at the moment when those replies are released.
+/// Cuts the link between Left and Right, so that they keep deposing each other by winning Middle's vote. Middle's
+/// replies to Left are held. Left and Right both get writes at the moment when those replies are released.
 pub fn slow_link(plan: &mut Planner) {
     plan.start_round();
     plan.cut(&[(Left, Right), (Right, Left)]);
@@ -63,8 +63,9 @@ pub fn slow_link(plan: &mut Planner) {
     plan.write(Left);
 }
 
-/// Restarts all nodes, so that Left and Right start elections at about the same time, while Middle keeps restarting.
-/// Half of the rounds hold Middle's vote for Left, so that Left can't win early and change Middle's log.
+/// Restarts all nodes, so that Left and Right start elections at about the same time. Middle keeps restarting, so it
+/// may vote for both if it doesn't save its vote. In half of the rounds, Middle's vote for Left is held, so that Left
+/// can't win early and change Middle's log.
 pub fn restarted_voter(plan: &mut Planner) {
     plan.start_round();
     plan.restart(&[Left, Middle, Right]);
@@ -108,9 +109,13 @@ pub fn stale_leader(plan: &mut Planner) {
     plan.wait(plan.timeout);
 }
 
-/// If Left leads, it commits the first writes with Right and the last write with Middle. In between, Left compacts its
-/// log, and sends Middle a snapshot that lacks the last write. Left is then cut off, so the last write is lost if
-/// Middle discarded it when installing the snapshot.
+/// Makes a leader in Left send Middle a snapshot that Middle doesn't need. Middle receives every write, but its
+/// acknowledgements are held, so it appears to lag. Left commits the first writes with Right's acknowledgements,
+/// compacts its log, and sends Middle a snapshot of those writes.
+///
+/// The last write isn't in the snapshot, and never reaches Right. Left commits it when Middle's acknowledgements are
+/// released, and is then cut off. If Middle discarded the last write when it installed the snapshot, a committed write
+/// is lost.
 pub fn needless_snapshot(plan: &mut Planner) {
     plan.start_round_with(plan.node(Right));
     let start = plan.now();
@@ -136,10 +141,12 @@ pub fn needless_snapshot(plan: &mut Planner) {
     plan.wait(plan.timeout);
 }
 
-/// Each follower forwards a write to the leader, and retries while the first attempt is held. The first attempt arrives
-/// after many other writes. This race has a single round, which lasts for the whole run.
+/// Sends a write to each group, and holds the messages with which followers forward those writes to the leader. The
+/// followers retry, and their first attempts arrive only after many other writes. This race has a single round, which
+/// lasts for the whole run.
 pub fn late_duplicate(plan: &mut Planner) {
-    // A server must retry a forwarded request before its client times out, so every server has retried by this time.
+    // How long to wait for the retries. A server must retry a forwarded request before its client times out, so every
+    // server has retried after this long.
     const RETRY_TIME: Duration = Duration::from_millis(2_500);
     const WRITES: usize = 128;
 
@@ -185,9 +192,12 @@ pub fn interrupted_saves(plan: &mut Planner) {
     }
 }
 
-/// If Left leads, it loses its majority and steps down. Only Left can win the next election, because it has the latest
-/// write. The last requests of its old term reach Middle after that election, so Middle rejects them with Left's
-/// *current* term. The reads make Left send such requests, and raise any sequence number that the requests carry.
+/// Makes a leader in Left get replies in its new term to requests from its old term. Left loses its majority and steps
+/// down. Only Left can win the next election, because it has the latest write. The last requests of its old term reach
+/// Middle after that election, so Middle's rejections carry Left's *current* term.
+///
+/// The reads have two purposes. They make Left send requests to Middle in the old term. And if those requests carry a
+/// sequence number, the reads make that number high.
 pub fn reelection(plan: &mut Planner) {
     plan.start_round_with(plan.node(Right));
     for _ in 0..16 {
@@ -211,12 +221,14 @@ pub fn reelection(plan: &mut Planner) {
     read_from_deposed_leader(plan);
 }
 
-/// Cuts Left off, and reads from Left while the other nodes elect a leader and write. Left gets Middle's last replies
-/// one at a time, so Left believes that it still has a majority, however often it checks.
+/// Cuts Left off, and reads from Left while the other nodes elect a leader and write. Middle's last replies to Left are
+/// held, and released one at a time. So whenever Left checks for a quorum, it has recently received a reply, and
+/// believes that it still has a majority.
 fn read_from_deposed_leader(plan: &mut Planner) {
     const REPLIES: usize = 8;
 
-    // Collect replies to release later. Even if reads trigger no heartbeats, the loop lasts for a few regular ones.
+    // Note the periods whose replies will be held. Reads usually make the leader send heartbeats, which Middle answers.
+    // If they don't, the loop still lasts long enough for a few regular heartbeats.
     let mut periods = vec![];
     for _ in 0..REPLIES {
         let start = plan.now();

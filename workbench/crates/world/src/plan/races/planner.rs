@@ -28,7 +28,8 @@ const TICK: Duration = Duration::from_millis(1);
 /// How long a restarted node may take to get its `init`.
 const STARTUP: Duration = Duration::from_millis(20);
 
-/// How many latencies an operation may take: two round trips, and one more if it is forwarded, with some to spare.
+/// How long an operation may take, as a multiple of the latency. This allows for two round trips, a third if the
+/// request is forwarded, and a margin.
 const LATENCIES_PER_OPERATION: u32 = 8;
 
 /// The first value written in a round in which the written values count down.
@@ -92,7 +93,7 @@ impl Planner {
         }
     }
 
-    /// Returns the scenario, without the steps and holds that reach the time limit.
+    /// Returns the scenario. Drops the steps that start, and the holds that end, at or after the time limit.
     pub fn finish(mut self) -> Scenario {
         self.steps.retain(|step| step.at < self.end);
         self.holds.retain(|hold| hold.until < self.end);
@@ -122,7 +123,8 @@ impl Planner {
     }
 
     /// Makes the round's remaining writes use the same value, because many different writes with unknown outcomes would
-    /// make the history too expensive to check. Affects only `lin-kv`: elements appended to a list must stay unique.
+    /// make the history too expensive to check. This affects only `lin-kv`, because in `txn-list-append` the appended
+    /// elements must be unique.
     pub fn repeat_values(&mut self) {
         if self.setting.workload == WorkloadKind::LinKv {
             self.values.1 = 0;
@@ -208,7 +210,7 @@ impl Planner {
         self.holds.extend(holds);
     }
 
-    /// Kills the groups, starts them again, and waits until they have their `init`.
+    /// Kills the nodes of `groups`, starts them again, and waits long enough for them to receive `init`.
     pub fn restart(&mut self, groups: &[Group]) {
         let is_member =
             |node: &usize| groups.iter().any(|group| self.members(*group).contains(node));
@@ -233,7 +235,7 @@ impl Planner {
         }
     }
 
-    /// Writes or appends a new value, and returns it.
+    /// Writes or appends the round's next value, and returns that value.
     pub fn write(&mut self, group: Group) -> i64 {
         let (key, value) = (self.key, self.next_value());
         self.request(group, ("write", json!([key, value])), json!(["append", key, value]));
@@ -256,8 +258,9 @@ impl Planner {
         value
     }
 
-    /// Sends a request that suits the workload: `register` in `lin-kv`, a transaction of the single micro-operation
-    /// `list` in `txn-list-append`, and `generate` otherwise.
+    /// Sends a request that suits the workload. In `lin-kv`, the request is `register`, an operation's name and
+    /// argument. In `txn-list-append`, it is a transaction whose only micro-operation is `list`. Otherwise, it is
+    /// `generate`.
     fn request(&mut self, group: Group, register: (&'static str, Json), list: Json) {
         let (f, value) = match self.setting.workload {
             WorkloadKind::LinKv => (register.0, Some(register.1)),

@@ -44,8 +44,8 @@ pub fn duel(plan: &mut Planner) {
     plan.read_in_turn([Left, Right]);
 }
 
-/// Left writes, restarts, and writes again to a different majority. Left also restarts before the first write, so a
-/// counter that Left keeps only in memory gives both writes the same number.
+/// Left writes, restarts, and writes again to a different majority. Left also restarts before the first write. So if
+/// Left numbers its writes with a counter that it doesn't save, both writes get the same number.
 pub fn restarted_writer(plan: &mut Planner) {
     plan.start_round();
     plan.restart(&[Left]);
@@ -80,7 +80,8 @@ pub fn blackout(plan: &mut Planner) {
     }
 }
 
-/// Cuts `node` off while the majority writes. This single round lasts until the liveness check, which probes `node`.
+/// Cuts `node` off while the majority writes. There is only one round, which lasts until the main phase ends. The
+/// liveness check then sends its requests to `node`.
 pub fn straggler(plan: &mut Planner, node: usize) {
     plan.start_round_with(node);
     plan.repeat_values();

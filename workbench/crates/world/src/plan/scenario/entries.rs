@@ -16,7 +16,7 @@ use crate::time::Time;
 /// The latest time that a scenario may contain. `--time-limit` has the same maximum.
 const MAX_SECONDS: i64 = 1_000_000;
 
-/// The entries of a TOML table. The reader takes them out one by one, to detect unknown keys.
+/// The entries of a TOML table. The parser removes each entry that it knows, so any remaining entry has an unknown key.
 pub struct Entries<'a> {
     item: &'a Item<'a>,
     what: &'static str,
@@ -47,12 +47,12 @@ impl<'a> Entries<'a> {
         self.left.remove(key)
     }
 
-    /// Takes a required entry. If the entry is missing, the error explains `key` with the words in `meaning`.
+    /// Takes a required entry. If the entry is missing, the error names `key` and describes it with `meaning`.
     pub fn need(&mut self, key: &str, meaning: &str) -> Result<&'a Item<'a>, Mistake> {
         self.take(key).ok_or_else(|| self.missing(key, meaning))
     }
 
-    /// Takes a switch, which must be `true` or absent.
+    /// Takes an optional boolean entry, and returns whether it was present. Any value other than `true` is an error.
     pub fn truth(&mut self, key: &str) -> Result<bool, Mistake> {
         let Some(item) = self.take(key) else { return Ok(false) };
         match item.get_ref() {

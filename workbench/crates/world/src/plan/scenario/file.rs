@@ -57,7 +57,8 @@ impl ScenarioFile {
         Ok(ScenarioFile::new(name, text))
     }
 
-    /// Converts the file's top-level keys to command-line flags. Only the `known` flags are allowed.
+    /// Converts the file's top-level keys to command-line flags. Skips the keys that describe the plan, such as
+    /// `steps`. Every other key must name one of the `known` flags.
     ///
     /// Fails, with a line number, on invalid TOML, an unknown key, or a flag that `check` rejects.
     pub fn flags(
@@ -111,7 +112,7 @@ impl FromStr for ScenarioFile {
     }
 }
 
-/// Converts a key to command-line arguments: `--latency 100` or `--strict=true`.
+/// Converts a key and its value to command-line arguments: `--latency 100` or `--strict=true`.
 fn words(flag: &Arg, name: &str, item: &Item) -> Result<Vec<String>, Mistake> {
     let value = match item.get_ref() {
         DeValue::Boolean(value) if flag.is_require_equals_set() => {

@@ -37,7 +37,7 @@ use crate::workload::Request;
 /// The operations and faults of a run, in time order.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 pub struct Scenario {
-    /// Operations, partitions, kills and pauses. [`Scenario::timeline`] has the steps of all kinds.
+    /// The operations, partitions and node faults. [`Scenario::timeline`] also includes the clock steps and holds.
     pub steps: Vec<Step>,
     /// The faults of single messages. To replace them, use [`Scenario::with_message_faults`]. This field also stores
     /// the clock steps and holds, so assigning to it directly would delete them.

@@ -19,7 +19,7 @@ use crate::record::outages::Verb;
 use crate::time::Time;
 use crate::workload::{Request, Session, SessionOptions, WorkloadKind};
 
-/// The keys of a scenario that are not flags of the run.
+/// The top-level keys of a scenario that are read here, rather than converted to command-line flags.
 pub const KEYS: [&str; 5] = ["steps", "messages", "time-limit", "final-read", "final-order"];
 
 /// The context in which a scenario is read.

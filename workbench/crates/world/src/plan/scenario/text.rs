@@ -34,7 +34,8 @@ impl Mistake {
     }
 }
 
-/// Decodes UTF-8. If the bytes have another encoding, the error names that encoding and says how to convert the file.
+/// Decodes UTF-8. If the bytes seem to be text in another encoding, the error names the likely encoding and says how to
+/// convert the file.
 pub fn decode(bytes: Vec<u8>) -> Result<String, String> {
     if let Some(what) = utf_16(&bytes) {
         return Err(what);
@@ -72,7 +73,8 @@ const TYPOGRAPHIC: [(&[char], &str, &str); 4] = [
     (&['‐', '‑', '–', '—', '−'], "a typographic dash", "-"),
 ];
 
-/// Explains a syntax error that comes from pasting: a code fence, or a typographic character earlier on the line.
+/// Explains a syntax error that was caused by pasting: the line is a Markdown code fence, or has a typographic
+/// character at or before the error. Returns `None` for other errors.
 fn typographic(text: &str, place: &Range<usize>) -> Option<String> {
     let start = text.get(..place.start)?.rfind('\n').map_or(0, |end| end + 1);
     if text[start..].trim_start().starts_with("```") {

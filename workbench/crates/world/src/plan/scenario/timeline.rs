@@ -2,7 +2,7 @@
 //!
 //! [`Scenario`] and [`Action`] were released before clock steps and holds existed, and extending either type would be a
 //! breaking change. So clock steps and holds are stored in private fields of `Scenario::faults`. The timeline hides
-//! that detail, so code that edits steps should use it. For example, this removes every fault step:
+//! that detail, so use the timeline whenever you edit steps. For example, this code removes every fault step:
 //!
 //! ```
 //! # use workbench_world::plan::scenario::Scenario;
@@ -108,7 +108,7 @@ impl TimedStep {
         )
     }
 
-    /// Applies `time` to the step's times. Returns `None` if a hold would have no duration left.
+    /// Applies the function `time` to the step's times. Returns `None` if the step is a hold that becomes empty.
     pub fn retimed(self, time: impl Fn(Time) -> Time) -> Option<TimedStep> {
         let at = time(self.at());
         match self {
@@ -119,8 +119,8 @@ impl TimedStep {
     }
 
     /// Adapts the step to the cluster `nodes`. `index` maps each old node index to its new index, or to `None` if the
-    /// node was removed. Returns `None` if the step depends on a removed node. A partition is always kept, because even
-    /// an empty partition ends the previous one.
+    /// node was removed. Returns `None` if the step can't happen without the removed nodes. A partition step is kept
+    /// even if it no longer cuts any link, because it still ends the previous partition.
     pub fn renumbered(
         mut self,
         nodes: &NodeNames,
