@@ -45,7 +45,7 @@ impl Handler for Server {
     async fn handle(&self, request: Request) -> Result<Response> {
         match request {
             Request::Broadcast { message } => {
-                // Forward only what is new, or the cluster would echo it forever.
+                // Forward only new values. Otherwise, the nodes would send each value back and forth forever.
                 if self.messages.lock().insert(message) {
                     for peer in self.node.peers() {
                         self.node.send(peer, &Request::Broadcast { message });

@@ -1,4 +1,4 @@
-//! Collects new values, and retries them in batches until acknowledged.
+//! Broadcast: sends new values to every peer in batches, and retries until the peer acknowledges them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -75,7 +75,7 @@ impl Server {
     /// Stores the new values, and adds them to every queue.
     fn learn(&self, messages: BTreeSet<i64>) {
         let mut known = self.messages.lock();
-        // Forward only what is new, or the cluster would echo it forever.
+        // Forward only new values. Otherwise, the nodes would send each value back and forth forever.
         let new: Vec<i64> = messages.into_iter().filter(|message| known.insert(*message)).collect();
         self.queues.iter().for_each(|queue| queue.lock().extend(&new));
     }

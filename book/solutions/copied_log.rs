@@ -103,7 +103,7 @@ impl Server {
         self.node.rpc(leader, &request, RPC_TIMEOUT).await
     }
 
-    /// Executes a request for keys that this node leads, or has copies of.
+    /// Executes a request locally. Except for `Copy` and `Poll`, this node must be the leader of the request's keys.
     fn execute(&self, request: Request) -> Response {
         match request {
             Request::Send { key, msg } => {

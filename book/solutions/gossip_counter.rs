@@ -13,7 +13,7 @@ const RPC_TIMEOUT: Duration = Duration::from_secs(1);
 /// How often a node sends a peer its counts.
 const GOSSIP_INTERVAL: Duration = Duration::from_millis(500);
 
-/// The sum of each node's own adds. A node increases only its own entry.
+/// For each node, the sum of the deltas that clients have added there. Other nodes learn that sum by gossip.
 type Counts = BTreeMap<String, u64>;
 
 pub struct Server {

@@ -1,4 +1,4 @@
-//! Cluster-wide IDs that are unique by chance.
+//! Random 128-bit IDs, which are unique across the cluster with very high probability.
 
 use common::{Handler, Node, Result};
 use serde::{Deserialize, Serialize};

@@ -115,14 +115,14 @@ impl Server {
         }
     }
 
-    /// The messages of a key. A message's offset is its index.
+    /// Reads a key's log from the service, and caches it. A message's offset is its index in the log.
     async fn log(&self, key: &str) -> Result<Vec<u64>> {
         let log: Vec<u64> = self.read(key).await?.unwrap_or_default();
         self.logs.lock().insert(key.to_owned(), log.clone());
         Ok(log)
     }
 
-    /// Appends with compare-and-set, starting from the cached log. If the cache is stale, reads and retries.
+    /// Appends to the cached log with compare-and-set. If the cache is stale, reads the current log and retries.
     async fn append(&self, key: &str, msg: u64) -> Result<usize> {
         let mut from = self.logs.lock().get(key).cloned().unwrap_or_default();
         loop {

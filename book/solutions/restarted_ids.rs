@@ -36,7 +36,7 @@ impl Handler for Server {
             Request::Generate => {
                 let mut count = self.count.lock();
                 *count += 1;
-                // No two nodes share a name, so no two IDs are equal, even in a partition.
+                // Node names are unique, so two nodes never generate the same ID, even in a partition.
                 let id = format!("{}-{:016x}-{}", self.node.id(), self.incarnation, *count);
                 Ok(Response::GenerateOk { id })
             }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::time::sleep;
 
-/// How long a reply takes.
+/// How long to wait before replying.
 const DELAY: Duration = Duration::from_millis(4900);
 
 pub struct Server;

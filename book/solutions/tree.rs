@@ -1,4 +1,4 @@
-//! Broadcast for a large cluster: forwards to neighbours, except to the sender of a value.
+//! Broadcast for a large cluster: forwards each new value to every neighbour except the one that sent it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! Wrong on purpose: this database has one shard. It keeps all lists under one key of lin-kv.
 //!
-//! One compare-and-set commits a whole transaction. That is strict serializable, and a crash blocks
-//! nobody. But every transaction transfers the whole database, and conflicts with every other writer.
+//! One compare-and-set commits a whole transaction, so transactions are strictly serializable, and a crashed node
+//! blocks nobody. But every transaction transfers the whole database, and any two concurrent writers conflict.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -23,7 +23,7 @@ pub struct Server {
 
 type Lists = BTreeMap<u64, Vec<u64>>;
 
-/// A read of a key, with the list that was read, or an append, with its element.
+/// One step of a transaction. A read has a key and the list that was read. An append has a key and an element.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum Operation {

@@ -86,7 +86,7 @@ impl Server {
     }
 }
 
-/// This node's neighbours in a star: the root is the node with the lowest name.
+/// This node's neighbours in the tree. The node with the lowest name is the root, and all others are its children.
 fn neighbours(node: &Node) -> Vec<String> {
     let root = node.peers().iter().map(String::as_str).fold(node.id(), Ord::min);
     if root == node.id() { node.peers().to_vec() } else { vec![root.to_owned()] }

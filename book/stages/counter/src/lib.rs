@@ -1,4 +1,4 @@
-//! A grow-only counter in seq-kv: adds with compare-and-set, and writes before it reads.
+//! A grow-only counter in seq-kv. An add uses compare-and-set. To avoid a stale read, a node writes before it reads.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ const RPC_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub struct Server {
     node: Node,
-    /// How many reads this node has handled, so that each read can write a new value.
+    /// How many reads this node has handled. `catch_up` writes this count, so it writes a new value each time.
     reads: Mutex<u64>,
 }
 
@@ -93,7 +93,8 @@ impl Server {
         }
     }
 
-    /// Writes a new value, so that this node's next read is at least as recent as the write.
+    /// Writes a new value to this node's own key. seq-kv keeps each node's operations in order, so this node's next
+    /// read sees a state that is at least as recent as that write.
     async fn catch_up(&self) -> Result<()> {
         let value = {
             let mut reads = self.reads.lock();

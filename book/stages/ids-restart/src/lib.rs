@@ -1,4 +1,4 @@
-//! Cluster-wide unique IDs that survive restarts: a node counts its incarnations on its disk.
+//! Cluster-wide IDs that stay unique across restarts: a node saves to disk how many times it has started.
 
 use common::{Handler, Mutex, Node, Result};
 use serde::{Deserialize, Serialize};
@@ -36,7 +36,7 @@ impl Handler for Server {
             Request::Generate => {
                 let mut count = self.count.lock();
                 *count += 1;
-                // No two nodes share a name, so no two IDs are equal, even in a partition.
+                // Node names are unique, so two nodes never generate the same ID, even in a partition.
                 let id = format!("{}-{}-{}", self.node.id(), self.incarnation, *count);
                 Ok(Response::GenerateOk { id })
             }

@@ -113,7 +113,7 @@ impl Server {
         }
     }
 
-    /// The messages of a key. A message's offset is its index.
+    /// Reads a key's log from the service. A message's offset is its index in the log.
     async fn log(&self, key: &str) -> Result<Vec<u64>> {
         Ok(self.read(key).await?.unwrap_or_default())
     }

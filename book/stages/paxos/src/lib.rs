@@ -1,7 +1,8 @@
 //! A linearizable key-value store, part 2: promises make compare-and-set safe (CASPaxos).
 //!
-//! A majority that answers phase 1 also promises to reject every lower ballot. So if phase 2 succeeds,
-//! no other change has come between the read and the write.
+//! Every operation has a ballot, which is a logical timestamp. Phase 1 reads the value from a majority, and those nodes
+//! promise to reject every lower ballot. Phase 2 writes the new value to a majority. Any two majorities share a node,
+//! so if phase 2 succeeds, no other change has come between the read and the write.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -99,7 +100,7 @@ impl Handler for Server {
         }
     }
 
-    /// Shows the three newest keys.
+    /// Shows the three highest-numbered keys.
     fn show(&self, view: &mut View) {
         for (key, register) in self.registers.lock().iter().rev().take(3) {
             let Ballot { counter, node } = &register.promised;
@@ -125,7 +126,7 @@ impl Server {
         Ok(previous)
     }
 
-    /// Gets a majority's promise, and returns the latest proposal that any node of that majority has.
+    /// Collects promises from a majority, and returns the latest proposal that any of those nodes has accepted.
     async fn phase_1(&self, key: u64, ballot: Ballot) -> Result<Proposal> {
         // This node saves its own promise first, so it never uses a ballot twice, even after a restart.
         let Response::PrepareOk { accepted, .. } = self.prepare(key, ballot.clone()) else {
@@ -156,7 +157,8 @@ impl Server {
         Ok(())
     }
 
-    /// Sends a request to every peer, and waits until the peers that succeed form a majority with this node.
+    /// Sends a request to every peer, and returns the successful replies once a majority, counting this node, has
+    /// succeeded. Returns `None` if too few peers succeed.
     async fn ask_majority(&self, request: &Request) -> Option<Vec<Response>> {
         let cluster_size = self.node.peers().len() + 1;
         let mut replies = self.node.rpc_peers(request, RPC_TIMEOUT);
@@ -164,7 +166,8 @@ impl Server {
         while responses.len() < cluster_size / 2 {
             let (_, Ok(response)) = replies.next().await? else { continue };
             if let Response::Rejected { promised } = response {
-                // Skip past the promised ballot. Otherwise, each failure would raise the counter by only 1.
+                // Remember the peer's counter, so that this node's next ballot is higher than the peer's promise.
+                // Otherwise, each failed attempt would raise this node's counter by only 1.
                 let mut counter = self.rejected_counter.lock();
                 *counter = promised.counter.max(*counter);
             } else if is_granted(request, &response) {
@@ -209,7 +212,8 @@ impl Server {
     }
 }
 
-/// Whether a response grants this request. Comparing key and ballot rules out replies from before a restart.
+/// Whether a response grants this request. The key and ballot must match, because the response could be a late reply to
+/// a different request, which this node sent before it restarted.
 fn is_granted(request: &Request, response: &Response) -> bool {
     match (request, response) {
         (Request::Prepare { key, ballot }, Response::PrepareOk { key: k, ballot: b, .. }) => {

@@ -11,9 +11,10 @@
 //! That is *snapshot isolation*. It is weaker than serializability: two transactions can each read a
 //! key that the other writes, and both commit, which is called *write skew*.
 //!
-//! Nobody waits long for a coordinator. A node that finds an old lock *resolves* it: it aborts the
-//! holder, unless that has committed, and finishes the key. The coordinator may only have been slow,
-//! but the record *fences* it: it can no longer commit.
+//! Nobody waits long for a coordinator. A node that has waited too long for a lock *resolves* the lock. It writes
+//! "aborted" to the holder's commit record, unless the record already has an outcome. Then it applies the recorded
+//! outcome to the key. The holder's coordinator may be slow rather than dead, but an "aborted" record *fences* that
+//! coordinator: it can no longer commit the transaction.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -26,7 +27,8 @@ use crate::participant::{Lock, Outcome, Row, TxnId};
 use crate::record::decide;
 use crate::services::Services;
 
-/// How long to wait for a lock's holder. Any value is safe, but a short one aborts live transactions.
+/// How long to wait for a lock before resolving it. Any value is safe, but a short timeout aborts transactions that are
+/// still making progress.
 const LOCK_TIMEOUT: Duration = Duration::from_millis(400);
 
 pub struct Coordinator {
@@ -76,7 +78,8 @@ impl Coordinator {
             }
         }
 
-        // Only now: a reader with a later timestamp must find either a lock or the new version.
+        // Get the commit timestamp only after locking every key. Then a reader with a later timestamp is sure to find
+        // either the lock or the new version.
         let commit_ts = self.services.timestamp().await;
         // The commit point.
         let outcome = decide(&self.services, id, Outcome::Committed(commit_ts)).await;
@@ -90,7 +93,7 @@ impl Coordinator {
         loop {
             let row: Row = self.services.read(key).await;
             match row.holder() {
-                // A transaction that started earlier may also have an earlier commit timestamp.
+                // The holder started earlier, so its commit timestamp may precede this snapshot too.
                 Some(holder) if holder < id => self.wait_or_resolve(key, holder).await,
                 _ => return row.list_at(id),
             }
@@ -105,7 +108,7 @@ impl Coordinator {
             match row.holder() {
                 Some(holder) if holder != lock.txn => self.wait_or_resolve(key, holder).await,
                 Some(_) => return true,
-                // The lock was free, but the row rejected it: a write-write conflict.
+                // The key is unlocked, but another transaction has committed a write to it since this one started.
                 None => return false,
             }
         }

@@ -19,7 +19,8 @@ pub struct Row {
     lock: Option<Lock>,
 }
 
-/// What one transaction appended. Keeping these apart is *multiversion concurrency control*.
+/// The elements that one transaction appended. Storing each write as a separate version, so that a transaction can read
+/// an earlier state, is called *multiversion concurrency control*.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 struct Version {
     commit_ts: Timestamp,
@@ -52,12 +53,13 @@ impl Row {
         visible.flat_map(|version| &version.appends).copied().collect()
     }
 
-    /// Whether a transaction has committed a write since a timestamp.
+    /// Whether any transaction has committed a write to this key after `timestamp`.
     fn is_written_since(&self, timestamp: Timestamp) -> bool {
         self.versions.last().is_some_and(|version| version.commit_ts > timestamp)
     }
 
-    /// Phase 1: takes the lock, if it is free. That is the participant's vote to commit.
+    /// Phase 1: takes the lock, if it is free and there is no write-write conflict. Granting the lock is the
+    /// participant's vote to commit.
     pub fn prepare(&mut self, lock: &Lock) {
         // Of two concurrent transactions that write this key, the first committer wins.
         if self.lock.is_none() && !self.is_written_since(lock.txn) {
@@ -67,7 +69,7 @@ impl Row {
 
     /// Phase 2: applies or discards a transaction's appends, and releases its lock.
     pub fn finish(&mut self, id: TxnId, outcome: Outcome) {
-        // Any node may have done this already, so the lock may belong to another transaction by now.
+        // Some node may have released this transaction's lock already, and another transaction may hold the lock now.
         let Some(lock) = self.lock.take_if(|lock| lock.txn == id) else { return };
         if let Outcome::Committed(commit_ts) = outcome {
             self.versions.push(Version { commit_ts, appends: lock.appends });

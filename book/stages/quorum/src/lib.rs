@@ -1,6 +1,6 @@
 //! A linearizable key-value store, part 1: reads and writes go to a majority (the ABD algorithm).
 //!
-//! Any two majorities share a node, so a majority always includes a node that has the latest write.
+//! Any two majorities share a node, so every majority includes a node that has the latest completed write.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -33,7 +33,7 @@ pub struct Ballot {
     node: String,
 }
 
-/// A write. Ordered by ballot. The value breaks a tie between concurrent writes at one node.
+/// A write, ordered by ballot and then by value. Concurrent writes at one node can have the same ballot.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Proposal {
     ballot: Ballot,
@@ -71,7 +71,7 @@ impl Handler for Server {
         match request {
             Request::Read { key } => {
                 let latest = self.phase_1(key).await?;
-                // Only a minority may have this write so far, and the next read must not miss it.
+                // This write may have reached only a minority. Copy it to a majority, so that later reads see it.
                 self.phase_2(key, latest.clone()).await?;
                 Ok(Response::ReadOk { value: latest.value.ok_or_else(|| missing(key))? })
             }
@@ -86,7 +86,7 @@ impl Handler for Server {
         }
     }
 
-    /// Shows the three newest keys.
+    /// Shows the three highest-numbered keys.
     fn show(&self, view: &mut View) {
         for (key, register) in self.registers.lock().iter().rev().take(3) {
             let Ballot { counter, node } = &register.accepted.ballot;
@@ -98,7 +98,7 @@ impl Handler for Server {
 
 // The coordinator: the node that has the client's request.
 impl Server {
-    /// Returns the latest proposal that any node of a majority has.
+    /// Queries a majority, and returns the latest proposal that any of those nodes has.
     async fn phase_1(&self, key: u64) -> Result<Proposal> {
         let mut latest = self.query(key);
         let Some(responses) = self.ask_majority(&Request::Query { key }).await else {
@@ -123,7 +123,8 @@ impl Server {
         Ok(())
     }
 
-    /// Sends a request to every peer, and waits until the peers that succeed form a majority with this node.
+    /// Sends a request to every peer, and returns the successful replies once a majority, counting this node, has
+    /// succeeded. Returns `None` if too few peers succeed.
     async fn ask_majority(&self, request: &Request) -> Option<Vec<Response>> {
         let cluster_size = self.node.peers().len() + 1;
         let mut replies = self.node.rpc_peers(request, RPC_TIMEOUT);

@@ -35,7 +35,7 @@ const RPC_TIMEOUT: Duration = Duration::from_secs(1);
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(1);
 /// How many times a transaction is submitted before its client gets an error.
 const MAX_ATTEMPTS: usize = 3;
-/// The delay before a retry, which gives an election time to finish.
+/// The delay before a retry. It allows time for an election to finish.
 const BACKOFF: Duration = ELECTION_TIMEOUT;
 
 pub struct Server {
@@ -82,15 +82,17 @@ impl Server {
             if let Ok(response) = self.submit(id, txn.clone()).await {
                 return Ok(response);
             }
-            // Some errors come at once, so the timeout alone does not space out the attempts.
+            // An attempt can fail immediately, such as when no leader is known, so wait before the next attempt.
             sleep(BACKOFF).await;
         }
-        // Even if every attempt definitely failed, a duplicate of the request may have succeeded.
+        // Even if every attempt definitely failed, the network may have duplicated a request, and the duplicate may
+        // have succeeded.
         let text = "no attempt was acknowledged, but the transaction may still take effect";
         Err(Error::new(ErrorCode::Timeout, text))
     }
 
-    /// Answers a transaction once it is committed. Even a read waits, because this node may have been deposed.
+    /// Proposes a transaction and replies once it is committed. If this node isn't the leader, forwards it instead.
+    /// Even a read must be committed, because this node may have been deposed without knowing it.
     async fn submit(&self, id: u64, txn: Txn) -> Result<Response> {
         let Some(result) = self.raft.lock().propose(id, txn.clone()) else {
             return self.forward(&Request::Submit { id, txn }).await;
@@ -143,7 +145,7 @@ impl Server {
     /// Contacts every follower periodically, for as long as this node is the leader.
     async fn lead(self: &Arc<Self>) {
         while self.raft.lock().role() == Role::Leader {
-            // Keep resetting the timer, or this node would start an election as soon as it is deposed.
+            // Don't let the election timer expire, or this node would start an election as soon as it is deposed.
             self.raft.lock().reset_election_timer();
             for peer in self.node.peers() {
                 self.node.spawn(self.clone().append_entries(peer.clone()));
@@ -152,7 +154,7 @@ impl Server {
         }
     }
 
-    /// Sends one `AppendEntries`, and handles the reply. The next heartbeat is the retry.
+    /// Sends one `AppendEntries`, and handles the reply. If the RPC fails, the next heartbeat serves as the retry.
     async fn append_entries(self: Arc<Self>, peer: String) {
         let Some(request) = self.raft.lock().append_entries_request(&peer) else { return };
         let last_sent = request.prev_log_index + request.entries.len();

@@ -25,7 +25,7 @@ pub struct RequestVote {
     pub candidate_id: String,
 }
 
-/// A heartbeat: there are no entries yet.
+/// A heartbeat. This stage has no log, so the request carries no entries.
 #[derive(Serialize, Deserialize)]
 pub struct AppendEntries {
     pub term: u64,

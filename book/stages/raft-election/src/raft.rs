@@ -9,7 +9,7 @@ use tokio::time::Instant;
 
 use crate::messages::{AppendEntries, RequestVote, Response};
 
-/// The minimum time without a leader before an election. Each timeout is random, up to twice as long.
+/// The minimum election timeout. Each actual timeout is chosen at random, between this value and twice this value.
 pub const ELECTION_TIMEOUT: Duration = Duration::from_millis(500);
 
 pub struct Raft {
@@ -62,7 +62,7 @@ impl Raft {
         self.election_deadline = next_election_deadline(&self.node);
     }
 
-    /// Starts an election, and returns the request for every peer.
+    /// Starts an election, and returns the request to send to every peer.
     pub fn become_candidate(&mut self) -> RequestVote {
         self.persistent.current_term += 1;
         self.persistent.voted_for = Some(self.node.id().to_owned());

@@ -1,4 +1,4 @@
-//! Raft, part 3: the leader keeps a log of transactions, and sends a follower only what it is missing.
+//! Raft, part 3: the leader keeps a log of transactions, and sends each follower only the entries it is missing.
 //!
 //! If two logs have an entry with the same index and term, they are identical up to that entry. Every
 //! node executes the committed entries in order, so all nodes compute the same lists.
@@ -68,7 +68,8 @@ impl Handler for Server {
 
 // Clients' requests.
 impl Server {
-    /// Answers a transaction once it is committed. Even a read waits, because this node may have been deposed.
+    /// Proposes a transaction and replies once it is committed. If this node isn't the leader, forwards it instead.
+    /// Even a read must be committed, because this node may have been deposed without knowing it.
     async fn submit(&self, txn: Txn) -> Result<Response> {
         let Some(result) = self.raft.lock().propose(txn.clone()) else {
             return self.forward(&Request::Txn { txn }).await;
@@ -121,7 +122,7 @@ impl Server {
     /// Contacts every follower periodically, for as long as this node is the leader.
     async fn lead(self: &Arc<Self>) {
         while self.raft.lock().role() == Role::Leader {
-            // Keep resetting the timer, or this node would start an election as soon as it is deposed.
+            // Don't let the election timer expire, or this node would start an election as soon as it is deposed.
             self.raft.lock().reset_election_timer();
             for peer in self.node.peers() {
                 self.node.spawn(self.clone().append_entries(peer.clone()));
@@ -130,7 +131,7 @@ impl Server {
         }
     }
 
-    /// Sends one `AppendEntries`, and handles the reply. The next heartbeat is the retry.
+    /// Sends one `AppendEntries`, and handles the reply. If the RPC fails, the next heartbeat serves as the retry.
     async fn append_entries(self: Arc<Self>, peer: String) {
         let Some(request) = self.raft.lock().append_entries_request(&peer) else { return };
         let last_sent = request.prev_log_index + request.entries.len();

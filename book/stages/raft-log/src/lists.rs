@@ -25,7 +25,7 @@ impl Lists {
 
 pub type Txn = Vec<Operation>;
 
-/// A read of a key, with the list that was read, or an append, with its element.
+/// One step of a transaction. A read has a key and the list that was read. An append has a key and an element.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(untagged, expecting = r#"expected ["r", key, null] or ["append", key, element]"#)]
 pub enum Operation {
@@ -33,7 +33,7 @@ pub enum Operation {
     Append(Append, u64, u64),
 }
 
-// Each of these two types deserialises from only one string, which tells the operations apart.
+// `Read` deserialises only from "r", and `Append` only from "append". That is how serde tells the operations apart.
 #[derive(Clone, Serialize, Deserialize)]
 pub enum Read {
     #[serde(rename = "r")]

@@ -47,7 +47,8 @@ pub struct Entry {
     pub txn: Txn,
 }
 
-/// Why a follower's log failed the consistency check. It lets the leader skip a whole term (§5.3).
+/// Where a follower's log differs from the leader's. With this hint, the leader can move `next_index` back by a whole
+/// term at a time (§5.3).
 #[derive(Serialize, Deserialize)]
 pub struct Conflict {
     /// The term of the follower's entry at `prev_log_index`, or `None` if its log is too short.

@@ -17,7 +17,7 @@ impl DedupLists {
         self.results.entry(id).or_insert_with(|| self.lists.execute(txn)).clone()
     }
 
-    /// Executes a read-only transaction. It needs no ID, because a second copy does no harm.
+    /// Executes a read-only transaction. The transaction needs no ID, because executing it twice does no harm.
     pub fn read(&mut self, txn: Txn) -> Txn {
         self.lists.execute(txn)
     }

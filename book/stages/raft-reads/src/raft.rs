@@ -16,9 +16,9 @@ use crate::dedup::DedupLists;
 use crate::lists::Txn;
 use crate::messages::{AppendEntries, Conflict, Entry, RequestVote, Response};
 
-/// The minimum time without a leader before an election. Each timeout is random, up to twice as long.
+/// The minimum election timeout. Each actual timeout is chosen at random, between this value and twice this value.
 pub const ELECTION_TIMEOUT: Duration = Duration::from_millis(500);
-/// The most entries in one request, however far behind a follower is.
+/// The maximum number of entries in one request, however far behind a follower is.
 const MAX_ENTRIES: usize = 64;
 
 pub struct Raft {
@@ -29,25 +29,27 @@ pub struct Raft {
     role: Role,
     /// The leader of the current term, if this node follows one.
     leader_id: Option<String>,
-    /// When this node last received a request from that leader.
+    /// When this node last received a request from the leader that it follows.
     last_heartbeat: Instant,
     election_deadline: Instant,
-    /// The highest index known to be committed. Entries are applied at once, so it is also `lastApplied`.
+    /// The highest index known to be committed. An entry is applied as soon as it is committed, so this field is also
+    /// the paper's `lastApplied`.
     commit_index: usize,
     state_machine: DedupLists,
 
     // Volatile, on a candidate or pre-candidate.
-    /// The nodes that voted for this node in this term or, in a pre-vote, would do so in the next term.
+    /// The nodes that voted for this node in this term. During a pre-vote, the nodes that would vote for it next term.
     votes: BTreeSet<String>,
 
     // Volatile, on a leader.
     progress: BTreeMap<String, Progress>,
-    /// The clients that wait for a commit, by index.
+    /// The clients that are waiting for a commit, by the log index of their transaction.
     waiting: BTreeMap<usize, oneshot::Sender<Txn>>,
     /// The current round of heartbeats. Each read starts a new round.
     ///
-    /// An election must not reset this counter. A delayed request from an earlier term gets a reply in the
-    /// current term. After a reset, that request's round could be high enough to confirm a new read.
+    /// An election must not reset this counter. A request that this node sent in an earlier term may be delayed. The
+    /// follower's reply then carries the current term, so this node counts the reply. If the counter had been reset,
+    /// the old request's round could be high enough to confirm a read that arrived after the request was sent.
     round: u64,
     pending_reads: Vec<PendingRead>,
 }
@@ -105,7 +107,7 @@ impl Raft {
         self.election_deadline = next_election_deadline(&self.node);
     }
 
-    /// Starts an election, and returns the request for every peer.
+    /// Starts an election, and returns the request to send to every peer.
     pub fn become_candidate(&mut self) -> RequestVote {
         self.persistent.current_term += 1;
         self.persistent.voted_for = Some(self.node.id().to_owned());
@@ -173,7 +175,7 @@ impl Raft {
             let progress = Progress {
                 next_index: self.last_index() + 1,
                 match_index: 0,
-                // Each follower gets a whole timeout for its first reply.
+                // Start from now, so that CheckQuorum gives each follower a full timeout to send its first reply.
                 last_reply: Instant::now(),
                 acked_round: 0,
             };
@@ -186,7 +188,7 @@ impl Raft {
 
 // Replication (§5.3).
 impl Raft {
-    /// Appends a transaction, if this node is the leader. The result arrives once it is committed.
+    /// Appends a transaction, if this node is the leader. The channel gets the result when the transaction commits.
     pub fn propose(&mut self, id: u64, txn: Txn) -> Option<oneshot::Receiver<Txn>> {
         if self.role != Role::Leader {
             return None;
@@ -195,7 +197,7 @@ impl Raft {
         self.save();
         let (client, result) = oneshot::channel();
         self.waiting.insert(self.last_index(), client);
-        // A single node is its own majority.
+        // In a one-node cluster, this node alone is a majority.
         self.advance_commit_index();
         Some(result)
     }
@@ -237,7 +239,7 @@ impl Raft {
         let last_new_index = request.prev_log_index + request.entries.len();
         let mut changed = false;
         for (index, entry) in (request.prev_log_index + 1..).zip(request.entries) {
-            // A delayed request must not undo what this node has acknowledged since.
+            // Keep entries that already match, or a delayed request could truncate entries that were acknowledged.
             if index > self.last_index() || self.term_at(index) != entry.term {
                 self.persistent.log.truncate(index - 1);
                 self.persistent.log.push(entry);
@@ -247,7 +249,7 @@ impl Raft {
         if changed {
             self.save();
         }
-        // Commit no further than the new entries, because later entries may differ from the leader's.
+        // Don't commit past the last index that this request covers. Later entries may differ from the leader's.
         self.commit(request.leader_commit.min(last_new_index));
         reply(true, None)
     }
@@ -298,7 +300,7 @@ impl Raft {
 
     /// Moves `next_index` back by a whole term at a time. Figure 2 moves it back by only one entry.
     fn backtrack(&mut self, peer: &str, conflict: Conflict) {
-        // If this log has entries of the conflicting term too, the follower has all of them.
+        // If the leader also has entries of the conflicting term, the follower has all of those, so resume after them.
         let has_term = |index: &usize| Some(self.term_at(*index)) == conflict.term;
         let last_shared = (1..=self.last_index()).rfind(has_term);
         let next_index = last_shared.map_or(conflict.index, |index| index + 1);
@@ -313,8 +315,9 @@ impl Raft {
         indexes.push(self.last_index());
         indexes.sort();
         let index = indexes[indexes.len() - majority(&self.node)];
-        // An entry of an earlier term can be overwritten even though a majority has it (§5.4.2, figure 8).
-        // Such an entry is committed only along with the first entry of this term.
+        // An entry of an earlier term can be overwritten even though a majority has it (§5.4.2, figure 8). So the
+        // leader waits until a majority has an entry of this term. Committing that entry also commits all earlier
+        // entries.
         if self.term_at(index) == self.current_term() {
             self.commit(index);
         }

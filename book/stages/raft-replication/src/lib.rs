@@ -1,7 +1,8 @@
 //! Raft, part 2: the leader executes transactions, and replicates its whole state.
 //!
-//! A transaction is committed once a majority has saved its result in the term that created it. A node only
-//! votes for a candidate that is at least as up to date as itself, so every later leader has that result too.
+//! A transaction is committed once a majority has saved the resulting state, during the term in which the leader
+//! executed the transaction. A node votes only for a candidate whose state is at least as up to date as its own, so
+//! every later leader has the transaction too.
 //!
 //! - `raft.rs` has the rules: figure 2 of the paper. Read it first.
 //! - `messages.rs` has the requests and replies.
@@ -68,7 +69,8 @@ impl Handler for Server {
 
 // Clients' requests.
 impl Server {
-    /// Answers a transaction once it is committed. Even a read waits, because this node may have been deposed.
+    /// Proposes a transaction and replies once it is committed. If this node isn't the leader, forwards it instead.
+    /// Even a read must be committed, because this node may have been deposed without knowing it.
     async fn submit(&self, txn: Txn) -> Result<Response> {
         let Some(result) = self.raft.lock().propose(txn.clone()) else {
             return self.forward(&Request::Txn { txn }).await;
@@ -121,7 +123,7 @@ impl Server {
     /// Contacts every follower periodically, for as long as this node is the leader.
     async fn lead(self: &Arc<Self>) {
         while self.raft.lock().role() == Role::Leader {
-            // Keep resetting the timer, or this node would start an election as soon as it is deposed.
+            // Don't let the election timer expire, or this node would start an election as soon as it is deposed.
             self.raft.lock().reset_election_timer();
             for peer in self.node.peers() {
                 self.node.spawn(self.clone().append_entries(peer.clone()));
@@ -130,7 +132,7 @@ impl Server {
         }
     }
 
-    /// Sends one `AppendEntries`, and handles the reply. The next heartbeat is the retry.
+    /// Sends one `AppendEntries`, and handles the reply. If the RPC fails, the next heartbeat serves as the retry.
     async fn append_entries(self: Arc<Self>, peer: String) {
         let Some(request) = self.raft.lock().append_entries_request() else { return };
         let last_sent = request.state.index;

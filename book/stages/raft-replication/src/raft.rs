@@ -11,7 +11,7 @@ use tokio::time::Instant;
 use crate::lists::Txn;
 use crate::messages::{AppendEntries, RequestVote, Response, State};
 
-/// The minimum time without a leader before an election. Each timeout is random, up to twice as long.
+/// The minimum election timeout. Each actual timeout is chosen at random, between this value and twice this value.
 pub const ELECTION_TIMEOUT: Duration = Duration::from_millis(500);
 
 pub struct Raft {
@@ -30,7 +30,7 @@ pub struct Raft {
 
     // Volatile, on a leader.
     progress: BTreeMap<String, Progress>,
-    /// The clients that wait for a commit, by index, and their results.
+    /// For each uncommitted transaction, by index: the channel to its client, and the result to send on commit.
     waiting: BTreeMap<usize, (oneshot::Sender<Txn>, Txn)>,
 }
 
@@ -74,7 +74,7 @@ impl Raft {
         self.election_deadline = next_election_deadline(&self.node);
     }
 
-    /// Starts an election, and returns the request for every peer.
+    /// Starts an election, and returns the request to send to every peer.
     pub fn become_candidate(&mut self) -> RequestVote {
         self.persistent.current_term += 1;
         self.persistent.voted_for = Some(self.node.id().to_owned());
@@ -143,7 +143,7 @@ impl Raft {
 
 // Replication (§5.3).
 impl Raft {
-    /// Executes a transaction, if this node is the leader. The result arrives once it is committed.
+    /// Executes a transaction, if this node is the leader. The channel gets the result when the transaction commits.
     pub fn propose(&mut self, txn: Txn) -> Option<oneshot::Receiver<Txn>> {
         if self.role != Role::Leader {
             return None;
@@ -154,7 +154,7 @@ impl Raft {
         self.save();
         let (client, result) = oneshot::channel();
         self.waiting.insert(self.last_index(), (client, txn));
-        // A single node is its own majority.
+        // In a one-node cluster, this node alone is a majority.
         self.advance_commit_index();
         Some(result)
     }
@@ -181,8 +181,8 @@ impl Raft {
         self.role = Role::Follower;
         self.leader_id = Some(request.leader_id);
         self.reset_election_timer();
-        // A delayed request must not undo what this node has acknowledged since. This also keeps a deposed
-        // leader's uncommitted state, until the new leader sends a state from the new term.
+        // Adopt only a newer state, so that a delayed request can't undo what this node has already acknowledged. As a
+        // result, this node may keep a deposed leader's uncommitted state until it receives a state from the new term.
         if (request.state.term, request.state.index) > (self.last_term(), self.last_index()) {
             self.persistent.state = request.state;
             self.save();
@@ -212,8 +212,8 @@ impl Raft {
         indexes.push(self.last_index());
         indexes.sort();
         let index = indexes[indexes.len() - majority(&self.node)];
-        // A follower may acknowledge a state of an earlier term without adopting it. That is harmless, because
-        // clients only wait for transactions of this term.
+        // If the leader's state is still from an earlier term, a follower may acknowledge that state without adopting
+        // it. Counting such an acknowledgement is harmless, because clients wait only for transactions of this term.
         self.commit(index);
     }
 

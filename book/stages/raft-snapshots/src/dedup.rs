@@ -28,7 +28,8 @@ impl DedupLists {
         let client = self.clients.entry(id.client.clone()).or_default();
         client.first_pending = client.first_pending.max(id.first_pending);
         client.results.retain(|(sequence, _)| *sequence >= client.first_pending);
-        // Results this old have been discarded, so this transaction may be a duplicate. Don't execute it.
+        // Results this old have been discarded, so there is no way to tell whether this transaction is a duplicate.
+        // Don't execute it.
         if id.sequence < client.first_pending {
             return None;
         }
@@ -40,7 +41,7 @@ impl DedupLists {
         Some(result)
     }
 
-    /// Executes a read-only transaction. It needs no ID, because a second copy does no harm.
+    /// Executes a read-only transaction. The transaction needs no ID, because executing it twice does no harm.
     pub fn read(&mut self, txn: Txn) -> Txn {
         self.lists.execute(txn)
     }

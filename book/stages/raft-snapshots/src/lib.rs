@@ -46,7 +46,7 @@ const RPC_TIMEOUT: Duration = Duration::from_secs(1);
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(1);
 /// How many times a transaction is submitted before its client gets an error.
 const MAX_ATTEMPTS: usize = 3;
-/// The delay before a retry, which gives an election time to finish.
+/// The delay before a retry. It allows time for an election to finish.
 const BACKOFF: Duration = ELECTION_TIMEOUT;
 
 pub struct Server {
@@ -100,15 +100,17 @@ impl Server {
             if let Ok(response) = self.submit(id.clone(), txn.clone()).await {
                 return Ok(response);
             }
-            // Some errors come at once, so the timeout alone does not space out the attempts.
+            // An attempt can fail immediately, such as when no leader is known, so wait before the next attempt.
             sleep(BACKOFF).await;
         }
-        // Even if every attempt definitely failed, a duplicate of the request may have succeeded.
+        // Even if every attempt definitely failed, the network may have duplicated a request, and the duplicate may
+        // have succeeded.
         let text = "no attempt was acknowledged, but the transaction may still take effect";
         Err(Error::new(ErrorCode::Timeout, text))
     }
 
-    /// Answers a transaction once it is committed. A read-only one waits for a majority to confirm the leader.
+    /// Proposes a transaction and replies once it is committed. If this node isn't the leader, forwards it instead.
+    /// A read-only transaction skips the log, and waits for a majority to confirm that this node is still the leader.
     async fn submit(&self, id: Id, txn: Txn) -> Result<Response> {
         let result = if is_read_only(&txn) {
             self.raft.lock().read(txn.clone())
@@ -180,7 +182,7 @@ impl Server {
     /// Contacts every follower periodically, for as long as this node is the leader.
     async fn lead(self: &Arc<Self>) {
         while self.raft.lock().role() == Role::Leader {
-            // Keep resetting the timer, or this node would start an election as soon as it is deposed.
+            // Don't let the election timer expire, or this node would start an election as soon as it is deposed.
             self.raft.lock().reset_election_timer();
             for peer in self.node.peers() {
                 self.node.spawn(self.clone().replicate(peer.clone()));
@@ -190,9 +192,10 @@ impl Server {
         }
     }
 
-    /// Sends one `AppendEntries` or `InstallSnapshot`, and handles the reply. The next heartbeat is the retry.
+    /// Sends one `AppendEntries` or `InstallSnapshot`, and handles the reply. If the RPC fails, the next heartbeat
+    /// serves as the retry.
     async fn replicate(self: Arc<Self>, peer: String) {
-        // Note the round before sending, because the reply can't confirm reads that arrive after the send.
+        // Record the round before sending. The reply can confirm only the reads that arrived before this point.
         let round = self.raft.lock().round();
         let Some((request, last_sent)) = self.raft.lock().next_request(&peer) else { return };
         let reply = self.node.rpc(&peer, &request, RPC_TIMEOUT).await;

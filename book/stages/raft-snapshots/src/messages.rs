@@ -26,7 +26,8 @@ pub enum Response {
     PreVoteOk { term: u64, vote_granted: bool },
     RequestVoteOk { term: u64, vote_granted: bool },
     AppendEntriesOk { term: u64, success: bool, conflict: Option<Conflict> },
-    // `success` is needed because the rejection of an outdated request also carries the current term.
+    // Unlike in the paper, this reply has `success`. A follower that rejects a request from an earlier term replies
+    // with the current term, so the term alone doesn't show whether the follower accepted the snapshot.
     InstallSnapshotOk { term: u64, success: bool },
 }
 
@@ -73,7 +74,8 @@ pub struct Snapshot {
     pub state_machine: DedupLists,
 }
 
-/// Why a follower's log failed the consistency check. It lets the leader skip a whole term (§5.3).
+/// Where a follower's log differs from the leader's. With this hint, the leader can move `next_index` back by a whole
+/// term at a time (§5.3).
 #[derive(Serialize, Deserialize)]
 pub struct Conflict {
     /// The term of the follower's entry at `prev_log_index`, or `None` if its log is too short.

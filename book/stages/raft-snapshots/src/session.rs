@@ -1,4 +1,4 @@
-//! Client sessions (dissertation, §6.3). Raft's client is the node that submits a transaction.
+//! Client sessions (dissertation, §6.3). Here, the "client" is the node that submits a transaction to the leader.
 //!
 //! A node numbers its transactions. Each transaction also carries the lowest number that is still pending.
 //! The state machine can forget the results below that number.
@@ -7,7 +7,8 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-/// A node's incarnation and a count, so that sequence numbers keep increasing after a restart.
+/// A sequence number: how many times the node has started, then how many transactions it has numbered since the last
+/// start. The first part keeps sequence numbers increasing after a restart.
 pub type Sequence = (u64, u64);
 
 /// A transaction's ID. The default is for no-op entries, which have no client.

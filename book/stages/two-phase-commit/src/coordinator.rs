@@ -39,7 +39,7 @@ impl Coordinator {
         let id = self.services.timestamp().await;
         let appends = appends_by_key(&txn);
         let keys: Vec<Key> = appends.keys().copied().collect();
-        // Before the first lock, or recovery would not know which keys to unlock.
+        // Save the keys before taking the first lock, or recovery would not know which keys to unlock.
         self.log.lock().save(id, &keys, None);
 
         // Every transaction locks its keys in ascending order, so there is no deadlock.
@@ -92,8 +92,8 @@ impl Coordinator {
         self.log.lock().entries().clone()
     }
 
-    /// Finishes a transaction after a restart. If it has no outcome, no key has applied it, so it
-    /// is safe to abort.
+    /// Finishes a transaction after a restart. If the log has no outcome, the transaction's appends haven't been
+    /// applied to any key, so aborting is safe.
     pub async fn recover(&self, id: TxnId, entry: Entry) {
         self.finish(id, &entry.keys, entry.outcome.unwrap_or(Outcome::Aborted)).await;
     }

@@ -37,7 +37,8 @@ impl Log {
         self.node.disk().save(&self.entries).expect("the disk should be writable");
     }
 
-    /// Removes a finished transaction. The disk can wait, because finishing it again is harmless.
+    /// Removes a finished transaction, but doesn't save the log. After a crash, recovery may finish the transaction
+    /// again, which is harmless.
     pub fn forget(&mut self, id: TxnId) {
         self.entries.remove(&id);
     }

@@ -1,4 +1,4 @@
-//! The server as a process: messages on stdin and stdout.
+//! Runs the server as a process that reads messages from stdin and writes messages to stdout.
 
 use std::process::ExitCode;
 

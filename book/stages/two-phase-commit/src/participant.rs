@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::lists::List;
 
-/// A timestamp from lin-tso, which makes it unique across nodes and restarts.
+/// A transaction's ID. It is a timestamp from lin-tso, so it is unique across nodes and restarts.
 pub type TxnId = u64;
 
 /// What lin-kv stores for one key.
@@ -16,8 +16,8 @@ pub struct Row {
     /// The committed elements.
     pub list: List,
     lock: Option<Lock>,
-    /// Changes whenever a transaction finishes, so that a delayed `prepare` fails its
-    /// compare-and-set. Otherwise it would leave a lock that nobody releases.
+    /// Incremented whenever a transaction finishes, so that the compare-and-set of a delayed `prepare` fails.
+    /// Otherwise, that `prepare` could lock the key for a finished transaction, and nobody would release the lock.
     revision: u64,
 }
 
@@ -41,7 +41,7 @@ impl Row {
         self.lock.as_ref().map(|lock| lock.txn)
     }
 
-    /// Phase 1: takes the lock, if it is free. That is the participant's vote to commit.
+    /// Phase 1: takes the lock, if it is free. Granting the lock is the participant's vote to commit.
     pub fn prepare(&mut self, lock: &Lock) {
         if self.lock.is_none() {
             self.lock = Some(lock.clone());

@@ -1,15 +1,16 @@
 //! CheckQuorum and pre-vote. Both are about liveness: Raft is safe without them.
 //!
-//! Suppose that n0 can send but not receive. If it is the leader, it commits nothing, yet its heartbeats
-//! prevent an election. CheckQuorum makes it step down. As a follower it then times out again and again,
-//! and each of its new terms would depose the next leader. With pre-vote, it never starts those terms.
+//! Suppose that the leader, n0, can send but not receive. It commits nothing, yet its heartbeats prevent an election.
+//! CheckQuorum makes n0 step down. As a follower, n0 receives no heartbeats, so its election timer expires again and
+//! again. Without pre-vote, n0 would start a new term each time, and depose the current leader. With pre-vote, n0 first
+//! needs replies from a majority, so it never starts those terms.
 
 use std::time::Duration;
 
 use super::{ELECTION_TIMEOUT, Progress, Raft, Role, majority};
 use crate::messages::{RequestVote, Response};
 
-/// How long a leader waits for replies before it steps down. Generous, because an election is expensive.
+/// How long a leader waits for replies before it steps down. The timeout is long, because an election is expensive.
 const QUORUM_TIMEOUT: Duration = ELECTION_TIMEOUT.saturating_mul(2);
 
 // CheckQuorum (dissertation, §6.2).
@@ -19,7 +20,7 @@ impl Raft {
         let is_active = |peer: &&Progress| peer.last_reply.elapsed() < QUORUM_TIMEOUT;
         let active = self.progress.values().filter(is_active).count();
         if self.role == Role::Leader && active + 1 < majority(&self.node) {
-            // The term continues, so this node keeps its vote.
+            // The term doesn't change, so keep `voted_for`: this node must not vote twice in one term.
             self.step_down();
         }
     }
@@ -27,7 +28,7 @@ impl Raft {
 
 // Pre-vote (dissertation, §9.6).
 impl Raft {
-    /// Starts a pre-vote, and returns the request for every peer. The term doesn't change yet.
+    /// Starts a pre-vote, and returns the request to send to every peer. The term doesn't change yet.
     pub fn become_pre_candidate(&mut self) -> RequestVote {
         self.role = Role::PreCandidate;
         self.leader_id = None;
@@ -50,7 +51,8 @@ impl Raft {
         Response::PreVoteOk { term: self.current_term(), vote_granted }
     }
 
-    /// Leader stickiness: a node doesn't help to replace a leader that still reaches it.
+    /// Whether this node is the leader, or has recently received a request from the leader. If so, it rejects
+    /// pre-votes, so that a working leader isn't replaced. This rule is called leader stickiness.
     fn has_live_leader(&self) -> bool {
         self.role == Role::Leader
             || (self.leader_id.is_some() && self.last_heartbeat.elapsed() < ELECTION_TIMEOUT)
@@ -58,7 +60,8 @@ impl Raft {
 
     pub fn on_pre_vote_reply(&mut self, peer: String, reply: Response) {
         let Response::PreVoteOk { term, vote_granted } = reply else { return };
-        // Adopt a later term. Otherwise, peers would reject this node forever, even if no other node can win.
+        // Adopt the peer's term if it is later. Otherwise, peers would keep rejecting this node's outdated term, and
+        // this node may be the only one that can win an election.
         self.observe_term(term);
         // A pre-vote is not binding, so a late reply must not count as a vote in the real election.
         if vote_granted && self.role == Role::PreCandidate {
@@ -66,7 +69,8 @@ impl Raft {
         }
     }
 
-    /// Whether a majority would vote for this node. False once a heartbeat or later term makes it a follower.
+    /// Whether a majority would vote for this node. Returns false if this node has become a follower during the
+    /// pre-vote, because it received a heartbeat or saw a later term.
     pub fn has_won_pre_vote(&self) -> bool {
         self.role == Role::PreCandidate && self.votes.len() >= majority(&self.node)
     }

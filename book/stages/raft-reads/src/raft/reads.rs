@@ -24,7 +24,8 @@ pub struct PendingRead {
 }
 
 impl Raft {
-    /// Queues a read-only transaction, if this node is the leader. The result arrives once it can't be stale.
+    /// Queues a read-only transaction, if this node is the leader. The channel gets the result once the no-op entry
+    /// is committed and a majority has confirmed that this node is still the leader.
     pub fn read(&mut self, txn: Txn) -> Option<oneshot::Receiver<Txn>> {
         if self.role != Role::Leader {
             return None;
@@ -32,12 +33,12 @@ impl Raft {
         self.round += 1;
         let (client, result) = oneshot::channel();
         self.pending_reads.push(PendingRead { round: self.round, txn, client });
-        // A single node is its own majority.
+        // In a one-node cluster, this node alone is a majority.
         self.answer_reads();
         Some(result)
     }
 
-    /// Answers the reads that have nothing left to wait for.
+    /// Answers each read whose round a majority has replied to, but only once an entry of this term is committed.
     pub(super) fn answer_reads(&mut self) {
         if self.term_at(self.commit_index) != self.current_term() {
             return;

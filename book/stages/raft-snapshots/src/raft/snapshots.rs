@@ -11,7 +11,7 @@
 use super::Raft;
 use crate::messages::{InstallSnapshot, Response, Snapshot};
 
-/// How many committed entries trigger a snapshot. Tiny, so that even a short run takes several.
+/// How many committed entries trigger a snapshot. The value is tiny, so that even a short run takes several snapshots.
 const SNAPSHOT_THRESHOLD: usize = 4;
 
 impl Raft {
@@ -54,7 +54,7 @@ impl Raft {
     fn save_snapshot(&mut self, snapshot: Snapshot) {
         let (index, term) = (snapshot.last_included_index, snapshot.last_included_term);
         if self.find_conflict(index, term).is_none() {
-            // This node may have acknowledged the entries that follow, so it keeps them.
+            // Keep the entries after the snapshot, because this node may have acknowledged them.
             self.persistent.log.drain(..=self.offset(index));
         } else {
             // The log ends before the snapshot does, or has diverged from it.
