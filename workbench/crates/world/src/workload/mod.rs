@@ -122,7 +122,7 @@ pub trait Workload: Sync {
         true
     }
 
-    /// The history indices of the errors that a correct server could also have returned.
+    /// The error replies that a correct server could also have returned, as indices of events in the history.
     fn correct_errors(&self, _history: &History) -> BTreeSet<usize> {
         BTreeSet::new()
     }
@@ -142,8 +142,8 @@ pub trait Workload: Sync {
         value.to_string()
     }
 
-    /// Pairs of a finding's name and the phrase that replaces the name in summaries such as
-    /// `3 runs with unseen messages`. Only names that have no natural plural need an entry.
+    /// Plural phrases for findings, as `(name, phrase)`. A summary such as `3 runs with unseen messages` uses the
+    /// phrase instead of the finding's name. A name needs an entry only if it has no natural plural.
     fn findings_in_words(&self) -> &'static [(&'static str, &'static str)] {
         &[]
     }
@@ -153,14 +153,14 @@ pub trait Workload: Sync {
         false
     }
 
-    /// Restores the result of operation `f` from `history.json`, or returns `None` if it is invalid. If the result is a
-    /// list, `never_broadcast` says how many elements at the end of the list are values that no client had sent.
+    /// Parses the result of operation `f` as stored in `history.json`, or returns `None` if the result is invalid. A
+    /// stored read of a set ends with the values that no client had sent, and `never_broadcast` is their number.
     fn reread(&self, _f: &str, value: &RawValue, _never_broadcast: usize) -> Option<Value> {
         JsonValue::read(value).ok().map(Value::from)
     }
 
-    /// The part of a client's message to show in a picture. Returns `None` if the picture only needs the message's
-    /// type, or the values that the message broadcasts.
+    /// The part of a request or a reply to show in a picture. Returns `None` if the picture needs nothing from the
+    /// workload, because it shows only the message's type or the broadcast values in the message.
     fn content(&self, _body: &Fields) -> Option<JsonValue> {
         None
     }
@@ -181,10 +181,10 @@ pub trait Workload: Sync {
         Duration::from_secs(5)
     }
 
-    /// Creates the clients' side of a run.
+    /// Creates the session, which generates the operations of one run and creates the clients that invoke them.
     fn session(&self, options: &SessionOptions) -> Box<dyn Session>;
 
-    /// The workload's own check.
+    /// Checks the history against the workload's guarantees. The checks that all workloads share run separately.
     fn check(&self, input: &Input) -> Arc<dyn WorkloadResults>;
 
     /// Like `check`, for a scenario. Having too few operations doesn't make a scenario invalid.

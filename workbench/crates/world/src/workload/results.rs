@@ -99,9 +99,10 @@ pub trait WorkloadResults: Any + fmt::Debug + Send + Sync {
     /// The workload's summary rows, as label and text. An empty label continues the row above.
     fn rows(&self, stats: &StatsResults) -> Vec<(&'static str, String)>;
 
-    /// Explains the violations. `journal` must be at its start, and is read only as far as needed.
+    /// Explains the violations. `journal` is the record of every message in the run. It must be positioned at its
+    /// start, and this method reads only as much of it as it needs.
     ///
-    /// Fails if the journal cannot be read, or is not a journal.
+    /// Fails if `journal` cannot be read, or has the wrong format.
     fn explain(
         &self,
         nodes: &NodeNames,
@@ -164,14 +165,16 @@ pub fn check(input: &Input) -> Results {
     check_with(input.workload.check(input), input)
 }
 
-/// Like [`check`], but for a scenario, which may have too few operations for meaningful statistics. So the success and
-/// availability checks count a failed operation only if a correct server would have avoided the failure.
+/// Like [`check`], but for a scenario. A scenario may have too few operations for meaningful statistics, so two checks
+/// are more lenient: the availability check, and the check that each kind of operation succeeds at least once. They
+/// count a failed operation only if a correct server would have avoided the failure.
 pub fn check_scenario(input: &Input) -> Results {
     let mut results = check_with(input.workload.check_scenario(input), input);
     let Results { stats, availability, workload, targets, .. } = &mut results;
     if stats.verdict != Verdict::Valid || availability.verdict != Verdict::Valid {
         let unexcused = excuses::unexcused(input);
-        // If the workload found a violation, also reporting `never-ok` would only be noise.
+        // `never_ok` lists the kinds of operation that never succeeded. If the workload's check found a violation,
+        // reporting them as well would only distract from the violation.
         stats.never_ok.retain(|f| unexcused.contains(f) && workload.verdict() != Verdict::Invalid);
         if stats.never_ok.is_empty() {
             stats.verdict = Verdict::Valid;
@@ -184,13 +187,13 @@ pub fn check_scenario(input: &Input) -> Results {
     Results { verdict: results.worst_verdict(), ..results }
 }
 
-/// Adds the checks that workloads share to the `workload`'s own results.
+/// Runs the checks that all workloads share, and combines their results with the `workload`'s own results.
 fn check_with(workload: Arc<dyn WorkloadResults>, input: &Input) -> Results {
     let (history, nodes) = (input.history, input.nodes);
     let unreachable = Unreachable::find(history, nodes, input.targets.excuse_outages);
     let availability =
         availability::check_excusing(history, input.availability, unreachable.excused());
-    // A liveness check replaces the rule that each kind of operation must succeed at some time.
+    // Normally, each kind of operation must succeed at least once. That rule is off if the run has a liveness check.
     let liveness = Liveness::check(history);
     let must_succeed = |f: &str| liveness.is_none() && input.workload.must_succeed(f);
     let stats = stats::check(history, must_succeed).with_unreachable(unreachable);
@@ -256,7 +259,7 @@ impl Results {
         }
         let has_too_many_failures =
             self.availability.verdict == Verdict::Invalid || missed(targets::FAILURES).is_some();
-        // If a guarantee was violated, the failures are probably just a consequence.
+        // If the workload's check found a violation, that probably caused the failed operations, so don't explain them.
         if has_too_many_failures && self.workload.verdict() != Verdict::Invalid {
             journal.rewind()?;
             let excuses_outages = self.stats.unreachable.is_excused;

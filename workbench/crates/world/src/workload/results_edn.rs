@@ -1,7 +1,7 @@
-//! Formats the results of the checks as `results.edn`, with Maelstrom's keys in the same order.
+//! Formats the results of the checks as `results.edn`. The keys that Maelstrom also writes are in Maelstrom's order.
 //!
-//! Maelstrom's `:perf` and `:timeline` are omitted. Our own keys appear only when they have
-//! content: the workload's extra keys, `:targets`, `:invalid-output` and `:unexpected-replies`.
+//! Maelstrom's `:perf` and `:timeline` are omitted. The workbench adds `:targets`, `:invalid-output`,
+//! `:unexpected-replies` and any extra keys of the workload, but omits each of these keys if it would be empty.
 
 use crate::checker::{
     AvailabilityResults, Counts, Exception, NetResults, StatsResults, Target, Verdict,

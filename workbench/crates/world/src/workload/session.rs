@@ -31,8 +31,8 @@ pub(super) fn without_value(f: &str, value: Option<&Json>) -> Result<(), String>
     }
 }
 
-/// Decides at random whether to make the next operation read-only. If `fraction` is `None`, no random number is taken
-/// from `rng`, so seeds produce the same runs as they would without this feature.
+/// Decides at random whether to make the next operation read-only, with probability `fraction`. If `fraction` is
+/// `None`, this function doesn't advance `rng`, so it has no effect on the run that a seed produces.
 pub(super) fn is_made_read_only(fraction: Option<f64>, rng: &mut StdRng) -> bool {
     fraction.is_some_and(|fraction| rng.random::<f64>() < fraction)
 }
@@ -49,8 +49,9 @@ pub(super) fn possible_effects(history: &History) -> impl Iterator<Item = (&'sta
 
 /// Generates the operations of one run.
 pub trait Session {
-    /// The next operation, which is due at time `at`. It may depend on `rng`, but never on a reply. If an operation has
-    /// a prerequisite, such as an `assign`, this call returns the prerequisite and the next call returns the operation.
+    /// The next operation, which is due at time `at`. The choice may depend on `rng`, but never on a reply. If the
+    /// chosen operation needs another to go first, such as a Kafka `assign`, this call returns that other operation,
+    /// and a later call returns the chosen one.
     fn next(&mut self, at: Time, rng: &mut StdRng) -> Request;
 
     /// Builds the request for a scenario's operation `f` with the argument `value`. TOML has no
@@ -59,24 +60,26 @@ pub trait Session {
     /// Fails with a message if the argument is invalid.
     fn request(&mut self, f: &str, value: Option<&Json>) -> Result<Request, String>;
 
-    /// Simpler arguments for the shrinker to try, smallest first. Each must be valid for [`Session::request`].
+    /// Simpler arguments for `request`, smallest first. The shrinker tries them when it minimises a failing scenario.
+    /// Each argument must be valid for [`Session::request`].
     fn smaller(&self, _request: &Request) -> Vec<Json> {
         vec![]
     }
 
-    /// The request for probe `number` of a liveness check, or `None` if the workload has no liveness check. The request
-    /// must succeed whenever the cluster works. `turn` selects the kind of operation.
+    /// Returns a probe: a request that must succeed whenever the cluster works. The liveness and downtime checks send a
+    /// series of probes. `number` is this probe's position in the series, and `turn` selects the kind of operation.
+    /// Returns `None` if the workload has no probes.
     fn probe(&self, _main_phase: &History, _number: usize, _turn: usize) -> Option<Request> {
         None
     }
 
-    /// A read-only probe of the data written in `history`, if the workload has such a probe.
+    /// A request that reads data written in `history`, and changes nothing. `None` if the workload has no such request.
     fn read_probe(&self, _history: &History) -> Option<Request> {
         None
     }
 
-    /// An upper bound on the JSON size of the data written in `history`. Only workloads with a read
-    /// probe implement this.
+    /// An upper bound on the size of the data written in `history`, in bytes of JSON. Only workloads that implement
+    /// `read_probe` implement this method.
     fn data_bytes(&self, _history: &History) -> u64 {
         0
     }

@@ -1,4 +1,4 @@
-//! Parses a history into sends, polls and assignments, as input for all the Kafka rules.
+//! Parses a history into `send`, `poll`, `assign` and `crash` operations, as input for the Kafka checker's rules.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,8 @@ pub struct LogOperation<'a> {
     /// The index of the node that received the request.
     pub node: usize,
     pub invocation: &'a Event,
-    /// The completion. If there was none, this is the invocation, and [`Self::ending`] is `Info`.
+    /// The completion event. If the operation never completed, this field holds the invocation event instead, and
+    /// [`Self::ending`] returns `Info`.
     pub completion: &'a Event,
     pub action: LogAction,
 }

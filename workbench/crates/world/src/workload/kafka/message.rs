@@ -1,5 +1,8 @@
-//! Parses the values of Kafka operations in a history. The format is Jepsen's, with strings for
-//! keywords: `[["send", "9", [0, 1]]]`, `[["poll", {"9": [[0, 1], [1, 2]]}]]`, `["9", "12"]`.
+//! Parses the values of Kafka operations in a history. The format is Jepsen's, except that keywords are strings:
+//!
+//! - a `send` of message 1 to key 9, stored at offset 0: `[["send", "9", [0, 1]]]`
+//! - a `poll` that returned two pairs of offset and message: `[["poll", {"9": [[0, 1], [1, 2]]}]]`
+//! - an `assign` of two keys: `["9", "12"]`
 
 use std::collections::BTreeMap;
 use std::fmt;

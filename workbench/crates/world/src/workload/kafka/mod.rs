@@ -1,4 +1,4 @@
-//! The workload `kafka`: logs that clients send messages to and poll.
+//! The workload `kafka`: clients append messages to logs, and poll the logs to read the messages back.
 
 mod check;
 mod client;
@@ -50,7 +50,7 @@ impl Workload for Kafka {
         explain::describe::value(value)
     }
 
-    /// The message of a `send`, the offset in its reply, or the offsets and messages of a poll.
+    /// The message in a `send`, the offset in a `send_ok`, the messages in a `poll_ok`, or any other body's `offsets`.
     fn content(&self, body: &Fields) -> Option<JsonValue> {
         let content =
             ["msg", "offset", "msgs", "offsets"].into_iter().find_map(|name| body.get(name))?;

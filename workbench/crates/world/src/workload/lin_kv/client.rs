@@ -13,9 +13,10 @@ use crate::workload::client::{fields, read, unreadable};
 use crate::workload::session::{is_made_read_only, possible_effects};
 use crate::workload::{Client, ClientStep, MalformedReply, Request, Session};
 
-/// How many operations a key gets before a new key replaces it. Indeterminate operations accumulate on a key, and each
-/// makes the linearizability search harder. Maelstrom replaces a key once 20 processes have used it, which happens
-/// after about ten indeterminate operations.
+/// How many operations a key gets before a new key replaces it. Keys are replaced because indeterminate operations
+/// accumulate on a key, and each one makes the linearizability search harder. Maelstrom has a different rule: it
+/// replaces a key once 20 processes have used the key. An indeterminate operation ends its process, so Maelstrom
+/// reaches that limit after about ten indeterminate operations.
 const OPERATIONS_PER_KEY: u32 = 100;
 
 /// The largest value that clients write. The smallest is 0.
@@ -86,7 +87,7 @@ impl Session for KeySession {
     fn request(&mut self, f: &str, value: Option<&Json>) -> Result<Request, String> {
         let value = value.unwrap_or(&Json::Null);
         let (f, fits, example) = match f {
-            // Scenarios can't contain null, so a read may give only its key.
+            // Scenarios are TOML, which has no null. So a read's value may be `[key]` instead of `[key, null]`.
             "read" => ("read", is::<(i64,)>(value) || is::<(i64, ())>(value), "[0]: the key"),
             "write" => {
                 ("write", is::<(i64, i64)>(value), "[0, 3]: the key, and the value to write")
@@ -103,7 +104,7 @@ impl Session for KeySession {
         Ok(Request { f, value: Some(json!([value[0], value[1]])) })
     }
 
-    /// Returns variants of a write or a `cas`, in each of which one value is smaller.
+    /// Returns simpler arguments for a write or a `cas`. Each has one value replaced by a smaller number.
     fn smaller(&self, request: &Request) -> Vec<Json> {
         let Some(value) = &request.value else { return vec![] };
         let (key, argument) = (&value[0], &value[1]);
@@ -119,9 +120,10 @@ impl Session for KeySession {
         }
     }
 
-    /// Cycles through a read, a write of 0 and a `cas` from 0 to 0, all on the most recently written key. Once the
-    /// write of 0 has succeeded, a correct server rejects none of these probes. If no key has been written, the cycle
-    /// starts with the write, so that the read finds a value.
+    /// Returns a request that tests whether the cluster is available. The requests cycle through a read, a write of 0
+    /// and (if `has_cas` is set) a `cas` from 0 to 0, all on the most recently written key. Once the write of 0 has
+    /// succeeded, a correct server rejects none of these requests. If no key has been written, the cycle starts with
+    /// the write, so that the read finds a value.
     fn probe(&self, main_phase: &History, _number: usize, turn: usize) -> Option<Request> {
         let written = last_written_key(main_phase);
         let kinds = if self.has_cas { 3 } else { 2 };

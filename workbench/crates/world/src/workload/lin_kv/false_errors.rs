@@ -25,7 +25,7 @@ pub(super) fn add(
     keys: &KeyHistories,
     nodes: &NodeNames,
 ) -> Arc<dyn WorkloadResults> {
-    // On a key that isn't linearizable, a false error is only another symptom.
+    // Skip keys that aren't linearizable. A false error on such a key is only a symptom of that violation.
     let keys = keys.iter().filter(|(key, _)| results.keys[*key].verdict != Verdict::Invalid);
     let mut errors = vec![];
     for (key, operations) in keys {

@@ -28,7 +28,7 @@ pub fn session_without_cas(options: &SessionOptions) -> Box<dyn Session> {
     Box::new(key_session(options).without_cas())
 }
 
-/// The session for `--consensus`, in which a read must find a key once it has been written.
+/// The session for `--consensus`. Once a key has been written, every read of that key must find a value.
 pub fn session_requiring_keys(options: &SessionOptions) -> Box<dyn Session> {
     Box::new(key_session(options).requiring_keys())
 }

@@ -117,7 +117,8 @@ impl Exchange for ValueClient {
 
     fn accept(&self, f: &str, reply: Fields) -> Result<Value, MalformedReply> {
         if f == self.workload.values.f {
-            // An acknowledgement has no content. Returning `Value::None` makes the history repeat the argument.
+            // An acknowledgement has no result. Given `Value::None`, the history copies the invocation's value into the
+            // completion.
             return fields(reply, &[f, "_ok"].concat(), []).map(|[]| Value::None);
         }
         let list = self.workload.list;

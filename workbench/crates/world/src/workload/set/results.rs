@@ -22,10 +22,10 @@ use crate::workload::{Explanation, Tile, WorkloadResults};
 const QUANTILE_KEYS: [Edn; 5] =
     [Edn::Int(0), Edn::Float(0.5), Edn::Float(0.95), Edn::Float(0.99), Edn::Int(1)];
 
-/// The remark under a finding that makes the run invalid only because of `--strict`.
+/// Printed below a finding if that finding makes the run invalid only because `--strict` is on.
 const IS_INVALID: &str = "and that makes the run invalid (--strict)";
 
-/// The remark under a finding that makes the run invalid only because the run had outages.
+/// Printed below a finding if that finding makes the run invalid only because a node was killed or paused.
 const HAS_NOT_RECOVERED: &str = "and after a kill or a pause, that makes the run invalid";
 
 /// The results of the set checks, and the operation that added the values.
@@ -281,7 +281,7 @@ fn stale_element(stale: &StaleElement) -> Edn {
     ])
 }
 
-/// Formats a node's odd reads by kind. Kinds without any values are omitted.
+/// Formats the duplicate, mistyped and made-up values that a node returned. Empty lists are omitted.
 fn odd_edn(odd: &OddReads) -> Edn {
     let repeated: Vec<Edn> = odd.repeated.iter().map(|value| Edn::from(*value)).collect();
     let entries = [

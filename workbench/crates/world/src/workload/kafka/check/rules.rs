@@ -43,7 +43,8 @@ fn unseen<'a>(log: &KnownLog<'a>) -> Vec<LogFault<'a>> {
     log.unseen().map(|(message, writer)| LogFault::Unseen { message, writer }).collect()
 }
 
-/// If any node returned an acknowledged message, every node eventually returns it. Jepsen doesn't check this.
+/// If any node returned an acknowledged message, every node must eventually return that message. Jepsen doesn't check
+/// this rule.
 pub fn incomplete<'a>(
     history: &'a LogHistory<'a>,
     logs: &[KnownLog<'a>],
@@ -65,8 +66,10 @@ pub fn incomplete<'a>(
     incomplete
 }
 
-/// If a message was read, all earlier messages in its log were read too. A message may have several offsets. In that
-/// case, the rule uses the highest offset of an unread message, and the lowest offset of a message that was read.
+/// If a message was read, every acknowledged message before it in the log must have been read too.
+///
+/// A duplicated message has several offsets. For such a message, the rule uses the lowest offset if the message was
+/// read, and the highest offset if it was not.
 fn lost<'a>(log: &KnownLog<'a>) -> Vec<LogFault<'a>> {
     let first = |message: &LogMessage| log.indices.get(message)?.first().copied();
     let last = |message: &LogMessage| log.indices.get(message)?.last().copied();
@@ -116,17 +119,18 @@ fn polls<'a>(
     })
 }
 
-/// How far a process has got in each of its assigned logs, by key.
+/// The last message that a process polled and sent in each log, by key.
 #[derive(Default)]
 struct ProcessProgress<'a> {
-    /// The last poll that listed the key, with that poll's last message, if any.
+    /// The last poll whose reply included the key. The entry is the last message that this poll returned for the key,
+    /// if it returned any.
     polled: BTreeMap<usize, (Option<Entry<'a>>, &'a LogOperation<'a>)>,
     /// The last message that the process sent to the key.
     sent: BTreeMap<usize, (Entry<'a>, &'a LogOperation<'a>)>,
 }
 
-/// Each poll continues where the process's previous poll stopped, and skips no message. The offsets of a process's
-/// sends to one key always increase.
+/// Each poll continues where the process's previous poll stopped, and neither skips a message nor goes backwards. Also,
+/// when a process sends several messages to one key, each gets a higher offset than the previous message.
 fn jumps<'a>(history: &'a LogHistory<'a>, logs: &[KnownLog<'a>]) -> Vec<LogAnomaly<'a>> {
     let mut jumps = vec![];
     let mut compare = |key: usize, step, from: Entry<'a>, to: Entry<'a>, operations| {

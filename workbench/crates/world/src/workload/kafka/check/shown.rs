@@ -49,7 +49,7 @@ impl<'a> ShownLogs<'a> {
         shown.collect_compact()
     }
 
-    /// The nodes that never returned `message` at `offset`.
+    /// The nodes that answered a final poll, but never returned `message` at `offset`.
     pub fn without(
         &self,
         key: usize,

@@ -30,7 +30,7 @@ pub struct FinalPolls {
     is_final: Rc<Cell<bool>>,
     /// The highest offset of each key in the main phase, or -1 for a key without messages.
     highest: BTreeMap<String, i64>,
-    /// For each worker, when it started, and the entries of `highest` that its polls have not reached yet.
+    /// For each worker: when it started polling, and the logs that it has not read to the end yet, as in `highest`.
     unread: BTreeMap<usize, (Time, BTreeMap<String, i64>)>,
 }
 

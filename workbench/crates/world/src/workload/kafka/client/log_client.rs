@@ -17,15 +17,16 @@ pub struct LogClient {
     /// The next offset to poll for each assigned key.
     positions: BTreeMap<String, i64>,
     read_from: ReadFrom,
-    /// The result of the current poll, kept until the node acknowledges the commit.
+    /// The result of the current poll. The client commits the polled offsets, and keeps the result here until the node
+    /// acknowledges that commit.
     polled: Option<Value>,
 }
 
 /// Where a client starts reading a key that it has not polled before.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum ReadFrom {
-    /// At the start of the log, even if an offset is committed. This matches Maelstrom's client,
-    /// which requests the committed offsets but ignores them because of a bug in its lookup.
+    /// At the start of the log, even if an offset is committed. Maelstrom's client does the same: it requests the
+    /// committed offsets, but a bug in its lookup makes it ignore them.
     #[default]
     Start,
     /// After the committed offset.
@@ -125,8 +126,8 @@ impl Client for LogClient {
         }
     }
 
-    /// A failed `assign` changed nothing in the cluster, so its failure is always definite. Other operations may have
-    /// taken effect: even a poll may have committed offsets.
+    /// An `assign` changes nothing in the cluster, so a failed `assign` definitely had no effect. Any other failed
+    /// operation may have taken effect. That includes a poll, because a poll also commits offsets.
     fn after_failure(&mut self, request: &Request, failure: &Failure) -> Kind {
         if request.f == "assign" { Kind::Fail } else { failure.ending() }
     }

@@ -18,7 +18,7 @@ use crate::time::Time;
 use crate::workload::session::without_value;
 use crate::workload::{Client, FinalOperations, Request, Session, SessionOptions};
 
-/// On average, one in this many operations is preceded by an assignment.
+/// On average, one in this many operations is preceded by an `assign`, which tells a client which keys to poll.
 const OPERATIONS_PER_ASSIGNMENT: u32 = 64;
 
 /// The maximum time between client crashes in a run with one worker. With n workers, crashes are n times as frequent.
@@ -32,7 +32,8 @@ pub struct LogSession {
     max_writes_per_key: u32,
     /// An operation that was postponed so that an `assign` could go first, and the operation's key.
     pending: Option<(u32, Request)>,
-    /// The keys that received messages recently, and might have no client polling them. Some `assign`s take them all.
+    /// The keys that were sent messages recently, and that perhaps no client polls. Some `assign` operations give all
+    /// of these keys to one client, and empty the set.
     unassigned: BTreeSet<u32>,
     /// The maximum time between client crashes in this run.
     crash_interval: Duration,
@@ -78,8 +79,9 @@ impl LogSession {
         }
     }
 
-    /// Assigns `key` to a client, sometimes along with the keys in `unassigned`. Maelstrom finds such neglected keys by
-    /// looking at replies, but our choice of operations must not depend on replies.
+    /// Assigns `key` to a client. One time in three, the client also gets all keys in `unassigned`, so that their
+    /// messages are polled. Maelstrom looks at the replies to find keys with unread messages. We can't do that, because
+    /// our choice of operations must not depend on replies.
     fn assign(&mut self, key: u32, rng: &mut StdRng) -> Request {
         let takes_all = rng.random_ratio(1, 3);
         let mut keys =

@@ -1,4 +1,5 @@
-//! Known causes of a log's anomalies: rounded offsets, a `cas` that the network duplicated, and a duplicated message.
+//! Recognises three causes of anomalies in a log: a node rounded large offsets, the network duplicated a `cas`, or a
+//! message has several offsets.
 
 use super::overwrite::words;
 use crate::json::value::JsonValue;
@@ -32,8 +33,8 @@ pub fn find(
             let mut all = duplicated.iter().filter(|cas| during_send.contains(&cas.sent));
             all.find(|cas| stores(cas, key, message)).map(DuplicatedCas::in_words)
         }
-        // The checker uses only one offset of a duplicated message, so a poll that went from offset 8 to offset 9 can
-        // look like a skip.
+        // If a message has several offsets, the checker uses only one of them, which may not be the offset that the
+        // poll saw. So even a poll that went from offset 8 to offset 9 can appear to skip messages.
         LogFault::Jump { from, to, .. } => {
             let is_duplicated =
                 |message: &&LogMessage| log.indices.get(*message).is_some_and(|all| all.len() > 1);

@@ -8,7 +8,7 @@ use crate::time::Time;
 use crate::workload::kafka::check::anomaly::{Commit, WrongCommit};
 use crate::workload::kafka::check::known_log::KnownLog;
 
-/// The most offsets that a picture shows.
+/// The maximum number of offsets in a picture.
 const OFFSETS: i64 = 8;
 
 /// A committed offset that a node forgot or made up.
@@ -24,7 +24,8 @@ pub struct BrokenCommit {
     pub at: Time,
     /// The offset that the node listed, or `None` if it omitted the key.
     pub listed: Option<i64>,
-    /// The offset that was committed earlier, if any, as `(offset, acknowledging node, time of the acknowledgement)`.
+    /// The offset that was committed earlier, if any. The tuple also has the node that acknowledged the commit, and the
+    /// time of that acknowledgement.
     pub committed: Option<(i64, String, Time)>,
     /// The offsets to show: the listed offset, the committed offset and, if those two are close,
     /// the offsets between them.

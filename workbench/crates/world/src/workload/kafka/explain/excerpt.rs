@@ -1,4 +1,4 @@
-//! The offsets around an anomaly, with the messages that were acknowledged and seen at each.
+//! The offsets around an anomaly, with the messages that nodes acknowledged and that polls returned at each offset.
 
 use std::collections::BTreeSet;
 

@@ -81,8 +81,8 @@ pub enum Answered {
     Returned,
 }
 
-/// Explains the anomalies in the logs, including messages that only some nodes returned. One anomaly of each type comes
-/// first, and the rest follow. `requests` are the requests that the nodes sent to key-value services.
+/// Explains the anomalies in the logs, including messages that only some nodes returned. The explanation starts with
+/// one anomaly of each type. `requests` are the requests that the nodes sent to key-value services.
 pub fn explain(nodes: &NodeNames, history: &History, requests: Vec<ServiceRequest>) -> Explanation {
     let duplicated = duplicated_cas::find(&requests);
     let overwrites = overwrite::find(requests);
@@ -90,7 +90,7 @@ pub fn explain(nodes: &NodeNames, history: &History, requests: Vec<ServiceReques
     let logs = KnownLog::all(&history);
     let shown = ShownLogs::new(&history);
     let mut anomalies = rules::find(&history, &logs);
-    // A lost message is also unseen. Report it only once.
+    // A lost message violates both the `lost` rule and the `unseen` rule. Report it only as lost.
     let lost: BTreeSet<(usize, &LogMessage)> = anomalies
         .iter()
         .filter_map(|anomaly| match anomaly.fault {
@@ -185,8 +185,8 @@ fn answers<'a>(anomaly: &LogAnomaly<'a>, log: &KnownLog<'a>) -> Vec<Sighting<'a>
         }
         LogFault::WrongCommit(_) => vec![],
         LogFault::LostWrite { message, writer, max_read, .. } => {
-            // Take the message from the reply to `max_read`, because other polls may have seen a different message at
-            // the same offset.
+            // `max_read` is the poll that read furthest in the log. Take the message from that poll's own reply,
+            // because other polls may have returned a different message at the same offset.
             let polled =
                 if let LogAction::Poll(polled) = &max_read.action { &**polled } else { &[] };
             let entries = polled

@@ -48,7 +48,8 @@ pub fn find(requests: Vec<ServiceRequest>) -> Vec<Overwrite> {
     overwrites
 }
 
-/// Indexes the overwrites by each word of their keys, so that a log's name finds the overwrites in that log.
+/// Indexes the overwrites by each word in their service keys. A service key such as `logs/9` usually contains the name
+/// of a log, so looking up that name (`9`) gives the overwrites in that log.
 pub fn by_word(overwrites: &[Overwrite]) -> BTreeMap<String, Vec<&Overwrite>> {
     let mut by_word: BTreeMap<String, Vec<&Overwrite>> = BTreeMap::new();
     for overwrite in overwrites {

@@ -1,8 +1,8 @@
 //! Checks each error 20 (`key-does-not-exist`) and 22 (`precondition-failed`) against the history of its key.
 //!
-//! Maelstrom takes these errors to mean only that the operation had no effect. But they also say
-//! something about the key's value. This check needs no search, because it only reports errors that
-//! would be false in every order of the operations.
+//! To Maelstrom, these errors mean only that the operation had no effect. But each error also makes a claim: that the
+//! key doesn't exist, or that it doesn't hold the expected value. This check reports an error only if that claim is
+//! false in every possible order of the operations, so it doesn't have to search for a linearization.
 
 use super::key_history::{KeyAction, KeyOperation};
 use crate::error_code::ErrorCode;

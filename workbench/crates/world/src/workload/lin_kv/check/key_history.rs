@@ -23,8 +23,8 @@ pub struct KeyOperation<'a> {
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum KeyAction {
-    /// A read that returned this value. `None` means that the read failed or returned null. As in
-    /// Knossos, such a read matches any value.
+    /// A read that returned this value. The value is `None` if the read failed or returned null. As in Knossos,
+    /// Jepsen's linearizability checker, a read of `None` is legal whatever the key holds.
     Read(Option<JsonValue>),
     /// A read that found no value. Such reads are only checked under `--no-cas` or `--consensus`.
     ReadNothing,

@@ -1,4 +1,4 @@
-//! Formats the result of the linearizability search as Knossos does.
+//! Formats the result of the linearizability search in the same way as Knossos, Jepsen's linearizability checker.
 
 use serde::de::IgnoredAny;
 use serde_json::value::RawValue;

@@ -16,8 +16,9 @@
 //! Linearizability is a local property: a history is linearizable if the history of each key is. So the checker splits
 //! the history by key (`key_history`), and looks for an order for each key (`search`). An operation that ended `fail`
 //! never took effect. A write or compare-and-set that ended `info` may take effect at any time after its invocation, or
-//! never. As in Knossos, a read that returned null matches any value. `--no-cas` and `--consensus` are stricter: a read
-//! that returned null or `key-does-not-exist` is then legal only before the key's first write.
+//! never. As in Knossos, Jepsen's linearizability checker, a read that returned null is legal whatever the key holds.
+//! With `--no-cas` or `--consensus`, the rule is stricter: a read that returned null or `key-does-not-exist` is legal
+//! only before the key's first write.
 //!
 //! The problem is NP-complete in general, so a key's verdict is unknown if its search exceeds `--max-search-steps`.
 //!

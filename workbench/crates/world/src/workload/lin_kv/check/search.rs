@@ -1,8 +1,9 @@
-//! Searches for a linearization: an order in which each operation on a key takes effect between its
-//! invocation and its completion.
+//! Searches for a linearization: an order in which each operation on a key takes effect between its invocation and its
+//! completion.
 //!
-//! This is depth-first, just-in-time linearization (Lowe 2017): the search applies a write only when it can't get past
-//! the next completion event otherwise. It never visits the same state (a `Configuration`) twice.
+//! The algorithm is depth-first, just-in-time linearization (Lowe 2017). It goes through the events in order, and
+//! postpones every write for as long as possible. When it reaches the completion of an operation that has not taken
+//! effect yet, it tries each pending write in turn. It never explores the same state (a `Configuration`) twice.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -46,7 +47,7 @@ pub struct Order<'a> {
     pub pending: BTreeSet<usize>,
 }
 
-/// A possible state at some moment. Operations are indices into the key's history.
+/// One possible state of the key and of its running operations. Operations are indices into the key's history.
 #[derive(Debug, Clone, Default)]
 struct Configuration<'a> {
     held: Option<&'a JsonValue>,
@@ -63,7 +64,8 @@ struct Configuration<'a> {
 }
 
 impl Configuration<'_> {
-    /// Whether this configuration can continue in every way that `other` can. If so, the search can skip `other`.
+    /// Whether every sequence of steps that is possible from `other` is also possible from this configuration. If so,
+    /// the search can skip `other`.
     fn covers(&self, other: &Configuration) -> bool {
         self.held == other.held
             && self.writes == other.writes
@@ -96,7 +98,7 @@ pub fn search<'a>(operations: &'a [KeyOperation<'a>], max_steps: u64) -> SearchO
     let in_doubt = (0..operations.len()).filter(is_in_doubt).collect();
     let mut search = OrderSearch { operations, in_doubt, effects: vec![] };
     let moments = moments(operations);
-    // For each completion event, the configurations that reached the event before its operation had taken effect.
+    // For each completion event: the configurations that got there while the completing operation was still pending.
     let mut seen: BTreeMap<usize, Vec<Configuration>> = BTreeMap::new();
     let mut open = vec![(0, Configuration::default())];
     let mut steps = 0;
@@ -158,8 +160,8 @@ impl<'a> OrderSearch<'a> {
         }
     }
 
-    /// Every configuration that results from applying one more write before `event`. The search pops the last
-    /// configuration first, so the most promising one comes last.
+    /// Every configuration that results from applying one more write before `event`. The most promising configuration
+    /// is last in the list, because the search pushes the list onto a stack and so tries the last entry first.
     fn next(&mut self, configuration: &Configuration<'a>, event: usize) -> Vec<Configuration<'a>> {
         let operations = self.operations;
         let started =

@@ -1,4 +1,4 @@
-//! Finds a small set of results for one key that can't be linearized, whatever the other operations did.
+//! Finds a contradiction: a small set of results on one key that can't all be true, whatever the other operations did.
 
 use std::collections::BTreeSet;
 
@@ -8,8 +8,8 @@ use crate::record::history::Kind;
 use crate::workload::lin_kv::check::key_history::{KeyAction, KeyOperation};
 use crate::workload::lin_kv::check::search::{SearchOutcome, search};
 
-/// The step limit of each search that tests whether some results can be dropped from the set. If a search reaches the
-/// limit, those results stay in the set.
+/// To shrink a contradiction, `find` removes some results and searches for a linearization of the rest. This is the
+/// step limit for each of those searches. If a search reaches the limit, `find` puts the removed results back.
 const MAX_STEPS: u64 = 2_000;
 
 /// Results for a key that can't all be true. Operations are indices into the key's history.
@@ -34,7 +34,7 @@ pub fn find(operations: &[KeyOperation], max_steps: u64) -> Option<UnexplainedAn
             && operation.action != KeyAction::Read(None)
     };
     let mut answers: Vec<usize> = (0..operations.len()).filter(is_answer).collect();
-    // Remove as many results as possible, in chunks that halve in size.
+    // Remove as many results as possible. Try to remove large chunks first, and halve the chunk size after each pass.
     let mut length = answers.len().div_ceil(2);
     while length > 0 {
         let mut index = 0;
@@ -52,8 +52,8 @@ pub fn find(operations: &[KeyOperation], max_steps: u64) -> Option<UnexplainedAn
     Some(UnexplainedAnswers { answers, failing: stuck.operation, order })
 }
 
-/// Whether `answers` can't be linearized, even if every other operation invoked before `end` may
-/// take effect at any later time, or never.
+/// Whether `answers` contradict each other, whatever the other operations did. Every other write that was invoked
+/// before `end` and didn't fail is treated as indeterminate: it may take effect at any later time, or never.
 fn is_contradiction(operations: &[KeyOperation], answers: &[usize], end: usize) -> bool {
     let known: BTreeSet<usize> = answers.iter().copied().collect_compact();
     let mut useful: BTreeSet<&JsonValue> =
@@ -64,7 +64,8 @@ fn is_contradiction(operations: &[KeyOperation], answers: &[usize], end: usize) 
             && operation.ending() != Kind::Fail
     });
     let open: Vec<&KeyOperation> = open.map(|(_, operation)| operation).collect();
-    // Ignore a write unless a result depends on its value, directly or through a `cas`.
+    // A write matters only if it writes a `useful` value. A value is useful if one of `answers` observed it, or if a
+    // `cas` can replace it with another useful value.
     loop {
         let before = useful.len();
         for operation in &open {

@@ -89,8 +89,8 @@ impl Reason for ImpossibleAnswers {
         Focus { words, messages: FocusMessages::Answers(answers.collect()) }
     }
 
-    /// The nodes whose outages may explain the contradiction. Outages matter up to the failing operation, because a
-    /// node can lose a write at any time until then.
+    /// The nodes whose outages may explain the contradiction. Any outage before the operation that can't be linearized
+    /// (`failing`) is relevant, because a node can lose a write at any time until then.
     fn suspects(&self) -> Vec<(String, Time)> {
         let spans =
             self.shown().map(|operation| (&operation.node, [operation.asked, self.failing.asked]));
@@ -115,7 +115,7 @@ impl ImpossibleAnswers {
         answers.iter().chain(failing)
     }
 
-    /// The value that the failing operation found.
+    /// The value that `failing`, the operation that can't be linearized, observed in the key.
     fn found(&self) -> String {
         self.failing.action.needs().map_or_else(String::new, |value| cut(value, ID))
     }

@@ -1,8 +1,9 @@
-//! Chooses a few operations to represent a contradiction that is too long to read.
+//! Chooses a few operations to show when a contradiction (a set of results that can't all be true) is too long to read.
 //!
-//! Contradictions get long because clients write only five different values. To prove a read stale, a contradiction
-//! must include every earlier write of the value that was read. A contradiction is longer still if the search that
-//! shrinks it reached its step limit.
+//! Contradictions get long because clients write only five different values, so each value is written many times. To
+//! prove that a read is stale, a contradiction must rule out every earlier write of the value that was read, and so
+//! must include all of those writes. A contradiction is even longer if the search that shrinks it reached its step
+//! limit.
 
 use crate::compact::SortCompact;
 use crate::record::history::Kind;
@@ -14,11 +15,11 @@ const MAX_ANSWERS: usize = 6;
 /// How many of the most recently completed operations are shown.
 const RECENT: usize = 3;
 
-/// Part of a long contradiction.
+/// Part of a long contradiction. The *failing* operation is the first operation that can't be linearized.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Excerpt<T> {
-    /// The last write of the value that the failing operation observed, and a later operation that
-    /// shows the value was replaced.
+    /// Two operations: the last write of the value that the failing operation observed, and a later operation which
+    /// proves that this value had been replaced.
     Overwritten([T; 2]),
     /// The last write of the observed value, if any, and the most recently completed operations.
     Recent(Vec<T>),

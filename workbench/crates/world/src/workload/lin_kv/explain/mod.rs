@@ -16,10 +16,11 @@ use crate::record::history::{History, Kind};
 use crate::time::Time;
 use crate::workload::explanation::{MAX_EXPLAINED, got};
 
-/// How many operations are shown from the end of an order.
+/// An explanation shows only the end of a linearization order: at most this many operations.
 const MAX_SHOWN: usize = 10;
 
-/// Other writes of the observed values are added to a contradiction as context, unless there are more than this many.
+/// A contradiction may omit some writes of the values that its operations observed. If there are at most this many such
+/// writes, the explanation adds them as context.
 const MAX_SOURCES: usize = 2;
 
 /// Results for a key that can't all be true, whatever the other operations did.
@@ -31,11 +32,12 @@ pub struct ImpossibleAnswers {
     pub answers: Vec<ShownOperation>,
     /// Whether each operation started after the previous one had completed.
     pub one_by_one: bool,
-    /// An observed value that only operations in `answers` wrote, if there is one.
+    /// A value that an operation in `answers` observed, and that no operation outside `answers` can have written.
+    /// `None` if there is no such value.
     pub only_source: Option<JsonValue>,
     /// Indeterminate writes of an observed value. They may have taken effect at any time, or never.
     pub in_doubt: Vec<ShownOperation>,
-    /// Writes that were rejected, although their value was observed and no other operation wrote that value.
+    /// Rejected writes that seem to have taken effect: their value was observed, and no other operation wrote it.
     pub refused: Vec<ShownOperation>,
     /// The last few operations of the longest order that explains the results before `failing`.
     pub order: Vec<ShownOperation>,
@@ -62,12 +64,13 @@ pub struct ShownOperation {
     /// Why the operation failed, if it did: `error 11`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,
-    /// The earliest time at which the operation can have taken effect, in the order shown.
+    /// The earliest time at which the operation can have taken effect, assuming that operations took effect in the
+    /// order that the explanation shows. `None` if the operation is not part of that order.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub effect: Option<Time>,
 }
 
-/// Explains the first `MAX_EXPLAINED` of the `keys`.
+/// Explains why each of the `keys` is not linearizable. Only the first `MAX_EXPLAINED` keys are explained.
 pub fn explain(
     keys: &[i64],
     max_steps: u64,
@@ -119,7 +122,7 @@ impl ImpossibleAnswers {
         };
         let unwritten: Vec<&JsonValue> =
             needed.iter().copied().filter(|value| !is_written(value)).collect();
-        // An operation takes effect only after it is invoked, and after its predecessor.
+        // An operation can't take effect before its invocation, or before the previous operation in `order`.
         let mut now = Time::ZERO;
         let mut order: Vec<ShownOperation> = order.iter().map(show).collect();
         for operation in &mut order {

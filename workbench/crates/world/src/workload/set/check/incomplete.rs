@@ -1,13 +1,13 @@
-//! Finds acknowledged values that are missing from a node at the end of a run. Jepsen's set-full
-//! treats the cluster as one set, so it can't detect this.
+//! Finds acknowledged values that are missing from a node at the end of a run. Jepsen's `set-full` checker can't detect
+//! such values, because it ignores which node served each read.
 
 use std::collections::BTreeMap;
 
 use crate::names::NodeNames;
 use crate::record::history::{Event, History, Kind, Value};
 
-/// For each node, the values that are missing from the node's last final read, although they were acknowledged before
-/// that read started. Nodes without a successful final read are omitted.
+/// For each node, the values that are missing from the node's last successful final read, although they were
+/// acknowledged before that read started. A node is omitted if it misses nothing, or if it has no such read.
 pub fn find(history: &History, nodes: &NodeNames, add: &str) -> Vec<(String, Vec<usize>)> {
     let mut final_reads: BTreeMap<usize, (&Event, &Event)> = BTreeMap::new();
     let mut acknowledged: Vec<(usize, usize)> = vec![];

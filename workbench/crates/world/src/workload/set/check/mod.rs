@@ -19,11 +19,12 @@ pub struct ValuesResults {
     /// The acknowledged values missing from each node's final read, sorted by node and value. Nodes
     /// that miss nothing are omitted.
     pub incomplete: Vec<(String, Vec<usize>)>,
-    /// Whether missing or made-up values make the run invalid (`--strict`). Maelstrom doesn't check for them.
+    /// Whether `--strict` is on. If so, the run is invalid if a final read is missing a value, or if a read returned a
+    /// value that no client had sent. Maelstrom checks for neither.
     pub strict: bool,
     /// Whether any node was down or paused. If so, every node's final read must be complete, even without `--strict`.
     pub had_outages: bool,
-    /// The nodes whose final reads all failed, in a run with outages.
+    /// The nodes whose final reads all failed. Always empty unless `had_outages` is true.
     pub unread: Vec<String>,
     /// Duplicate, mistyped or unknown values in reads, by node.
     pub odd_reads: Vec<(String, OddReads)>,

@@ -1,5 +1,8 @@
-//! Finds duplicate, mistyped and unknown values in reads. A mistyped value counts as missing, and a duplicate counts
-//! once. An unknown value is one that no client sent, and makes the run invalid only with `--strict`.
+//! Finds three kinds of unexpected value in reads:
+//!
+//! - A *duplicate* value appears several times in one read. The other checks count it once.
+//! - A *mistyped* value has the wrong JSON type, such as `"7"` for 7. The other checks count 7 as missing.
+//! - An *unknown* value is one that no client had sent. It makes the run invalid only with `--strict`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,8 +23,8 @@ pub struct OddReads {
 }
 
 impl OddReads {
-    /// Splits `never_issued` into the values that clients sent later, and those that they never sent. `issued` is
-    /// the number of values in the whole run.
+    /// Splits `never_issued` into two lists: the values that a client sent after the read, and the values that no
+    /// client ever sent. `issued` is the number of values that clients sent in the whole run.
     pub fn premature_and_unknown(&self, issued: usize) -> (Vec<JsonValue>, Vec<JsonValue>) {
         let is_premature =
             |value: &JsonValue| value.parse::<usize>().is_some_and(|value| value < issued);

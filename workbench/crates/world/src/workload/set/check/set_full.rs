@@ -19,8 +19,8 @@
 //! The checker treats the cluster as one set, and ignores which node served a read. So a value can
 //! be stable although some node never received it; the `incomplete` module finds those values.
 //!
-//! To find each value's two reads, the checker goes through the reads once, backwards. With bit
-//! sets, it processes a whole machine word of values at a time.
+//! To find the last read with each value and the last read without it, the checker goes through the reads once,
+//! backwards. The values are stored in bit sets, so the checker processes a whole machine word of values at a time.
 //!
 //! The rules follow Jepsen's `jepsen.checker/set-full`, which Maelstrom uses for the `broadcast` and `g-set` workloads.
 
@@ -53,8 +53,8 @@ pub struct Element {
     /// The value's outcome.
     pub outcome: Outcome,
     /// For a stable value, the milliseconds from `known` to `last_absent`. For a lost value, the milliseconds from
-    /// `known` to `last_present`. The latency is 0 if that read doesn't exist or started before `known`, and `None` if
-    /// the value was never read.
+    /// `known` to `last_present`. In both cases, the latency is 0 if there is no such read, or if the read started
+    /// before `known`. The latency is `None` if the outcome is `NeverRead`.
     pub latency: Option<u64>,
     /// The first event that proved the value was in the set: an acknowledgement or a read.
     pub known: Option<usize>,
@@ -214,8 +214,9 @@ fn all(length: usize) -> FixedBitSet {
     all
 }
 
-/// Removes from `waiting` the values that `read` contains (if `present` is true) or omits (if `present` is false), and
-/// calls `found` with each. Values that were added after the read completed stay in `waiting`.
+/// Removes the values that match `read` from `waiting`, and calls `found` with each of them. If `present` is true, a
+/// value matches if the read contains it. Otherwise, a value matches if the read omits it. A value that was added after
+/// the read completed never matches.
 fn take(waiting: &mut FixedBitSet, read: &Read, present: bool, mut found: impl FnMut(usize)) {
     const BITS: usize = usize::BITS as usize;
     let contained = read.elements.issued().as_slice();
@@ -250,7 +251,7 @@ fn judge(
         let latency = history.events()[event].time.since(history.events()[known].time);
         u64::try_from(latency.as_millis()).unwrap_or(u64::MAX)
     };
-    // A missing read counts as earlier than any other: `None` is less than every `Some`.
+    // `None` is less than every `Some`, so a read that doesn't exist compares as earlier than every real read.
     let (outcome, latency) = if last_present > last_absent {
         (Outcome::Stable, Some(since_known(last_absent)))
     } else if known.is_some() && last_absent > last_present && last_absent > known {

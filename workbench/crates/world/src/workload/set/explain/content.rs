@@ -21,8 +21,8 @@ pub struct MessageContent {
     pub is_opaque: bool,
 }
 
-/// Assigns IDs to the fields of a run's messages. All elements of a list share one ID, and so do
-/// all entries of an object that is keyed by node name or by number.
+/// Assigns an ID to each field that occurs in a run's messages. All elements of a list count as one field. If an
+/// object's keys are node names or numbers, all its entries count as one field too.
 #[derive(Debug, Default)]
 pub struct FieldIds {
     /// Each field's ID, keyed by the ID of its parent field and then by its name.
@@ -111,7 +111,8 @@ impl MessageContent {
     }
 }
 
-/// Whether a string looks encoded, like base64: it isn't JSON, a list of numbers or plain words.
+/// Whether a string looks like encoded data, such as base64. A string counts as encoded if it contains letters, but is
+/// neither valid JSON nor plain lower-case words.
 fn is_opaque(text: &str) -> bool {
     let is_readable = |character: char| character.is_ascii_lowercase() || " _-".contains(character);
     text.contains(char::is_alphabetic)

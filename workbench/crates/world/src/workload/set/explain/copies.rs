@@ -1,4 +1,4 @@
-//! Tracks the copies of values that nodes sent each other, and what happened to each.
+//! Tracks which values the nodes sent each other. A message that carries a value is called a *copy* of that value.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead};
@@ -27,7 +27,7 @@ pub struct SentCopy {
     pub duplicate: bool,
     /// The name of the node or the service that sent it.
     pub from: String,
-    /// Whether the value appeared only inside a string or a float, in which case the message may not be a real copy.
+    /// Whether the value appeared only inside a string or a float. If so, the digits may match only by coincidence.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub hidden: bool,
     /// When it was sent.
@@ -72,8 +72,9 @@ impl Holder {
 
 /// The values that were sent to each node.
 ///
-/// The workbench doesn't know the nodes' protocol, so any number could be a value. But if a field ever holds a number
-/// that no client has sent yet, the field must be for something else, such as a sequence number.
+/// The workbench doesn't know the nodes' protocol, so any number in a message could be a value that a client added. But
+/// if a field ever holds a number that no client has added yet, that field must have another purpose, such as holding a
+/// sequence number. Numbers in such a field don't count as copies.
 pub struct SentValues<'a> {
     nodes: &'a NodeNames,
     /// When clients sent each value.
@@ -90,13 +91,16 @@ pub struct SentValues<'a> {
     named: BTreeMap<(usize, FieldId), FixedBitSet>,
     /// When each node was last sent a string that looks encoded.
     opaque: BTreeMap<usize, Time>,
-    /// The values that their holder has not been seen to forward. Starts as the `watched` argument of `read`.
+    /// The entries of `watched` (see `read`) for which the holder sent no message that may have carried the value.
     pub unsent: BTreeMap<usize, Holder>,
 }
 
 impl SentValues<'_> {
-    /// Scans the journal for copies of the values in `misses`. Also checks, for each value in `watched`, whether its
-    /// holder sent a message that may have carried the value. `added_at` says when clients sent each value.
+    /// Scans `journal`, the record of all messages, for copies of the values in `misses`. `added_at` says when clients
+    /// sent each value.
+    ///
+    /// `watched` maps values to nodes that held them. If such a node sent no message that may have carried the value
+    /// while it held the value, the entry ends up in `unsent`.
     pub fn read<'a>(
         nodes: &'a NodeNames,
         added_at: &'a [Time],
@@ -165,7 +169,8 @@ impl SentValues<'_> {
         }
     }
 
-    /// The copies of a missing value, and whether there may be more in an unreadable encoding.
+    /// Returns the copies of a missing value. The flag is true if the node may have been sent further copies, in an
+    /// encoding that the workbench can't read.
     pub fn copies(&self, miss: Miss) -> (Copies, bool) {
         let first = (miss, BTreeSet::new());
         let matching = self.copies.range(first..).take_while(|((other, _), _)| *other == miss);
@@ -191,7 +196,8 @@ impl SentValues<'_> {
         self.others.is_empty() || fields.any(|field| !self.others.contains(field))
     }
 
-    /// Whether every value in `known` reached `node` from a client or in a message we can read.
+    /// Whether we can tell how `node` got every value in `known`. Each value must either be in `from_client`, or have
+    /// been sent to the node in a message field that we can read.
     pub fn has_named(&self, node: usize, known: &ValueSet, from_client: &FixedBitSet) -> bool {
         let mut named = from_client.clone();
         for ((_, field), values) in self.named.range((node, 0)..(node + 1, 0)) {

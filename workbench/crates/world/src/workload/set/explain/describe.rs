@@ -96,9 +96,11 @@ impl Reason for MissingValue {
         paragraph
     }
 
-    /// The nodes whose outages may explain the missing value. If a node was sent no copy, the cause may be an earlier
-    /// outage of that node, or of the node that the client contacted. If the node may have been sent an encoded copy,
-    /// the cause may be any outage of that node before its read.
+    /// The nodes whose outages may explain the missing value, each with the latest time at which an outage is relevant.
+    ///
+    /// If a node was sent no copy of the value, there are two suspects: that node, and the node that the client
+    /// contacted. Their outages are relevant up to the client's request. But if the first node may have been sent a
+    /// copy in an encoding that we can't read, its outages are relevant up to its read.
     fn suspects(&self) -> Vec<(String, Time)> {
         let unsent = self
             .lacking
@@ -124,7 +126,7 @@ impl MissingValue {
         self.killed.map_or_else(String::new, |time| format!(" and was killed at {time}{unsent}"))
     }
 
-    /// When the first undelivered copy was sent or, if there is none, when the client sent the value.
+    /// The time when the first undelivered copy was sent. If there is no such copy, the time of the client's request.
     fn turning_point(&self) -> Time {
         let copies = self.lacking.iter().flat_map(|lacking| &lacking.copies);
         let stopped = copies.filter(|copy| {
@@ -218,7 +220,7 @@ impl MissingOn {
         format!("{from} -> {receivers} at {sent}{hidden}{doubled}, {fate}")
     }
 
-    /// Says why a delivered copy is still missing from the node's read.
+    /// Describes when a copy was delivered, relative to the node's kill or to the read that missed the value.
     fn despite(&self, delivered: Time) -> String {
         let MissingOn { node: receiver, read, .. } = self;
         if let Some(kill) = self.kill.as_ref().filter(|kill| delivered <= kill.from) {

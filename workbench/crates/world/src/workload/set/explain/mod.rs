@@ -43,7 +43,7 @@ pub struct MissingValue {
     /// When the acknowledging node was next killed, if it was.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub killed: Option<Time>,
-    /// Whether the acknowledging node was killed before it sent any copy.
+    /// Whether the acknowledging node was killed before it forwarded the value in any message.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unsent: bool,
     /// The failure that the client got instead of an acknowledgement: `error 11`.
@@ -74,15 +74,16 @@ pub struct MissingOn {
     /// What the read returned in place of the value, if it returned the value with the wrong type, such as `"7"` for 7.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mistyped: Option<JsonValue>,
-    /// Evidence that the node had the value, or that a client sent it there.
+    /// Evidence that this node once had the value, or at least that a client sent the value to this node.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub forgot: Option<Proof>,
-    /// The kill that may have erased the value. This is the node's first kill after the node was last known to have the
-    /// value, provided that the kill came before the read.
+    /// The kill that may have erased the value: the node's first kill between the last evidence that it had the value
+    /// and the read that missed the value.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kill: Option<Outage>,
-    /// How many copies were sent to the node or, if there were none, how many messages may have
-    /// carried one. A duplicate (`--duplicate`) counts as another copy.
+    /// How many copies of the value (messages that carried it) were sent to the node. If no message clearly carried the
+    /// value, this counts the messages that had the value inside a string or a float. A message that the network
+    /// duplicated (`--duplicate`) counts twice.
     pub sent: usize,
     /// How many of these copies were delivered before the read started.
     pub delivered: usize,
@@ -96,7 +97,8 @@ pub struct MissingOn {
     pub opaque: bool,
 }
 
-/// Evidence that a node had a value, or that a client sent it there. For copies from other nodes, see [`SentCopy`].
+/// Evidence that a node once had a value, or at least that a client sent the value to the node. Messages from other
+/// nodes are recorded separately, as [`SentCopy`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "proof", content = "time", rename_all = "kebab-case")]
 pub enum Proof {
@@ -127,8 +129,9 @@ fn is_zero(count: &usize) -> bool {
     *count == 0
 }
 
-/// Explains the lost and the incomplete values, starting with one of each kind. `add` names the
-/// operation that adds a value. The journal is read only if values are missing.
+/// Explains the values that were lost, and the values that are only missing from some nodes ("incomplete"). The
+/// explanation starts with one value of each kind. `add` names the operation that adds a value. `journal`, the record
+/// of all messages, is read only if values are missing.
 pub fn explain(
     nodes: &NodeNames,
     history: &History,
@@ -174,8 +177,8 @@ impl<'a> ValueReads<'a> {
         ValueReads { adds, reads, outages: outages(history) }
     }
 
-    /// Collects what the history shows about the first `MAX_EXPLAINED` `missing` values.
-    /// [`Self::follow_copies`] then adds what the journal shows.
+    /// Collects what the history shows about each value in `missing`, for at most `MAX_EXPLAINED` values.
+    /// [`Self::follow_copies`] then adds what the messages between nodes show.
     fn find(
         &self,
         nodes: &NodeNames,
@@ -193,7 +196,7 @@ impl<'a> ValueReads<'a> {
                 None => Proof::Told(invocation.time),
             };
             let element = &set_full.elements[value];
-            // A read that started before any node knew the value need not contain it.
+            // A read may omit the value if the read started before the value was first acknowledged or returned.
             let misses = |read: &OkRead| Some(read.index) > element.known && !read.has(value);
             let lacking = self.reads.iter().filter_map(|(&reader, reads)| {
                 let last = reads.last().filter(|read| misses(read))?;

@@ -11,7 +11,7 @@ use super::{cycles, graph, lists, registers};
 use crate::record::history::History;
 use crate::workload::txn::objects::Objects;
 
-/// The anomalies in a history, before they are compared with any model.
+/// All anomalies in a history, whether or not the chosen consistency models forbid them.
 #[derive(Debug)]
 pub struct Analysis {
     pub transactions: Transactions,
@@ -84,7 +84,8 @@ impl Dependencies<'_> {
         cycle.iter().zip(next).filter_map(|(before, after)| self.link(*before, *after)).collect()
     }
 
-    /// The dependency from `before` to `after`, if any. If there are several, picks the same dependency as Elle.
+    /// The dependency from `before` to `after`, if any. If there are several dependencies, picks the one that Elle
+    /// (Jepsen's transaction checker) would report.
     fn link(&self, before: usize, after: usize) -> Option<Dependency> {
         let mut links = vec![];
         for (step, operation) in self.transactions.all[before].steps().iter().enumerate() {

@@ -1,11 +1,11 @@
-//! The transaction anomalies, their names in Elle, and the models that forbid them.
+//! The transaction anomalies, their names in Elle (Jepsen's checker), and the consistency models that forbid them.
 
 use CycleKind::*;
 use TransactionOrder::*;
 
 use crate::workload::txn::model::Model::{self, *};
 
-/// A kind of anomaly. The variants are ordered with the easiest to understand first.
+/// A kind of anomaly. The variants that are easiest to understand come first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Anomaly {
     /// A read of a value that an aborted transaction wrote.
@@ -20,8 +20,8 @@ pub enum Anomaly {
     DuplicateElements,
     /// Two lists that were read from one key, neither of which is a prefix of the other.
     IncompatibleOrder,
-    /// A list in which a committed element follows an aborted element. The read that returned the
-    /// list is also an aborted read.
+    /// A list in which an element from a committed transaction follows an element from an aborted transaction. The read
+    /// that returned the list is also reported as an aborted read.
     DirtyUpdate,
     /// Two transactions that both read the same value of a key, and then wrote that key.
     LostUpdate,
@@ -39,8 +39,8 @@ pub enum Anomaly {
     MissingWrite,
     /// A key whose final reads differ between nodes. Maelstrom makes no final reads.
     Diverged,
-    /// An acknowledged write that is missing from the final reads. Those reads return an older value, which the writing
-    /// node had already seen before the write.
+    /// An acknowledged write that is missing from the final reads. The final reads return a value that must be older
+    /// than the write, because the node that executed the write had already seen that value.
     LostWrite,
     /// No transaction depends on another, so there is nothing to check.
     EmptyGraph,
@@ -230,7 +230,7 @@ impl Anomaly {
         if is_redundant { String::new() } else { format!(" ({name})") }
     }
 
-    /// Whether the anomaly is forbidden only by the workbench's flags, and by no consistency model.
+    /// Whether no consistency model forbids the anomaly, so that only a flag of the workbench makes it a violation.
     pub fn is_forbidden_only_by_flags(self) -> bool {
         let is_about_the_check = matches!(self, Anomaly::EmptyGraph | Anomaly::SearchLimit);
         self.forbidden_by().is_empty() && !is_about_the_check

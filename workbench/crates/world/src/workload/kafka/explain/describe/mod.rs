@@ -1,5 +1,8 @@
-//! Describes an anomaly in a log. A poll succeeds only when the node acknowledges the commit that follows it, so a
-//! polled message is reported with the time of that acknowledgement. Messages from failed polls are ignored.
+//! Describes an anomaly in a log.
+//!
+//! After a poll returns messages, the client commits their offsets. The poll counts as successful only when the node
+//! acknowledges that commit. So the time reported for a polled message is the time of that acknowledgement. Messages
+//! from failed polls are ignored.
 
 mod commit;
 pub mod offsets;
@@ -58,8 +61,9 @@ impl Reason for BrokenLog {
         paragraph
     }
 
-    /// The nodes whose outages may explain the anomaly, each with the latest time that matters. For a missing message
-    /// that time is `Time::MAX`, because a node can lose a message at any point before the final polls.
+    /// The nodes whose outages may explain the anomaly. Each node comes with the latest time at which an outage could
+    /// have caused the anomaly. For a missing message, that time is `Time::MAX`, because a node can lose a message at
+    /// any point before the final polls.
     fn suspects(&self) -> Vec<(String, Time)> {
         let mut suspects: Vec<_> =
             self.answers.iter().map(|answer| (answer.node.clone(), answer.at)).collect();
@@ -193,7 +197,6 @@ fn is_quoted(returned: &LogMessage, sent: &LogMessage) -> bool {
     returned.to_string() == format!("\"{sent}\"")
 }
 
-/// Describes an offset that was assigned to several messages.
 fn shared_offset(answers: &[LogAnswer]) -> Vec<String> {
     let is_given = answers.iter().all(|answer| answer.answer == Answered::Acknowledged);
     let mut nodes: Vec<&str> = answers.iter().map(|answer| answer.node.as_str()).collect();
