@@ -21,7 +21,8 @@ use super::sample::pick;
 /// The maximum number of operations and faults in a run. There is a limit because they are all planned in advance.
 pub(super) const MAX_STEPS: f64 = 1e6;
 
-/// One seed in this many runs the unchanged challenge if it has cost limits, because churn runs don't check them.
+/// Churn runs don't check cost limits. So if a challenge has such limits, one seed in this many runs the challenge
+/// unchanged, without churn.
 const SEEDS_PER_WHOLE_RUN: u64 = 200;
 
 impl Options {
@@ -72,7 +73,8 @@ impl Options {
             if self.may_draw("latency_dist") {
                 self.latency_dist = Some(distribution).filter(|chosen| *chosen != Constant);
             }
-            // Turn latency off after the main phase, because a latency near a server's timeouts can stall the server.
+            // A latency that is close to a server's timeouts can stall the server. So if latency can be high, turn it
+            // off after the main phase.
             if scale > 1 || distribution == Spiky {
                 self.latency_until.get_or_insert(self.time_limit);
             }

@@ -43,7 +43,7 @@ pub enum FaultChoice {
 }
 
 impl FaultChoice {
-    /// Every choice except `Any`. Kills and pauses come first, because only they work on a single node.
+    /// Every choice except `Any`. Kills and pauses come first, because a single-node run chooses only from those two.
     const EACH: [FaultChoice; 5] =
         [Self::Kill, Self::Pause, Self::Partition, Self::Loss, Self::Duplicate];
 
@@ -99,7 +99,8 @@ impl Options {
         self
     }
 
-    /// The nemesis that kills and pauses nodes. With `--faults`, it starts late, so that the nodes have state to lose.
+    /// The nemesis that kills and pauses nodes. With `--faults`, the nemesis waits for the first fifth of the main
+    /// phase, so that the nodes have state to lose.
     pub(super) fn node_nemesis(&self, seed: u64) -> NodeNemesis {
         let calm = if self.faults.is_empty() { 0 } else { self.time_limit.as_millis() as i64 / 5 };
         let nemesis = NodeNemesis::new(
@@ -116,14 +117,15 @@ impl Options {
         self.added().has_clock_faults.then(nemesis)
     }
 
-    /// The largest offset of `--clock-skew`, if it applies. Other clock faults replace it.
+    /// The maximum clock offset that `--clock-skew` allows, in milliseconds. Returns `None` if there is no skew, if
+    /// `--faults clock` or a scenario controls the clocks instead, or if this system can't simulate wall clocks.
     pub(crate) fn clock_skew(&self) -> Option<u64> {
         let is_replaced = self.added().has_clock_faults || self.scenario.is_some();
         let max_millis = self.added().clock_skew.filter(|max| *max > 0 && !is_replaced)?;
         runner::system::is_intercepted().then_some(max_millis)
     }
 
-    /// The options for real processes, which all read this machine's clock.
+    /// Removes `--clock-skew`. Real processes can't have skewed clocks, because they all read this machine's clock.
     pub(crate) fn without_clock_skew(mut self) -> Options {
         self.added_mut().clock_skew = None;
         self
@@ -135,7 +137,7 @@ impl Options {
         self.added().has_clock_faults || self.scenario().ok().flatten().is_some_and(has_steps)
     }
 
-    /// The flag that adds clock faults to this run's faults: `FAULTS=partition,clock`.
+    /// The flag to suggest for a run with the same faults plus clock faults, such as `FAULTS=partition,clock`.
     pub(crate) fn flag_for_clock_faults(&self) -> String {
         let nemesis = self.nemesis.iter().filter(|_| self.faults.is_empty());
         let values = nemesis.filter_map(ValueEnum::to_possible_value);

@@ -13,7 +13,8 @@ const WITH_VALUE: [&str; 3] = ["username", "password", "ssh-private-key"];
 const SWITCHES: [&str; 4] =
     ["no-ssh", "strict-host-key-checking", "leave-db-running", "logging-json"];
 
-/// The ignored flags that the user passed. This struct also holds [`AddedFlags`], because `Options` can't gain a field.
+/// The ignored flags that the user passed. This struct also holds the unrelated [`AddedFlags`], because adding a field
+/// to `Options` would break existing programs.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct MaelstromFlags {
     given: Vec<&'static str>,

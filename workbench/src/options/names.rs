@@ -1,4 +1,4 @@
-//! Parses a flag whose values are names, and gives advice if the case or the separator is wrong.
+//! Parses a flag whose values are names. Gives advice if a name has capitals, or if a list isn't separated by commas.
 
 use std::ffi::OsStr;
 use std::marker::PhantomData;

@@ -1,4 +1,5 @@
-//! `--consensus`: chooses the seeds that run a race instead of churn, and their settings. See `world::plan::races`.
+//! `--consensus`: chooses the seeds that run a race instead of churn, and their settings. A *race* is a plan that aims
+//! for one specific interleaving of requests and faults. See `world::plan::races`.
 
 use std::time::Duration;
 
@@ -14,7 +15,7 @@ use super::churn::MAX_STEPS;
 use super::sample::pick;
 use super::{Drawing, Options};
 
-/// One seed in this many is a race from [`TURNS`].
+/// One seed in this many runs a race from [`TURNS`].
 const SEEDS_PER_RACE: u64 = 4;
 
 /// `--write-free-reads` adds a race that tests reads, and `--max-disk-overhead` adds a race that tests snapshots. Each
@@ -24,8 +25,8 @@ const SEEDS_PER_FEATURE_RACE: u64 = 8;
 /// A seed runs one of the races that `--races` names if `seed % SEEDS_PER_RACE` has this value.
 const NAMED_RACE_REMAINDER: u64 = 3;
 
-/// Seeds cycle through this list, so that even a short sweep includes every listed race. Some races appear more than
-/// once, because they must guess the leader and its timeouts, and so find a bug less often.
+/// Seeds cycle through this list, so that even a short sweep includes every listed race. Some races find a bug only if
+/// they correctly guess which node leads and how long its timeouts are. Those races appear more than once.
 const TURNS: [Race; 14] = [
     Blackout,
     Duel,
@@ -112,7 +113,8 @@ impl Options {
         self.added_mut().race = Some(race);
         self.added_mut().probe_one_node |= race == Straggler;
         let guess = pick(&TIMEOUTS, &mut random::generator(seed, "race conditions"));
-        // Times are in milliseconds. `Duel` needs a high latency, so that a restart fits between two messages.
+        // Times are in milliseconds. `timeout` is the assumed election timeout, which the race reads from
+        // `nemesis_interval`. `Duel` needs a high latency, so that a restart fits between two messages.
         let (latency, timeout, length) = match race {
             ConcurrentWrites | RestartedWriter => (10, 400, 4_000),
             Duel => (40, 400, 12_000),

@@ -29,8 +29,8 @@ impl Options {
         }
     }
 
-    /// The command that opens the stored smallest run in the lab. Returns `None` if the run didn't come from
-    /// `make shrink`, or if the lab can't show it.
+    /// The command that opens the result of shrinking in the lab. Returns `None` if the run didn't come from `make
+    /// shrink`, or if the lab can't show the run.
     pub(crate) fn lab_command(&self) -> Option<Invocation> {
         if self.has_clock_faults() {
             return None;
@@ -91,7 +91,7 @@ impl Options {
         typed.map_or("workbench".to_owned(), |path| quoted(path.display()))
     }
 
-    /// Whether the tutorial's Makefile started the run. Only then is it safe to suggest make commands.
+    /// Whether this project's Makefile started the run. Only then is it safe to suggest make commands.
     pub(crate) fn is_of_make(&self) -> bool {
         let mut commands = self.reproduce_with.iter().chain(&self.reproduced_by);
         commands.any(|command| Invocation::read(command).is_some())
@@ -125,7 +125,7 @@ pub(crate) fn with_seed_variable(command: &str, seed: impl fmt::Display) -> Stri
     make.with(Variable::Seed, &seed.to_string()).to_string()
 }
 
-/// Applies [`without_flags`] to the make variable `FLAGS`, and preserves its quotes and shell variables.
+/// Applies [`without_flags`] to the make variable `FLAGS`. Quotes and shell variables in the value are preserved.
 fn without_make_flags(make: Invocation, flags: &[&str], switches: &[&str]) -> Invocation {
     let Some(text) = make.get(Variable::Flags) else { return make };
     let text = without_flags(shell_words(text), flags, switches).join(" ");

@@ -5,7 +5,7 @@
 //! - A run is never longer than its challenge.
 //! - A run has more operations than its challenge only if operations cause no messages between nodes.
 //! - Added latency ends before the recovery phase, so that a slow node can catch up.
-//! - Cost limits apply only to the unchanged challenge.
+//! - Limits on messages, bytes, hot keys and latency apply only to seeds that run the challenge unchanged.
 
 use std::time::Duration;
 
@@ -74,8 +74,8 @@ type ShortRun = (f64, u64, Distribution);
 const FOR_REQUESTS: [ShortRun; 5] =
     [(0.5, 5, Uniform), (1.0, 2, Exponential), (0.5, 2, Spiky), (1.0, 2, Spiky), (2.0, 2, Spiky)];
 
-/// Short runs for workloads such as broadcast, whose nodes forward values to each other. Latency is low, because
-/// without faults a correct node may wait for each peer's acknowledgement in turn.
+/// Short runs without faults, for workloads such as broadcast, whose nodes forward values to each other. Latency must
+/// be low, because a correct node may contact its peers one at a time and wait for each acknowledgement.
 const FOR_VALUES: [ShortRun; 3] = [(1.0, 20, Uniform), (2.0, 10, Exponential), (4.0, 20, Uniform)];
 
 /// Like `FOR_VALUES`, for runs with faults. Latency can be high, because the nodes must already handle timeouts.
@@ -133,9 +133,12 @@ impl Options {
         format!(", {}, as drawn", joined(parts, "and"))
     }
 
-    /// Whether `--draw` takes effect. A scenario turns it off. So does a latency limit, because every option affects
-    /// latency. So does a limit on messages, bytes or hot keys that comes after `--draw`, because that limit must hold
-    /// in every run.
+    /// Whether `--draw` takes effect. It has no effect in these cases:
+    ///
+    /// - The run has a scenario.
+    /// - The run has a latency limit. Every randomised option would change the measured latency.
+    /// - A limit on messages, bytes or hot keys comes after `--draw`. The limit must then hold in every run, but a
+    ///   randomised run doesn't check such limits.
     pub(super) fn is_drawing(&self) -> bool {
         let limits_latency = self.targets.max_latency.or(self.targets.max_median_latency).is_some();
         self.may_draw("max_msgs_per_op")
@@ -171,7 +174,7 @@ impl Options {
         }
     }
 
-    /// Sets the main phase's length, and its approximate number of operations.
+    /// Sets the main phase's length and its approximate number of operations, as far as the other flags allow.
     fn resize(&mut self, seconds: f64, operations: f64) {
         if !self.must_answer_all() {
             return;
@@ -202,8 +205,8 @@ impl Options {
         }
     }
 
-    /// Sometimes allows only two writes per key. Final reads only see each key's last write, so this lets them check a
-    /// larger share of the writes.
+    /// Sometimes allows only two writes per key. Final reads only see each key's last write, so with fewer writes per
+    /// key they check a larger share of all writes.
     fn draw_writes_per_key(&mut self, rng: &mut StdRng) {
         if self.workload_options.final_reads && self.may_draw("max_writes_per_key") && rng.random()
         {

@@ -63,7 +63,8 @@ impl Options {
     pub(crate) fn settings(&self, seed: u64) -> Vec<(String, String)> {
         let seed = (seed != DEFAULT_SEED).then_some(seed);
         let mut options = Options { seed, ..self.clone() };
-        // A scenario has no races, so keep `--consensus` only if it adds the rule that a read must find a written key.
+        // `--consensus` enables races, which a scenario never runs. It can also add a rule to the check: a read must
+        // find a key that has been written. Keep the flag only if it adds that rule.
         options.added_mut().consensus = self.requires_keys();
         let mut given = given(&options);
         let settings = keys().into_iter().filter_map(|flag| {

@@ -10,7 +10,7 @@ use world::record::history::History;
 use super::Options;
 use super::added_flags::AddedFlags;
 
-/// The smallest cluster that has a minority.
+/// The size of the smallest cluster in which a minority can fail while a majority keeps running.
 const MIN_NODES: usize = 3;
 
 /// Only one churn run in this many has a downtime check, because the check takes longer than most churn runs.
@@ -37,8 +37,9 @@ impl Options {
         (self.added_mut().max_downtime, self.added_mut().minority_links) = (None, None);
     }
 
-    /// Decides whether a churn run or a race keeps the downtime check. If the check stays, random latency is turned off
-    /// after the main phase, because a few slow messages in a row would count as downtime.
+    /// Decides whether a churn run or a race keeps the downtime check. If the run keeps the check and has random
+    /// latency, turns latency off after the main phase. Otherwise, a few slow messages in a row would count as
+    /// downtime.
     pub(super) fn draw_downtime_check(&mut self, seed: u64) {
         let is_chosen = match self.added().race {
             Some(race) => race == Race::SlowElection,

@@ -26,7 +26,7 @@ pub struct RunGroups {
     passed: BTreeMap<String, PassedRuns>,
     /// The runs with each warning, keyed by the finding's name.
     warned: BTreeMap<String, FailedRuns>,
-    /// Whether a valid run has shown that a node survives a restart.
+    /// Whether any valid run had a kill that would have revealed a node losing its state.
     has_tried_restarts: bool,
     /// Whether partitions can explain every failed run that has missing values. `None` until the first such run.
     blames_partitions: Option<bool>,
@@ -153,8 +153,9 @@ impl RunGroups {
         }
     }
 
-    /// A sentence on why a `group` may have passed, or an empty string if that doesn't help to explain the failures.
-    /// For example, a route around a partition is irrelevant if the failed runs lost values because of a kill.
+    /// A sentence on why the runs in `group` may have passed. Returns an empty string if the reason is unrelated to the
+    /// sweep's failures. For example, if the failed runs lost values because of kills, it doesn't matter that the
+    /// passing runs found a route around a partition.
     pub(crate) fn why_passed(&self, group: &PassedRuns) -> String {
         let is_relevant = group.incomplete > 0 || self.blames_partitions == Some(true);
         if is_relevant { group.luck() } else { String::new() }

@@ -64,9 +64,9 @@ pub(crate) struct PanicSearch {
 
 /// The kind of line that completes a multi-line report.
 enum Awaited {
-    /// The message of a Rust panic. Holds the preceding line, which has the panic's location.
+    /// The message of a Rust panic. The field holds the preceding line, which has the panic's location.
     Message(String),
-    /// A Python exception, which is the first line that has at most this indentation.
+    /// The exception that ends a Python traceback. Its line is indented by at most this many characters.
     Exception(usize),
     /// Ruby's exception, on the next line.
     NextLine,

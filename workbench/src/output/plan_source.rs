@@ -10,7 +10,7 @@ use super::upgrade;
 use crate::options::Options;
 use crate::store::Store;
 
-/// A scenario needs this many operations, not counting final reads, for the checks that rely on statistics.
+/// A scenario with fewer operations than this is too small for statistics. Final reads don't count.
 const MIN_OPERATIONS: usize = 20;
 
 /// Where a run's operations and faults came from. `run.json` stores this beside the fields of [`RunInfo`], because
@@ -36,7 +36,8 @@ impl PlanSource {
         if options.scenario.is_some() { PlanSource::Scenario } else { PlanSource::Seed }
     }
 
-    /// Infers the source from the run's introduction, for old stored runs and old functions that don't provide it.
+    /// Infers the source from the run's one-line description. This is needed for runs that older versions stored, and
+    /// for older public functions that take no `PlanSource`.
     pub fn inferred(info: &RunInfo) -> PlanSource {
         let is_scenario = upgrade::is_scenario(&info.introduction);
         if is_scenario { PlanSource::Scenario } else { PlanSource::Seed }

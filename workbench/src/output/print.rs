@@ -49,7 +49,7 @@ pub(crate) fn render_summary_with(
     )
 }
 
-/// For a run without a verdict, a sentence that says where its record and its report, if any, are stored.
+/// A sentence that says where a run without a verdict is stored, and where its report is, if it has one.
 pub fn render_places(store: &Path, report: Option<&str>) -> String {
     let report = report.map_or_else(String::new, |report| format!("; its report is {report}"));
     format!("The record is in {}{report}", store.display())

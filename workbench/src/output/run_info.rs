@@ -40,7 +40,7 @@ pub struct RunInfo {
     pub availability: Option<Availability>,
     /// Whether every final read had to contain all acknowledged values, and only values that were sent (`--strict`).
     pub strict: bool,
-    /// The run's cost limits.
+    /// The run's targets, such as limits on messages and latency.
     #[serde(default)]
     pub targets: Targets,
     /// The flags that only some workloads take.

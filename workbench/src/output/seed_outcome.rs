@@ -69,7 +69,7 @@ pub struct SeedOutcome {
     pub slept: Duration,
 }
 
-/// The [`SeedOutcome::failure`] of a real run on a machine that was too busy. Such a run's verdict is unknown.
+/// The [`SeedOutcome::failure`] of a run of real processes on an overloaded machine. Such a run's verdict is unknown.
 pub(crate) const OVERLOAD: &str = "overload";
 
 /// The finding for a valid run whose kills could not have revealed whether a node loses its state on a restart.
@@ -133,7 +133,8 @@ impl SeedOutcome {
         self.has_failed() && self.why_not_shrinkable().is_none()
     }
 
-    /// Whether a sweep should explain this run: it has failed, and more severely than the `earlier` failure, if any.
+    /// Whether a sweep should use this run as its example of a failure. The run must have failed. If there is an
+    /// `earlier` example, this run's failure must also be more severe.
     pub(crate) fn is_better_example_than(&self, earlier: Option<&SeedOutcome>) -> bool {
         self.has_failed() && earlier.is_none_or(|earlier| self.severity() > earlier.severity())
     }
@@ -178,7 +179,8 @@ impl SeedOutcome {
     }
 
     /// Details that the findings' names don't give: the error, the number of lost values, or the missed targets.
-    /// Returns `None` for any other violation, because a missed target would distract from that violation.
+    /// Returns `None` if the run has a violation other than lost values, because mentioning a missed target would
+    /// distract from that violation.
     pub fn details(&self) -> Option<String> {
         if let Some(error) = &self.error {
             return error.lines().next().map(str::to_owned);

@@ -70,7 +70,7 @@ impl SweepInfo {
         &self.warnings
     }
 
-    /// The failing seed from which the sweep's example was made. Older sweeps did not record it.
+    /// The seed of the failing run that the sweep uses as its example. Older sweeps did not record this seed.
     pub fn example_seed(&self) -> Option<u64> {
         self.example_seed
     }

@@ -16,7 +16,8 @@ use world::json::file::{read_list, read_value};
 
 use crate::store::Store;
 
-/// Caps the node count that is read from a damaged file. No cluster is this large, so parsing rejects the file.
+/// Caps the node count in a damaged file, so that the upgrade doesn't generate a huge list of names. The cap is above
+/// the maximum cluster size, so the upgraded file is still rejected when it is parsed.
 const TOO_MANY_NODES: u64 = 1001;
 
 /// The fields of `results.json` that the upgrade needs. The other fields, which may be long, are skipped.
@@ -126,8 +127,9 @@ pub fn is_scenario(introduction: &str) -> bool {
     introduction.contains(": a scenario of ")
 }
 
-/// The required availability, parsed from the run's command. If a challenge set the availability, the command doesn't
-/// contain it, so this function returns a value that leads to the same verdict.
+/// The required availability, parsed from the run's command. The command doesn't contain this value if a challenge set
+/// it. In that case, returns a value that leads to the same verdict: `total` if the availability check failed, and
+/// `None` otherwise.
 fn demanded(command: &str, results: &FirstResults) -> Option<String> {
     let value = command
         .rsplit_once("--availability")
@@ -183,7 +185,7 @@ pub fn history(file: impl BufRead) -> io::Result<String> {
         }
         let is_known = |value: &Json| value.as_u64().is_some_and(|value| value < broadcast);
         if let (true, Some(values)) = (event["f"] == "read", event["value"].as_array()) {
-            // The read lists the values that had been broadcast first, so the remaining values were never broadcast.
+            // A stored read starts with the values that clients had broadcast. Any later values were never broadcast.
             let others = values.len() - values.iter().take_while(|value| is_known(value)).count();
             event["never-broadcast"] = others.into();
         }

@@ -8,8 +8,9 @@ use world::json::file::read_lines;
 use super::seed_outcome::SeedOutcome;
 use super::tally::Tally;
 
-/// Builds a `sweep.json` from `runs.jsonl`, or returns `None` if `runs.jsonl` isn't from the first version. That file
-/// doesn't record the sweep's flags, so the workload is guessed and the command is left empty.
+/// Builds a `sweep.json` from `runs.jsonl`. Returns `None` if `runs.jsonl` isn't from the first version.
+///
+/// `runs.jsonl` doesn't record the sweep's flags, so the workload is guessed and the command is left empty.
 pub fn sweep(runs: impl BufRead) -> io::Result<Option<Json>> {
     let mut tally = Tally::default();
     let mut first = None;

@@ -11,17 +11,18 @@ use super::run_info::RunInfo;
 use super::run_numbers::RunNumbers;
 use crate::store::Store;
 
-/// The file with the first pair of conflicting claims. It exists only if the run had a conflict.
+/// The file with the run's first conflict, if it had one. A conflict is two claims that give a key different values.
 pub(crate) const CONFLICT: &str = "conflict.json";
 
-/// Reads a stored run's settings and history, and checks that its journal is complete.
+/// Reads a stored run's settings and history, and checks that its journal (the log of all messages) is complete.
 ///
 /// Fails if a file is missing or damaged. A truncated file is detected from the counts in the other files.
 pub fn read_whole_run(store: &Store) -> Result<(RunInfo, History), Error> {
     let info = read_with_whole_journal(store)?;
     let history = read_stored_history(store, &info.nodes, info.workload)?;
     let mut has_conflict = store.has(CONFLICT);
-    // Skip this check if the summary can't be read. It may be damaged, and a run without a verdict has no summary.
+    // Compare the history with the summary only if the summary is readable. The summary may be damaged, and a run
+    // without a verdict has none.
     if let Ok(numbers) = RunNumbers::read(store) {
         let ended = history.operations().iter().filter(|operation| operation.completed.is_some());
         expect(numbers.operations as u64, ended.count() as u64, "operation")

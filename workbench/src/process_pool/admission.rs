@@ -34,15 +34,15 @@ const RUNS_PER_PROCESSOR: usize = 48;
 /// How many nodes may be starting at once, per processor.
 const STARTING_PER_PROCESSOR: usize = 5;
 
-/// The processors that a run is assumed to use before any run has been measured.
+/// How many processors a run is assumed to use, until the first run has been measured.
 const FIRST_ESTIMATE: f64 = 0.3;
 
-/// An estimate is capped at this share of the budget. A JVM keeps every processor busy at start-up, and then
-/// uses almost none. Without the cap, runs of a JVM program could only start one at a time.
+/// A run's estimated processor usage is capped at this share of the budget. A JVM keeps every processor busy at
+/// start-up, and then uses almost none. Without the cap, runs of a JVM program could only start one at a time.
 const MAX_ESTIMATED_SHARE: f64 = 0.6;
 
 /// A run is starved if one of its threads waits for a processor for at least this fraction of the time. The run's clock
-/// excludes such waits, so a starved run takes longer.
+/// stops during such waits, so a starved run takes more real time.
 const STARVED: f64 = 0.5;
 
 /// An amount of each resource: processors, bytes of memory, threads and open files.
@@ -95,7 +95,8 @@ impl Admission {
         Admission { processors, budget, estimate, next_ticket: 0, waiting, running }
     }
 
-    /// The maximum number of concurrent runs. Each run occupies a workbench thread, even while it is queued.
+    /// The maximum number of concurrent runs. The thread budget limits this number too, because each run occupies one
+    /// of the workbench's threads, even while the run is queued.
     pub fn max_runs(&self) -> usize {
         let [_, _, threads, _] = self.budget;
         (RUNS_PER_PROCESSOR * self.processors).min(threads as usize / 8).max(1)
@@ -105,7 +106,7 @@ impl Admission {
         self.running.len()
     }
 
-    /// Adds a run to the queue. The run will be charged at least the share `reserved` of the processor budget.
+    /// Adds a run to the queue. `reserved` is the minimum share of the processor budget that the run will be charged.
     pub fn enqueue(&mut self, nodes: usize, reserved: f64) -> Ticket {
         self.next_ticket += 1;
         self.waiting.insert(self.next_ticket, Run { nodes, reserved, ..Run::default() });
@@ -173,7 +174,8 @@ impl Admission {
     pub fn remove(&mut self, ticket: Ticket) {
         self.waiting.remove(&ticket);
         let ended = self.running.remove(&ticket);
-        // Count a run that ended before its first measurement as cheap, unless this system can't measure runs at all.
+        // If a run ended before its first measurement, count it as cheap. Don't do so until some run has been measured,
+        // because this system may be unable to measure runs at all.
         let can_measure = self.estimate.memory_per_node.is_some();
         if can_measure && ended.is_some_and(|run| run.is_set_up && run.usage.is_none()) {
             self.estimate.add_processors(0.0);

@@ -41,7 +41,8 @@ const RESERVED_SHARES: [f64; 2] = [0.25, 1.0];
 
 /// Runs a program as the nodes of many clusters. Clones share the machine, and are cancelled together.
 ///
-/// The pool works only in the `workbench` executable, which each run starts again to clean up the run's processes.
+/// The pool works only in the `workbench` executable. Each run starts a second copy of the current executable, and
+/// relies on that copy to clean up the run's processes.
 #[derive(Clone)]
 pub(crate) struct ProcessPool {
     command: Arc<NodeCommand>,
@@ -55,7 +56,7 @@ pub(crate) struct ProcessPool {
 #[derive(Default)]
 struct Scope {
     is_cancelled: AtomicBool,
-    /// A reference count: each waiting or running run holds a clone.
+    /// Counts the scope's runs. Each queued or running run holds a clone of this `Arc`.
     runs: Arc<()>,
 }
 
@@ -112,9 +113,11 @@ impl ProcessPool {
         self.scopes.iter().any(|scope| scope.is_cancelled.load(Ordering::SeqCst))
     }
 
-    /// Checks that the program can set up one cluster, because otherwise every run would fail. Then stops the cluster.
+    /// Starts one cluster and stops it right after set-up. This detects a program that would fail to start in every
+    /// run.
     ///
-    /// Fails once `is_interrupted` returns true, or if the set-up fails. A set-up error quotes the node's last output.
+    /// Fails if the set-up fails, or if `is_interrupted` returns true before the set-up has finished. A set-up error
+    /// quotes the node's last output.
     pub fn check_start(
         &self,
         options: &Options,

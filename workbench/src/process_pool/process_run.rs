@@ -1,4 +1,5 @@
-//! A finished run of real processes. Such a run can't be reproduced exactly, so its data is kept for storing later.
+//! A finished run of real processes. Such a run can't be reproduced exactly, so its data stays in memory in case the
+//! caller decides to store it.
 
 use std::borrow::Cow;
 use std::io::Write;
@@ -14,7 +15,7 @@ use crate::output::run_info::{RunInfo, RunOutcome};
 use crate::run::{FinishedRun, KeptJournal};
 use crate::store::Store;
 
-/// The results, journal and logs of a run, in memory.
+/// A run's results, its journal (the log of all messages) and its nodes' logs, in memory.
 #[derive(Debug)]
 pub(crate) struct ProcessRun {
     /// The run's options, including any that were chosen at random from the seed.

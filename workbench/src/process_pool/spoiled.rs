@@ -1,15 +1,16 @@
 //! Decides whether the machine's load, rather than the nodes, may have made a run of real processes fail.
 //!
-//! The run's clock excludes the time during which the workbench or a node could not run, but the nodes' own clocks
-//! include that time. After a long delay, a correct node may have timed out on its peers, failed some operations and
-//! sent retries. So availability, liveness and targets can't be judged. The workload's own check still applies: to a
-//! node, a delay looks like a slow network, which never excuses a wrong result.
+//! A run is *delayed* if the workbench or a node could not execute for some time. The run's clock excludes that time,
+//! but the nodes' own clocks include it. After a long delay, a correct node may have timed out on its peers, failed
+//! some operations and sent retries. So availability, liveness and targets can't be judged. The workload's own check
+//! still applies: to a node, a delay looks like a slow network, and a slow network never excuses a wrong result.
 //!
 //! A backlog of messages in the workbench is worse, because the run's clock keeps running. Clients
 //! time out, and values that are still queued appear to be lost, so nothing can be judged.
 //!
-//! Load raises latencies long before a run counts as delayed. For example, if a thread spent 10% of the time waiting
-//! for a processor, load may explain why a target of 400 ms was missed with 440 ms, but not with 500 ms.
+//! Even a load that is too light to count as a delay raises latencies. So a latency target is not judged if the run
+//! would have met it without waiting for a processor. For example, suppose that the target is 400 ms and a thread
+//! waited 10% of the time. Load may then explain a latency of 440 ms, but not a latency of 500 ms.
 
 use std::io;
 
@@ -35,7 +36,7 @@ pub fn describe(delay: Delay) -> (String, &'static str) {
 
 /// Whether the delay alone may have made the run invalid.
 pub fn may_explain(delay: Delay, results: &Results) -> bool {
-    // A wrong result is always listed before a liveness finding, so the first finding is enough.
+    // Wrong results are listed before liveness findings. So if the first finding is about liveness, no result is wrong.
     let is_only_slow = matches!(
         results.workload.findings().first(),
         Some(&Finding::NO_PROGRESS | &Finding::DOWNTIME)

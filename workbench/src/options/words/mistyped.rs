@@ -1,4 +1,4 @@
-//! Detects flags that were damaged by copying from a web page, such as by an en dash in place of two hyphens.
+//! Detects flags that were damaged by copying from a web page, for example with an en dash in place of two hyphens.
 //!
 //! Such a flag would otherwise become an argument of the node, and the run would be judged without it.
 
@@ -65,7 +65,8 @@ fn mistake_in_value(value: &str) -> Option<String> {
     }
     let edges = [value.chars().next(), value.chars().last()].into_iter().flatten();
     let mut odd_edges = edges.filter(|edge| is_unusual(*edge) && !is_dash(*edge));
-    // An unusual space may join a value to the next flag. Ignore a value with a plain space: it was quoted on purpose.
+    // The shell doesn't split words at an unusual space, so a value and the next flag can arrive as one word. Skip this
+    // check if the value contains a plain space, because then the user quoted it on purpose.
     let hides_flag = !value.contains(' ') && plain.contains(" -");
     let odd = odd_edges.next().or_else(|| value.chars().find(|one| hides_flag && is_unusual(*one)));
     odd.map(|odd| instead(value, odd, &plain))

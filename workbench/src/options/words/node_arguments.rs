@@ -1,9 +1,10 @@
 //! Detects words that were meant for the workbench, but would become arguments of the node.
 //!
-//! As in Maelstrom, the node gets every word that is neither a flag nor a flag's value. `--faults partition kill` would
-//! therefore run without kills, and pass. A word's position says how likely such a mistake is:
+//! As in Maelstrom, the node gets every word that is neither a flag nor a flag's value. So `--faults partition kill`
+//! would send `kill` to the node, and the run could pass without any kills. Whether such a word causes an error or a
+//! note depends on its position, and on whether it looks like one of the workbench's flags, values or make variables:
 //!
-//! | position | looks like a word of the workbench | any other word |
+//! | position | looks meant for the workbench | any other word |
 //! |---|---|---|
 //! | directly after `--bin PROGRAM` | a note, or an error for a make variable | accepted |
 //! | after `--` | a note, if it names a flag or a make variable | accepted |
@@ -34,8 +35,10 @@ pub(super) fn check_node_arguments(command: &Command, words: &[&str]) -> Result<
 }
 
 /// Detects a node's flag such as `-host a` or `-name a`, which clap would read as `-h` or `-n` with more letters
-/// attached. Returns the flag with its value, and the error message. A word such as `-na` is also a valid way to write
-/// `-n a`, so it is rejected only if `has_mistake` is set.
+/// attached. Returns the flag with its value, and the error message.
+///
+/// A word that starts with `-n` may be correct, because `-na` is a valid way to write `-n a`. Such a word is rejected
+/// only if `has_mistake` is set, which means that the caller has found another mistake on the command line.
 fn misread_flag(command: &Command, words: &[&str], has_mistake: bool) -> Option<(String, String)> {
     let own = super::own(words);
     let flags = flags_for_node(command, own).filter(|_| own.contains(&"--bin"))?;
@@ -63,8 +66,8 @@ pub(crate) fn note_on_node_arguments(command: &Command, words: &[&str]) -> Optio
 /// Finds the first flag that `command` doesn't have, which may be meant for the node. Returns that flag and the
 /// following words, up to the next known flag.
 pub(crate) fn flags_for_node<'a>(command: &Command, words: &'a [&'a str]) -> Option<&'a [&'a str]> {
-    // Clap reads `-workers` as `-w orkers`, so treat a short flag as ours only if its attached value is valid. That
-    // test can't work for the list flag `-n`, which accepts any value, so a word like `-name` is never ours.
+    // Clap reads `-workers` as `-w orkers`, so a short flag counts as the workbench's only if its attached value is
+    // valid. The list flag `-n` accepts any value, so a word like `-name` is always assumed to be for the node.
     let is_own = |word: &str| match flag_in(command, word) {
         Some((flag, Some(value))) if !word.starts_with("--") => {
             flag.get_value_delimiter().is_none() && accepts(flag, value)

@@ -1,4 +1,5 @@
-//! A diagram's time axis. It has ticks at round times, and labels for the instants that are drawn wider than scale.
+//! A diagram's time axis. It has ticks at round times. It also labels each instant that is widened to show the order of
+//! its events.
 
 use world::time::Time;
 
@@ -32,7 +33,7 @@ pub fn ticks(layout: &Layout) -> Vec<AxisTick> {
     shown.map(tick).collect()
 }
 
-/// The left and right edge of each instant that is drawn wider (see `moments`), and a time label if there is room.
+/// The left and right edge of each widened instant (see `moments`), and a time label if there is room.
 pub fn wide(layout: &Layout) -> Vec<(f64, f64, Option<String>)> {
     let mut free = f64::NEG_INFINITY;
     let label = |time: Time| {

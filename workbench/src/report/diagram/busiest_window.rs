@@ -22,7 +22,8 @@ const MIN_MESSAGES: usize = 40;
 /// If a request has no reply, messages up to this long after it count as its effects.
 const UNANSWERED: Duration = Duration::from_millis(100);
 
-/// The maximum number of a violation's requests and replies to show, which leaves space for the violation's causes.
+/// The maximum number of client requests and replies to show for a violation. The limit leaves space for the messages
+/// that caused the violation.
 const MAX_CLIENT_MESSAGES: usize = 24;
 
 /// Chooses the most informative window of a run. If only some messages matter, also returns a `Subject` to select them.
@@ -76,8 +77,10 @@ pub(crate) fn window_of(
     (Window { from: first, to: end(&messages, first) }, None)
 }
 
-/// The window for `messages`, which are about one value and must not be empty. The window includes `turning_point`,
-/// when the violation starts. If all the messages fit, it also includes `last`, the time of the last relevant event.
+/// The window for `messages`, which all concern one value. The slice must not be empty.
+///
+/// The window always includes `turning_point`, the time at which the violation starts. If all the messages fit into one
+/// diagram, the window also includes `last`, the time of the last relevant event.
 fn value_window(messages: &[DiagramMessage], turning_point: Time, last: Time) -> Window {
     let before = messages.partition_point(|message| message.sent < turning_point);
     let skipped =
@@ -88,7 +91,8 @@ fn value_window(messages: &[DiagramMessage], turning_point: Time, last: Time) ->
     Window { from, to: if to < last { last + last.since(from) / 4 } else { to } }
 }
 
-/// Adds the messages that led to a violation to `subject`. Returns a window that contains them all, and the subject.
+/// Extends `subject` with the messages that led to a violation. Returns a window that contains all of the subject's
+/// messages, and the extended subject.
 fn with_causes(
     messages: &[DiagramMessage],
     violation: &Violation,
@@ -125,8 +129,8 @@ fn with_causes(
     (Window { from, to: last + margin(from, last) }, subject)
 }
 
-/// The time of the first kill that erased the first missing value, if any. The window must be extended to that time
-/// explicitly, because no message shows the loss.
+/// For the first value that the explanation reports as missing, the time of the earliest kill that erased the value. No
+/// message shows such a loss, so the caller must extend the window to include this time.
 fn fatal_kill(explanation: &Explanation) -> Option<Time> {
     let missing = *explanation.of::<MissingValue>().first()?;
     missing.lacking.iter().filter_map(|lacking| Some(lacking.kill.as_ref()?.from)).min()

@@ -33,8 +33,8 @@ impl LabelPlacer {
         self.lines.push((from, to));
     }
 
-    /// Positions `text` on the line from `from` to `to`, where it covers the fewest other lines.
-    /// Returns the label's centre, or `None` if it would cover too many.
+    /// Positions `text` on the line from `from` to `to`, at the free spot where the text covers the fewest other lines.
+    /// Returns the label's centre, or `None` if no spot is free or the text would cover too many lines.
     pub fn on_line(&mut self, text: &str, from: Point, to: Point) -> Option<Point> {
         let parts = [0.5, 0.4, 0.6, 0.32, 0.68, 0.25, 0.75, 0.2, 0.8];
         let points = parts.map(|part| Point {

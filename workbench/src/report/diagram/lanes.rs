@@ -77,8 +77,9 @@ fn has_two_sides(partition: &PartitionRecord) -> bool {
     sets.len() == 2 && members == partition.blocked.len()
 }
 
-/// A node's sort key, which lists its side in each partition. As in a Gray code, each bit is flipped if the previous
-/// bit is set. This keeps nodes that are on the same side adjacent where possible.
+/// A node's sort key. It has one bit per partition, which says what side the node is on. As in a Gray code, each bit is
+/// flipped if the previous bit of the key is set. Sorting by this key keeps nodes on the same side adjacent where
+/// possible.
 fn place(node: &str, first: &str, partitions: &[&PartitionRecord]) -> Vec<bool> {
     let mut mirrored = false;
     let side = |partition: &&PartitionRecord| {

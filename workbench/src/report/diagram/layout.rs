@@ -168,7 +168,7 @@ impl<'a> Layout<'a> {
         })
     }
 
-    /// The conflicting claims and the crash that are in the picture, each with its label.
+    /// The position and label of each node event in the picture. A node event is a conflicting claim or a crash.
     pub fn node_events(&self) -> Vec<(Point, String)> {
         let message_window = self.selection.message_window;
         let events = message_window
@@ -200,7 +200,8 @@ impl<'a> Layout<'a> {
         Band { partition, left, right, walls }
     }
 
-    /// The x coordinate at which a partition heals. It lies after any messages that are dropped at that same instant.
+    /// The x coordinate at which a partition heals. If the partition drops messages at the instant of healing, the
+    /// coordinate is at the end of the last such message.
     fn healed(&self, partition: &PartitionRecord, until: Time) -> f64 {
         let dropped = Fate::Dropped { at: until, partition: partition.number };
         let messages = self.selection.messages.iter().enumerate();

@@ -1,4 +1,4 @@
-//! A diagram's legend, which explains only the symbols that appear in it.
+//! A diagram's legend. It explains only the symbols that the diagram uses.
 
 use std::borrow::Cow;
 
@@ -69,7 +69,7 @@ pub fn signs(layout: &Layout) -> Vec<Sign> {
     signs
 }
 
-/// A message's symbol, and a second one if it is a duplicate or is cut off at an edge.
+/// A message's symbol, and a second symbol if the message is a duplicate or is cut off at the picture's edge.
 pub fn of(message: &DiagramMessage, shape: &Shape) -> (Sign, Option<Sign>) {
     match shape {
         Shape::Request(_) => (message.hands_over.map_or(Sign::Request, Sign::Value), None),
