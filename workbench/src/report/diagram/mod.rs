@@ -1,8 +1,7 @@
 //! The space-time diagram: a window of a run as an SVG, time from left to right.
 //!
-//! `selection` chooses the messages, `lanes` orders the lifelines, `moments` lays out time, and
-//! `layout` combines them. `labels` positions text, `legend` and `axis` explain the picture, and
-//! `svg` writes it.
+//! `selection` chooses the messages, `lanes` orders the lifelines, `moments` lays out time, and `layout` combines the
+//! three. `labels` positions text, `legend` and `axis` explain the picture, and `svg` writes the result.
 
 mod axis;
 mod busiest_window;
@@ -38,9 +37,9 @@ pub const MAX_MESSAGES: usize = 60;
 /// Messages to and from nodes without a lifeline are omitted. Only the first [`MAX_MESSAGES`]
 /// messages are drawn, and the picture says how many are missing.
 ///
-/// The SVG works as a standalone file, in light and dark mode, and follows the theme of a page that
-/// embeds it (`--fg`, `--bg` and mdBook's classes). It has no IDs, so a page may hold many, and no
-/// blank lines, so Markdown leaves it alone. The same window always produces the same bytes.
+/// The SVG works as a standalone file, in light and dark mode. If a page embeds it, it follows that page's theme
+/// (`--fg`, `--bg` and mdBook's classes). It has no element IDs, so several diagrams on one page can't clash. It has no
+/// blank lines, which would end an HTML block in Markdown. The same window always produces the same bytes.
 pub fn diagram(message_window: &MessageWindow, nodes: &[usize]) -> String {
     svg::write(&Layout::new(Selection::new(message_window, nodes)))
 }

@@ -25,7 +25,8 @@ const EDGE: f64 = 15.0;
 const EDGE_NARROW: f64 = 9.0;
 /// The minimum width of the whole axis.
 const WHOLE: f64 = 860.0;
-/// The minimum width of the part that is drawn to scale. With few moments, `LEAST_EACH` per moment is enough.
+/// The minimum width of the part that is drawn to scale. If there are few moments, the minimum is lower: `LEAST_EACH`
+/// for each gap before, between or after the moments.
 const LEAST: f64 = 300.0;
 const LEAST_EACH: f64 = 80.0;
 
@@ -38,10 +39,9 @@ pub struct Moments {
     moments: BTreeMap<Time, Moment>,
 }
 
-/// A moment at which something happens.
 #[derive(Default)]
 struct Moment {
-    /// The positions within the moment at which messages start and end, by message index.
+    /// Where each message starts or ends within the moment, by message index.
     starts: BTreeMap<usize, Position>,
     ends: BTreeMap<usize, Position>,
     /// The offset of each step from the moment's left edge.
@@ -159,8 +159,8 @@ impl Moment {
         moment
     }
 
-    /// Assigns a slot to each message that is sent at this moment. Messages that arrive instantly cross other
-    /// lifelines, so they are drawn side by side, grouped by sender.
+    /// Assigns a slot to each message that is sent at this moment. The arrow of a message that arrives instantly
+    /// crosses other lifelines. To keep such arrows apart, they are drawn side by side, grouped by sender.
     fn take_slots(&mut self, selection: &Selection, mut slots: Slots) {
         let mut order: Vec<usize> = self.starts.keys().copied().collect();
         order.sort_compact_by_key(|&index| selection.messages[index].sender());
@@ -227,8 +227,11 @@ impl Moment {
     }
 }
 
-/// Guesses the step of the message that caused `message`. For a reply, the cause is its request. Otherwise it is the
-/// first arrival that shares a value with `message`, or simply the first arrival if `message` has no values.
+/// Guesses which of the `arrived` messages caused `message`, and returns the step of that cause.
+///
+/// A client's request has no cause, and a reply is caused by its request. For any other message, the cause is the first
+/// message to reach its sender with one of the same broadcast values. If `message` carries no values, the cause is the
+/// first message to reach its sender.
 fn cause(message: &DiagramMessage, arrived: &[(usize, &DiagramMessage)]) -> Option<usize> {
     if matches!(message.part, Direction::Request(_)) {
         return None;

@@ -88,7 +88,7 @@ impl<'a> Selection<'a> {
         let found = messages.len();
         if found > MAX_MESSAGES {
             let next = messages[MAX_MESSAGES].message.sent;
-            // Don't separate messages that were sent at the same instant, unless too few messages would remain.
+            // Keep either all or none of the messages that were sent at one instant, unless too few would remain.
             let whole = messages.partition_point(|message| message.sent < next);
             let is_whole = whole >= MAX_MESSAGES / 2;
             messages.truncate(if is_whole { whole } else { MAX_MESSAGES });
@@ -96,7 +96,7 @@ impl<'a> Selection<'a> {
             let to = if is_whole { next } else { last.map_or(next, |last| last.max(next)) };
             window.to = window.to.min(to);
         }
-        // A message that is sent at the very end of the picture doesn't fit.
+        // Omit messages that are sent at the picture's right edge and end later: there is no room for their arrows.
         let end = window.to;
         messages.retain(|message| {
             message.sent < end || message.fate.time().is_some_and(|time| time <= end)
@@ -136,7 +136,7 @@ impl<'a> DiagramMessage<'a> {
             (from, to) if in_reply_to.is_some() => Direction::Reply { from, to },
             (from, to) => Direction::Forward { from, to },
         };
-        // In other workloads, the numbers in a message are terms, indices and so on.
+        // Only some workloads have broadcast values. In the others, numbers are terms, indices and so on.
         let values = if workload.values().is_some() { values_in(&message.body) } else { vec![] };
         let is_request = matches!(part, Direction::Request(_));
         let hands_over = workload

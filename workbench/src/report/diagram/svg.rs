@@ -203,7 +203,7 @@ impl Picture {
             placer.at(text, &candidates).unwrap_or(candidates[0])
         });
         let labels: Vec<Point> = labels.collect();
-        // Draw rings on top of the lines that start at them.
+        // Draw client requests last, so that their rings cover the lines that start there.
         let is_request = |shape: &Shape| matches!(shape, Shape::Request(_));
         for (message, shape) in messages().filter(|(_, shape)| !is_request(shape)) {
             self.message(layout, message, shape, value);

@@ -35,8 +35,8 @@ struct IndexPage {
     rows: Vec<IndexRow>,
 }
 
-/// Writes the index of the store `root`, if that folder exists. A failure is only printed, because
-/// no verdict depends on the index.
+/// Writes the index of the store `root`, if that folder exists. Errors are printed rather than returned, because no
+/// verdict depends on the index.
 pub fn update_index(root: &Path) {
     if root.is_dir()
         && let Err(error) = write_index(root)

@@ -66,13 +66,14 @@ pub struct MessageWindow {
     pub subject: Option<Subject>,
     /// The recorded state of simulated nodes: their disks, their logs, and the state that their servers expose.
     pub(crate) states: Vec<NodeTrack>,
-    /// The conflict between claims, if the run has one.
+    /// Two claims of different values for the same key, if the run has such a conflict.
     pub(super) conflict: Option<Conflict>,
     /// The parts of the run's first violation that a replay highlights.
     pub(super) evidence: Evidence,
-    /// What a read would have returned at each node over time. Empty unless a second run probed the nodes.
+    /// What a read would have returned at each node over time. To find this out, the run is repeated with extra reads.
+    /// Empty if that hasn't been done.
     pub(crate) held: Vec<(usize, Track)>,
-    /// The state of services and nodes, as reconstructed from the journal.
+    /// The state of services and nodes, as reconstructed from the journal, which is the record of all messages.
     pub(crate) revealed: Revealed,
     /// The limit on the messages that are kept. Later messages are omitted.
     limit: Volume,
@@ -197,7 +198,8 @@ impl MessageWindow {
         }
     }
 
-    /// Whether to keep a message. A message before the window updates `past`, and one over the limit is only counted.
+    /// Counts a message, and returns whether to keep it. A message from before the window isn't kept, but updates
+    /// `past`. A message that exceeds the size limit isn't kept either, and is counted in `left_out`.
     fn takes(&mut self, message: &Message) -> bool {
         let Window { from, to } = self.window;
         if !self.window.meets(message.sent, message.fate.time().unwrap_or(to)) {
@@ -225,7 +227,8 @@ impl MessageWindow {
         node_events(&self.info, self.conflict.as_ref())
     }
 
-    /// The time of the last known event. Nodes may send, claim and crash after the history's last event.
+    /// The time of the last known event. This may be after the history's last event, because nodes can still send
+    /// messages, make claims and crash.
     pub(super) fn end(&self) -> Time {
         /// Pictures round times down, so this margin keeps the last event inside the window.
         const MARGIN: Duration = Duration::from_millis(1);

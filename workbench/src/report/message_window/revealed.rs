@@ -1,4 +1,5 @@
-//! The state that a journal reveals: what the services store, and what nodes have returned to clients.
+//! The state that can be reconstructed from a run's journal, the record of all its messages: what the services store,
+//! and what nodes have returned to clients.
 //!
 //! A service is a deterministic state machine, so replaying the journal's requests reconstructs its exact contents.
 
@@ -18,7 +19,7 @@ use world::workload::contents::Contents;
 
 use crate::output::run_info::RunInfo;
 
-/// Reconstructs the state of services and nodes from a run's messages, which must be added from the start.
+/// Reconstructs the state of services and nodes. It needs every message since the start of the run, in order.
 #[derive(Debug)]
 pub(crate) struct Revealed {
     /// The start of the window. State that was overwritten before this time is discarded.

@@ -29,7 +29,7 @@ pub struct Logs {
     pub silent: usize,
 }
 
-/// The end of a log.
+/// The last lines of one node's log.
 #[derive(Debug)]
 pub struct Log {
     pub node: String,

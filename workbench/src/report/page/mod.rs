@@ -132,8 +132,8 @@ pub fn page(content: &Content) -> io::Result<String> {
     page_with(content, &History::new(), &Rejections::default(), None)
 }
 
-/// Renders the page, with `rejections` below the verdict and `story` below the explanations. `history` supplies the
-/// replay's captions for holds, the faults that delay a link's messages.
+/// Renders the page, with `rejections` below the verdict and `story` below the explanations. `history` is needed for
+/// the replay's captions about holds. A hold is a fault that delays the messages on a link.
 pub(super) fn page_with(
     content: &Content,
     history: &History,

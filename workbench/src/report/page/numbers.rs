@@ -24,7 +24,7 @@ pub struct Table {
     pub head: Vec<&'static str>,
     /// The rows, each with one cell per column heading.
     pub rows: Vec<Vec<String>>,
-    /// A note on omissions or on how to read the table. May be empty.
+    /// A note that says what is omitted, or how to read the table. May be empty.
     pub note: String,
     /// Whether all cells except the row headings are numbers.
     pub is_numeric: bool,
@@ -62,7 +62,7 @@ pub fn tiles(
     tiles
 }
 
-/// The remaining statistics, as tables. Empty tables are omitted.
+/// The statistics that aren't headline figures, as tables. Empty tables are omitted.
 pub fn tables(
     info: &RunInfo,
     results: Option<&Results>,

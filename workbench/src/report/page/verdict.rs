@@ -14,7 +14,8 @@ pub struct VerdictWords {
     /// A one-line explanation of the verdict.
     pub headline: String,
     pub points: Vec<String>,
-    /// If an error ended the run, the lines of the error after the first, such as the nodes' last output.
+    /// If an error ended the run, the error's first line is the headline. This field has the other lines, which may
+    /// include the nodes' last output.
     pub details: String,
 }
 
@@ -58,7 +59,7 @@ fn points(results: &Results) -> Vec<String> {
     }
     let values = results.workload.values();
     let mut missing = values.and_then(|values| incomplete(&values.incomplete));
-    // If nodes were down, some operations were bound to fail, so list the missing values before the failures.
+    // If nodes were down, failed operations are expected. The missing values then matter more, so list them first.
     points.extend(missing.take_if(|_| stats.unreachable.count() > 0));
     points.extend(failures(results));
     points.extend(missing);
@@ -80,7 +81,7 @@ fn points(results: &Results) -> Vec<String> {
     points
 }
 
-/// Describes how many operations failed. If the availability check failed, this reports that check's count.
+/// Describes how many operations failed. If the availability check failed, they are counted as that check counts them.
 fn failures(results: &Results) -> Option<String> {
     let (stats, operations) = (&results.stats, results.net.operations);
     let (failed, excused, judgement) = if results.availability.verdict == Verdict::Invalid {

@@ -39,7 +39,7 @@ const TEXT: f64 = 12.0 * 1.24;
 pub struct Frame<'a> {
     pub across: Across<'a>,
     pub title: &'static str,
-    /// A note on omissions or on how to read the plot.
+    /// A note that says what is omitted, or how to read the plot.
     pub note: String,
     /// The label of the vertical axis, with its unit.
     pub unit: &'a str,

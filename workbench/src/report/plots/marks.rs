@@ -78,9 +78,9 @@ impl Mark {
 /// A plot with more marks than this is slow to open, and no clearer.
 const MAX_MARKS: usize = 1_200;
 
-/// Merges overlapping marks, if there are too many. Each occupied cell of a grid gets one mark, at
-/// its centre. `width` and `height` are the ranges of the axes, and the grid is as fine as
-/// `MAX_MARKS` allows.
+/// Merges overlapping marks, if there are too many. The plot is divided into a grid, and each cell that contains a
+/// point gets one mark, at its centre. The grid is as fine as `MAX_MARKS` allows. `width` and `height` are the ranges
+/// of the axes.
 pub fn thinned(points: Vec<(f64, f64)>, width: f64, height: f64) -> Vec<(f64, f64)> {
     if points.len() <= MAX_MARKS {
         return points;

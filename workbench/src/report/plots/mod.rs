@@ -1,7 +1,7 @@
 //! The plots of a run or a sweep, as SVG. The same run always produces the same bytes.
 //!
-//! They are drawn with plotters, whose SVG backend needs no fonts: it positions text by its anchor
-//! point, and lets the viewer determine the width. So no layout here depends on measuring text.
+//! The plots are drawn with the `plotters` crate. Its SVG backend needs no fonts, because it only positions each text's
+//! anchor point, and the viewer determines the text's width. So no layout here depends on measuring text.
 
 mod frame;
 pub(super) mod histogram;
@@ -30,7 +30,7 @@ pub struct Plot {
     pub svg: String,
 }
 
-/// Draws a run's plots, omitting empty ones. Only broadcast runs get the propagation plot.
+/// Draws a run's plots, omitting empty ones. Only runs with broadcast values get the propagation plot.
 ///
 /// Fails only if plotters does, which should not happen.
 pub fn plots(

@@ -28,8 +28,8 @@ impl Serialize for Field {
 
 /// Splits a body into its shape and its remaining values.
 ///
-/// The value of `type` is part of the shape. A body that is too long, isn't an object or repeats a
-/// field has an empty shape and one value: its text.
+/// The value of `type` is part of the shape. A body is stored as text instead if it is too long, isn't an object, is
+/// empty or repeats a field. Its shape is then empty, and the text is its only value.
 pub(super) fn shape(body: &RawValue) -> (Vec<Field>, Vec<Cow<'_, RawValue>>) {
     let Some(fields) = fields(body) else { return (vec![], vec![Cow::Owned(text(body))]) };
     let (mut shape, mut open) = (vec![], vec![]);
@@ -55,7 +55,8 @@ fn fields(body: &RawValue) -> Option<Fields<'_>> {
     (fields.repeated().is_none() && fields.iter().next().is_some()).then_some(fields)
 }
 
-/// Returns the value unchanged, or wrapped as `{"": "its text"}` if parsing it in JavaScript would alter it.
+/// Returns the value unchanged, or wrapped as `{"": "its text"}` if parsing it in JavaScript would alter it. A value
+/// that could be mistaken for such a wrapper is wrapped too.
 fn exact(value: &RawValue) -> Cow<'_, RawValue> {
     let text = value.get();
     let looks_like_text = text.starts_with('{') && text.contains(r#""":"#);

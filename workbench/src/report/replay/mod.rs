@@ -1,8 +1,7 @@
 //! The replay player, which animates a run on any web page and works offline.
 //!
-//! A page needs [`STYLE`] and [`SCRIPT`] once, and a [`Replay`] for each player. The script is
-//! plain JavaScript, concatenated from several files in dependency order. It plays a
-//! [`trace`](trace()).
+//! A page needs [`STYLE`] and [`SCRIPT`] once, and a [`Replay`] for each player. The script is plain JavaScript,
+//! concatenated from several files in dependency order. A player's input is a [`trace`](trace()).
 
 use std::fmt::Write;
 
@@ -15,7 +14,8 @@ pub mod trace;
 
 pub use trace::trace;
 
-/// The player's scripts, without the definition of its HTML element. The lab reuses them with a different element.
+/// The player's scripts, without the definition of its HTML element. The lab, which runs simulations in the browser,
+/// reuses these scripts with a different element.
 macro_rules! player_parts {
     () => {
         $crate::report::replay::player_parts!(

@@ -8,8 +8,9 @@ pub enum Part<'a, T> {
     Gap(usize),
 }
 
-/// Shortens `lines` to at most `max` parts. In each sequence of lines that aren't notable, it omits the middle and
-/// keeps as much of both ends as fits. If that is not enough, it omits the middle of the whole list too.
+/// Shortens `lines` to at most `max` parts. Wherever several lines in a row aren't notable, the middle ones are
+/// replaced with a gap, and as many as fit are kept at both ends. If the result is still too long, the middle of the
+/// whole list is omitted too, including its notable lines.
 pub fn abridge<T>(lines: &[T], max: usize, is_notable: impl Fn(&T) -> bool) -> Vec<Part<'_, T>> {
     let keeping = |ends: usize| {
         let mut parts = vec![];
@@ -39,7 +40,7 @@ pub fn abridge<T>(lines: &[T], max: usize, is_notable: impl Fn(&T) -> bool) -> V
     })
 }
 
-/// Restores the essential lines that fall into the gaps of `parts`, which is an abridged version of `lines`.
+/// Puts back any essential lines that were omitted. `parts` must be an abridged version of `lines`.
 pub fn restore<'a, T>(
     parts: Vec<Part<'a, T>>,
     mut lines: &'a [T],

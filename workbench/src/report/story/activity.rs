@@ -67,7 +67,7 @@ pub fn disk_lines(
         writes.map(|((index, entry), _)| (incarnation(entry), *index)).collect();
     let (mut shown, mut omitted, mut has_written) = (vec![], 0, BTreeSet::new());
     for ((index, entry), repeats) in folded {
-        // What matters most is the last write before a kill, and what the restarted node loads.
+        // Two things are notable: the last write before a kill, and what the node loads after restarting.
         let is_notable = if is_write(entry) {
             has_written.insert(incarnation(entry));
             last_writes[&incarnation(entry)] == index && killed(info, entry).is_some()
@@ -158,7 +158,8 @@ pub fn kills(info: &RunInfo, node: usize) -> impl Iterator<Item = &Outage> {
     info.outages.iter().filter(is_kill).filter(move |kill| kill.node == info.nodes[node])
 }
 
-/// Whether nodes call a key-value service. If so, they may keep their state there, and an unused disk is no surprise.
+/// Whether nodes call a key-value service. If they do, they may keep their state in the service, so the story doesn't
+/// point out that they never use their disks.
 pub fn stores_in_service(message_window: &MessageWindow) -> bool {
     let is_store = |end| matches!(end, Endpoint::Service(service) if service != Service::LinTso);
     message_window.messages.iter().any(|message| is_store(message.dest))

@@ -1,4 +1,4 @@
-//! Chooses the calls to key-value services that the story of a transaction anomaly shows, if not all of them fit.
+//! Chooses which calls to key-value services appear in the story of a transaction anomaly, if there are too many.
 //!
 //! A transaction that locks its keys in a service makes dozens of calls, and most of them only read or wait. The
 //! successful writes decide its outcome, so they are the last to be omitted:
@@ -50,8 +50,11 @@ pub struct CallFilter<'a> {
 }
 
 impl<'a> CallFilter<'a> {
-    /// A filter for the calls among `messages`. A service's key is relevant if its name or its value mentions one of
-    /// `txn_keys`. If a value written to such a key refers to another key, that other key is relevant too.
+    /// A filter for the calls among `messages`. `txn_keys` are the keys that the violation's transactions use, which
+    /// may differ from the keys that nodes use in the service.
+    ///
+    /// A key in the service is relevant if its name or its value mentions one of `txn_keys`. If a value written to a
+    /// relevant key refers to a second key, the second key is relevant too.
     pub fn new(detail: CallDetail, messages: &[&'a Message], txn_keys: &[String]) -> Self {
         let calls = || messages.iter().filter_map(|&call| Some((key(call)?, call)));
         let holds_txn_key = |(key, call): &(&str, &Message)| {

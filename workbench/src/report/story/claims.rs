@@ -18,7 +18,7 @@ pub fn lines(
     nodes: &NodeNames,
     position: impl Fn(&Activity) -> (Time, Rank),
 ) -> Vec<Line> {
-    // The conflict gets its lines even if the activity is missing or truncated.
+    // Always show the two conflicting claims, even if `activity` is empty or was truncated before them.
     let mut conflicting = conflict.map(conflicting).unwrap_or_default();
     let (mut lines, mut seen) = (vec![], BTreeSet::new());
     for entry in activity {

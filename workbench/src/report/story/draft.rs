@@ -35,13 +35,15 @@ use crate::report::violation::{Symptom, Violation, crash, leading_messages};
 /// The maximum number of events in a story.
 const MAX_LINES: usize = 40;
 
-/// The maximum number of events in a [`Style::Folded`] story. It is higher, because one election takes several.
+/// The maximum number of events in a [`Style::Folded`] story. This is higher than `MAX_LINES`, because a single leader
+/// election takes several events.
 const MAX_FOLDED_LINES: usize = 60;
 
-/// Abridging always keeps this many messages before a symptom. It does so for this many of the last symptoms.
+/// A symptom is an event in which the violation becomes visible. For each of the last `ESSENTIAL_MESSAGES` symptoms,
+/// abridging always keeps the `ESSENTIAL_MESSAGES` messages before that symptom.
 const ESSENTIAL_MESSAGES: usize = 3;
 
-/// How many characters are shown of a crash, or of a fault such as a partition of very many nodes.
+/// The maximum length of the text for a crash or a fault. A partition of very many nodes can exceed it.
 const MAX_FAULT_CHARS: usize = 300;
 
 /// The inputs of a story.
@@ -53,7 +55,8 @@ struct Source<'a> {
     /// The operations that are part of the violation, each by the index of its invocation.
     failing: Vec<usize>,
     symptoms: Vec<Symptom>,
-    /// Whether the violation is a missing value. If so, the cause is an undelivered message, not the latest messages.
+    /// Whether the violation is a missing value. A value goes missing because a message wasn't delivered, so the story
+    /// doesn't highlight the messages just before the symptoms.
     is_about_value: bool,
     /// The keys of the transactions that are part of the violation.
     txn_keys: Vec<String>,
@@ -94,8 +97,8 @@ pub fn story(message_window: &MessageWindow, history: &History) -> String {
     story
 }
 
-/// Checks an invalid run again. The rules for scenarios are more lenient, so this uses the stricter rules for
-/// seeds only if the lenient rules find no violation.
+/// Checks an invalid run again, to recover its results. Runs of a scenario are checked more leniently than runs
+/// generated from a seed. This tries the lenient rules first, and uses the strict rules if no violation is found.
 fn failing_results(info: &RunInfo, history: &History) -> Results {
     let input = info.input(history);
     let results = PlanSource::Scenario.check(&input);
@@ -180,7 +183,8 @@ impl<'a> Source<'a> {
         };
         let mut lines = faults(info, history, style);
         self.interruptions.make_essential(&mut lines);
-        // At the lowest level of detail, the service's writes matter more than operations outside the violation.
+        // At the lowest level of detail, space is short. Writes to the service then matter more than operations that
+        // aren't part of the violation, so those operations are not notable.
         let is_crowded = detail == Some(CallDetail::AppliedWrites);
         let importance = if is_crowded { Importance::Ordinary } else { importance };
         lines.extend(operations::lines(message_window, history, |invoked| {
@@ -239,7 +243,8 @@ impl<'a> Source<'a> {
         rules: &FoldRules,
     ) -> (Vec<Line>, Option<String>) {
         let (all, nodes) = (&self.messages, &self.message_window.info.nodes);
-        // If the earlier messages are few enough to list, don't add the messages that led to the final operations.
+        // If every message before the final phase is listed anyway, don't highlight the messages that led to an
+        // operation. Keep only the other symptoms: conflicting claims and crashes.
         let is_listed = messages::listed_until(all, self.history).is_some();
         let mut symptoms = if self.is_about_value { vec![] } else { self.symptoms.clone() };
         symptoms.retain(|symptom| !is_listed || symptom.invoked.is_none());
@@ -274,7 +279,8 @@ impl<'a> Source<'a> {
     }
 }
 
-/// The time after which no event is relevant: the second conflicting claim, or else the end of the last operation.
+/// The time after which no event is relevant to an invalid run. This is the time of the second conflicting claim or,
+/// without a conflict, the end of the last operation. For other runs, it is `Time::MAX`.
 fn end_of_failure(info: &RunInfo, history: &History) -> Time {
     let ends =
         history.pairs().map(|(_, _, completed)| completed.map_or(Time::MAX, |event| event.time));
@@ -285,7 +291,8 @@ fn end_of_failure(info: &RunInfo, history: &History) -> Time {
     }
 }
 
-/// The partition's sides or, if it has none, the links that it cuts, in the notation of scenarios.
+/// Describes a partition by its sides. If the partition doesn't split the nodes into sides, and cuts only a few links,
+/// this lists those links instead, in the notation of scenarios.
 fn sides_or_links(
     PartitionRecord { sides, blocked, .. }: &PartitionRecord,
     nodes: &NodeNames,
@@ -293,7 +300,8 @@ fn sides_or_links(
     const MAX_LINKS: usize = 8;
     let pairs = blocked.iter().flat_map(|(to, senders)| senders.iter().map(move |from| (from, to)));
     let pairs = pairs.filter_map(|(from, to)| nodes.place(from).zip(nodes.place(to)));
-    // A link accounts for at most two pairs, so this many pairs are enough to tell whether there are too many links.
+    // Each link covers at most two pairs, one for each direction. So `2 * MAX_LINKS + 1` pairs are enough to tell
+    // whether there are more than `MAX_LINKS` links.
     let links = describe_links(&pairs.take(2 * MAX_LINKS + 1).collect_compact(), nodes);
     match sides.contains('|') || links.len() > MAX_LINKS {
         true => sides.clone(),

@@ -1,7 +1,8 @@
 //! Folds the messages of nodes that communicate constantly, so that only changes remain.
 //!
-//! An *exchange* is a message with its reply, if it has one. If an exchange repeats the previous exchange of the same
-//! type on the same link, it is only counted. The copies of a message that went to several nodes share one event:
+//! An *exchange* is a message together with its reply, if there is one. An exchange that repeats the previous exchange
+//! of the same type on the same link is counted rather than shown. If a node sends the same message to several nodes,
+//! the copies are shown as one event:
 //!
 //! ```text
 //! 0.450 s  n0 -> n1, n2 heartbeat term:1
@@ -32,8 +33,8 @@ use crate::report::message_window::Message;
 /// A message that takes longer than this is shown with its arrival time.
 const SLOW: Duration = Duration::from_millis(20);
 
-/// A message counts as delayed if it takes more than this many times the median latency. A delayed message is never
-/// folded into a message that was on time.
+/// A message counts as delayed if it takes longer than `SLOW`, and more than this many times the median latency. A
+/// delayed message is never folded into a message that was on time.
 const DELAYED: u32 = 4;
 
 /// How many exchanges at the end are always shown, because they reveal what a stuck node is waiting for.
@@ -127,8 +128,8 @@ fn fold<'a>(exchanges: Vec<Exchange<'a>>, rules: &FoldRules) -> Vec<Exchange<'a>
     folded.into_iter().map(|(exchange, repeats)| Exchange { repeats, ..exchange }).collect()
 }
 
-/// The IDs of the requests that arrived after a later, different request on their link. Such a request may be stale, so
-/// it is never folded.
+/// The IDs of the requests that were overtaken: on the same link, a different request was sent later but arrived
+/// earlier. An overtaken request may be stale, so it is never folded.
 fn overtaken(exchanges: &[Exchange]) -> BTreeSet<u64> {
     let mut arrivals: Vec<&Message> = exchanges.iter().map(|exchange| exchange.request).collect();
     arrivals.retain(|request| request.delivered().is_some());
@@ -147,7 +148,7 @@ fn overtaken(exchanges: &[Exchange]) -> BTreeSet<u64> {
 }
 
 /// The line for the copies of one message. Receivers with the same outcome share rows. `first_seen` records when each
-/// event first occurred, so that a repeated event takes only one row, which refers to that time.
+/// event first occurred. If the event occurs again, it takes a single row that refers back to that time.
 fn line(
     copies: &[Exchange],
     nodes: &NodeNames,

@@ -18,8 +18,8 @@ const MAX_DIFFERENCE_CHARS: usize = 60;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Folding {
     Identical,
-    /// Also folds events that differ only in counters: numbers that change nearly every time, such as a heartbeat's
-    /// sequence number. A change in a number that is usually stable, such as a term, still starts a new event.
+    /// Also folds events that differ only in counters. A counter is a number that changes nearly every time, such as a
+    /// heartbeat's sequence number. If a number that is usually stable changes, such as a term, the event isn't folded.
     Similar,
 }
 
@@ -28,7 +28,8 @@ pub enum Folding {
 pub struct Repeats {
     pub count: usize,
     until: Time,
-    /// If some repeats differ from the first event, the changed words of the latest such repeat.
+    /// The words that have changed since the first event, taken from the latest repeat that differs from that event.
+    /// `None` if all repeats are identical to the first event.
     difference: Option<String>,
 }
 
@@ -121,8 +122,9 @@ fn is_number(token: &str) -> bool {
     token.starts_with(|character: char| character.is_ascii_digit())
 }
 
-/// Replaces counters with empty tokens, so that comparisons ignore them. A number is a counter if it changes in more
-/// than 75% of the steps from one similar event of a stream to the next.
+/// Replaces counters with empty tokens, so that comparisons ignore them. The events of a stream are grouped if they
+/// differ only in their numbers. Within a group, a number is a counter if it differs in more than 75% of the pairs of
+/// consecutive events.
 fn blank_counters<K: Ord>(streams: impl Iterator<Item = K>, events: &mut [Vec<&str>]) {
     let mut groups = BTreeMap::<_, Vec<usize>>::new();
     for (index, (stream, tokens)) in streams.zip(events.iter()).enumerate() {

@@ -46,9 +46,12 @@ impl<'a> Interruptions<'a> {
         }
     }
 
-    /// The kills at which a disk's contents may explain the violation, each as a node and the incarnation that ends.
-    /// These are the kills that interrupt an operation. If there are none, they are the last kills before the violation
-    /// of the nodes involved. If none of those nodes was killed, the other nodes' last kills are used.
+    /// The kills that may explain the violation, through what the node had on its disk at the time. Each is returned as
+    /// a node and the incarnation that the kill ended. The result is the first of these lists that isn't empty:
+    ///
+    /// 1. The kills that interrupt one of the violation's operations.
+    /// 2. For each node involved in the violation, its last kill before the violation.
+    /// 3. The same for each of the other nodes.
     pub fn relevant_kills(&self) -> Vec<(usize, usize)> {
         let nodes = 0..self.info.nodes.count();
         let interrupting = nodes.clone().filter_map(|node| {

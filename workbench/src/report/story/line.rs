@@ -74,8 +74,8 @@ impl Line {
     }
 }
 
-/// Whether `time` is at least 1 ms after `earlier`. Smaller differences are noise, because real processes take some
-/// time for every step.
+/// Whether `time` is at least 1 ms after `earlier`. Smaller differences are ignored, because real processes need a
+/// little time even for steps that are instant in a simulation.
 pub fn is_later(time: Time, earlier: Time) -> bool {
     time.since(earlier) >= Duration::from_millis(1)
 }

@@ -1,4 +1,4 @@
-//! The story's lines about single messages. For nodes that talk all the time, see `exchanges`.
+//! The story's lines about individual messages. For nodes that send messages constantly, see `exchanges`.
 
 use std::collections::BTreeSet;
 
@@ -31,8 +31,11 @@ const MAX_JSON_CHARS: usize = 40;
 /// How many characters are shown of a body with very many fields.
 const MAX_BODY_CHARS: usize = 2_500;
 
-/// The time until which every message is listed. It is the end of the run if the run has at most [`MAX_MESSAGES`]
-/// messages, and otherwise the start of the final phase. Returns `None` if there are too many even before that phase.
+/// The time until which every message is listed:
+///
+/// - the end of the run, if the run has at most [`MAX_MESSAGES`] messages;
+/// - otherwise the start of the final phase, if at most that many messages were sent before it;
+/// - otherwise `None`.
 pub fn listed_until(messages: &[&Message], history: &History) -> Option<Time> {
     let final_phase = history.pairs().find(|(_, invoked, _)| invoked.is_final);
     let final_phase = final_phase.map_or(Time::MAX, |(_, invoked, _)| invoked.time);
@@ -126,7 +129,7 @@ pub fn restarts(MessageWindow { info, messages, .. }: &MessageWindow) -> Vec<Lin
     messages.iter().filter(is_restart).map(line).collect()
 }
 
-/// The fields of a body without `msg_id` and `in_reply_to`: the story makes clear which reply belongs to which request.
+/// A body's fields, except `msg_id` and `in_reply_to`. The story shows which reply belongs to which request anyway.
 fn fields(message: &Message) -> Vec<(String, &str)> {
     let fields = Fields::read(message.body.get()).unwrap_or_default();
     let shown = fields.iter().filter(|(name, _)| !["msg_id", "in_reply_to"].contains(name));

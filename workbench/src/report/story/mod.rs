@@ -10,8 +10,8 @@
 //! 0.100 s  n1 -> n0 {…}, n0 is down
 //! ```
 //!
-//! This format works for a dozen messages. Nodes with heartbeats send hundreds even in the smallest run, so
-//! their story *folds* repeated events into one line. A story that is still too long is abridged.
+//! This format works for a dozen messages, but nodes with heartbeats send hundreds even in the smallest run. For such
+//! runs, the story *folds* repeated events into one line. If the story is still too long, it is abridged.
 
 pub(crate) mod abridge;
 mod activity;

@@ -16,8 +16,8 @@ use crate::report::message_window::{Message, MessageWindow};
 /// How many characters of an error are shown. The limit is high, because the text may explain the whole failure.
 const MAX_ERROR_CHARS: usize = 300;
 
-/// A line for each operation and its result, at the time of its invocation. `importance` receives
-/// the invocation, and returns `None` to omit the operation.
+/// A line for each operation and its result, at the time of its invocation. `importance` is called with each
+/// invocation, and returns the importance of its line, or `None` to omit the operation.
 pub fn lines(
     message_window: &MessageWindow,
     history: &History,
@@ -30,8 +30,8 @@ pub fn lines(
     let quoter = Quoter::new(events.map(words));
     let first_probe = probes(history).next().map_or(usize::MAX, |(_, invoked, _)| invoked.index);
     let mut lines: Vec<Line> = vec![];
-    // Repeats of a final operation share one line, and so do repeats of a failed liveness probe. For each such line,
-    // this map has the line's index and the times of the repeats.
+    // Repeats of a final operation share one line. So do repeats of a failed probe, which is a request that the
+    // liveness check sends. For each shared line, this map has the line's index and the times of the repeats.
     let mut repeats = BTreeMap::<(bool, String), (usize, Vec<Time>)>::new();
     let mut requests: Vec<&Message> = message_window.messages.iter().collect();
     requests.retain(|message| message.src.is_client());
@@ -51,7 +51,8 @@ pub fn lines(
             None => "no reply before the run ends".into(),
             Some(Event { failure: Some(failure), kind, .. }) => describe(failure, *kind, invoked.f),
             Some(Event { kind: Kind::Info, .. }) => "the client crashes and restarts".into(),
-            // A reply that echoes the request is shown as "ok", unless it has the `null` of an empty read.
+            // Show a reply that echoes the request as "ok". The exception is a reply that contains `null`: it looks
+            // like an echo, but says that a read found nothing.
             Some(event) if event.value == invoked.value && !request.contains("null") => "ok".into(),
             Some(event) => quoter.quote(&words(event)),
         };
@@ -104,8 +105,8 @@ fn describe(failure: &Failure, kind: Kind, f: &str) -> String {
     cut(failure.in_words(), MAX_ERROR_CHARS) + effect
 }
 
-/// Removes an operation's request from `requests`, and returns its body. Only the body shows a client's state, such
-/// as the offsets from which it polls.
+/// Removes an operation's request from `requests`, and returns its body. The body has details that the history omits,
+/// such as the offsets from which a client polls.
 fn take_request<'a>(
     requests: &mut Vec<&'a Message>,
     node: usize,

@@ -1,4 +1,5 @@
-//! Limits a story to the relevant period when a check after the main phase, such as the downtime check, fails.
+//! Limits a story to the relevant period, if the failed check is one that runs after the main phase, such as the
+//! downtime check.
 //!
 //! Such a check sends *probe* requests, which shrinking can't remove. So even the smallest run has up to a hundred
 //! operations. The story omits most probes, and keeps the main phase, all faults, and the moment of the violation.

@@ -1,7 +1,7 @@
 //! Shortens long values without hiding the differences between them.
 //!
-//! A small object or list keeps all its elements. A large object, a large list or a long text keeps only its two ends,
-//! and the position at which it first differs from the most similar values in the story:
+//! A small object or list keeps all its elements. A large object, a large list or a long text keeps only its start, its
+//! end, and the parts where it first differs from the most similar values in the story:
 //!
 //! ```text
 //! [0, 1, … 15 more, 17, … 30 more, 48, 49]
@@ -21,7 +21,7 @@ const MAX_VALUE_CHARS: usize = 60;
 /// The length limit for text that isn't JSON, such as a log line.
 const MAX_TEXT_CHARS: usize = 160;
 
-/// The limit for a value after shortening, whatever its structure.
+/// The maximum length of a value after shortening. Anything beyond it is cut off, whatever the value's structure.
 const MAX_QUOTE_CHARS: usize = 1_000;
 
 /// A list with up to this many elements, such as a transaction, is shown with all of them.
@@ -35,12 +35,12 @@ const ENDS: usize = 2;
 /// How many characters are kept on each side of a difference.
 const CONTEXT_CHARS: usize = 12;
 
-/// Values that are nested more deeply are treated as text.
+/// Values that are nested more deeply than this are treated as text.
 const MAX_DEPTH: usize = 4;
 
 /// Quotes values that a reader will compare with each other.
 pub struct Quoter {
-    /// The long values, and their long elements and fields. They are sorted, so the most similar ones are neighbours.
+    /// The long values, and their long elements and fields. The set is sorted, so similar values are neighbours.
     long: BTreeSet<String>,
 }
 

@@ -1,5 +1,5 @@
-//! `story.txt`: the story of a small run that is invalid or ends in a crash. The store doesn't keep
-//! the nodes' activity, so the story can't be rebuilt later.
+//! `story.txt`: the story of a small run that is invalid or ends in a crash. The story is saved because it can't be
+//! rebuilt later: the store doesn't keep the record of the nodes' activity.
 
 use std::io::Write;
 

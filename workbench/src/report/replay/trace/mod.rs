@@ -117,7 +117,7 @@ type Route = (i64, i64, usize);
 /// The messages of a window, in the order in which its trace numbers them.
 pub(crate) fn in_order(message_window: &MessageWindow) -> Vec<&Message> {
     let mut messages: Vec<&Message> = message_window.messages.iter().collect();
-    // A journal of real processes may be slightly out of order. Messages still in flight come last.
+    // With real processes, messages may be recorded slightly out of order. Messages still in flight come last.
     messages.sort_compact_by_key(|message| message.fate.time().unwrap_or(Time::MAX));
     messages
 }
@@ -202,7 +202,7 @@ pub fn trace(message_window: &MessageWindow) -> String {
 }
 
 impl Trace<'_> {
-    /// Adds the values, the nodes that already had them, and the messages that carry them.
+    /// Adds the broadcast values, which nodes had received each value before the window, and which messages carry it.
     fn add_values(&mut self, message_window: &MessageWindow, messages: &[&Message]) {
         let mut values = message_window.past.values.clone();
         let mut copies = BTreeMap::<usize, Vec<i64>>::new();

@@ -12,8 +12,9 @@
 //! | `logged` | one more line of the node's log; `null` if later lines are omitted |
 //! | `service` | an object of keys, or the last timestamp of `lin-tso` |
 //!
-//! A track with `after` can change several times in one instant. For each change, `after` has the index of the
-//! message that the node had just read, or -1. A track without `after` has only the last value of each instant.
+//! A track that has the field `after` can change several times in one instant. For each change, `after` has the index
+//! of the message that the node had just read, or -1 if there is none. A track without `after` keeps only the last
+//! value of each instant.
 //!
 //! Large values are [abridged](world::json::abridge). In a long run, they are abridged further.
 
@@ -45,7 +46,7 @@ pub(super) struct TraceTrack {
     after: Vec<i64>,
 }
 
-/// The tracks of a window's nodes and of these services, up to the time `to`. `messages` are in the trace's order.
+/// The tracks of a window's nodes and of `services`, up to the time `to`. `messages` must be in the trace's order.
 pub(super) fn states(
     message_window: &MessageWindow,
     messages: &[&Message],
@@ -127,7 +128,8 @@ impl TraceTrack {
     /// Adds a change, unless the value stays the same. Returns how many bytes it has added.
     fn push(&mut self, time: i64, after: Option<i64>, json: String) -> usize {
         let is_same_instant = self.changes.last().is_some_and(|(last, _)| *last == time);
-        // The window may omit the message that caused this change. Even so, keep the changes of an instant in order.
+        // If the window omits the message that caused this change, `after` is -1, which would put the change before the
+        // earlier changes of the same instant. So never let `after` decrease within an instant.
         let after = after.max(self.after.last().copied().filter(|_| is_same_instant));
         if self.kind != "logged" {
             if is_same_instant && after == self.after.last().copied() {

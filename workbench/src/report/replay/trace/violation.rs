@@ -39,7 +39,8 @@ impl TraceViolation {
     pub(super) fn of(message_window: &MessageWindow, to: Time) -> Option<TraceViolation> {
         let MessageWindow { info, window, conflict, evidence, .. } = message_window;
         let Evidence { symptoms, missing, final_reads } = evidence;
-        // One node can make both claims in one instant. A matched claim is removed, so that the two marks differ.
+        // One node can make both conflicting claims in the same instant, so node and time don't identify a claim. Each
+        // mark therefore removes its claim from this list, which leaves the other claim for the other mark.
         let mut claims = vec![];
         if let Some(conflict) = conflict {
             let texts = conflict.shown_values().map(|value| [conflict.shown_key(), value]);
