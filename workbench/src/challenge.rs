@@ -39,7 +39,7 @@ impl Catalogue {
         self.0.challenges().map_err(from_make)
     }
 
-    /// A challenge's flags. Fails, and suggests other names, if there is no such challenge.
+    /// A challenge's flags. If there is no such challenge, fails with an error that suggests other names.
     pub(crate) fn flags(&self, name: &str, receiver: FlagsFor) -> Result<Vec<String>, Error> {
         if self.names().contains(&name) {
             return self.0.flags(name, receiver).map_err(from_make);
@@ -73,8 +73,9 @@ impl Catalogue {
     }
 }
 
-/// Advice to append to an error if the unknown name `typed` mentions a consensus algorithm. Such a user probably has a
-/// `lin-kv` server, but the challenges whose names resemble `typed` may use another workload.
+/// Advice to append to an error if the unknown name `typed` mentions a consensus algorithm. A user who types such a
+/// name probably has a `lin-kv` server. Suggesting similar names isn't enough, because those challenges may use a
+/// different workload.
 pub(crate) fn consensus_advice(typed: &str) -> String {
     let typed = typed.to_lowercase();
     match ["raft", "paxos", "consensus"].iter().any(|word| typed.contains(word)) {
@@ -90,13 +91,13 @@ pub(crate) fn flags(name: &str, draws: bool) -> Result<Vec<String>, Error> {
     Catalogue::open()?.flags(name, FlagsFor::Workbench { draws })
 }
 
-/// The tutorial's challenge whose flags are the longest prefix of `flags`.
+/// Finds the challenge of the tutorial whose flags `flags` starts with. If several match, returns the longest match.
 pub fn challenge_of<'a>(challenges: &'a [Challenge], flags: &str) -> Option<&'a Challenge> {
     let is_met = |challenge: &&Challenge| {
         let more = flags.strip_prefix(&challenge.flags);
         challenge.is_listed() && more.is_some_and(|more| more.is_empty() || more.starts_with(' '))
     };
-    // The longest match wins, because one challenge may extend another, as 3c extends 3b.
+    // Several can match because one challenge may extend another, as `broadcast-3c` extends `broadcast-3b`.
     challenges.iter().filter(is_met).max_by_key(|challenge| challenge.flags.len())
 }
 

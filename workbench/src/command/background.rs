@@ -1,7 +1,7 @@
 //! Runs work on another thread, so that the command can still react to Ctrl-C.
 //!
-//! A simulated run can't be interrupted, and may take minutes. After Ctrl-C, its thread is abandoned, and ends with the
-//! process.
+//! A simulated run can't be interrupted, and may take minutes. After Ctrl-C, the command stops waiting for the run's
+//! thread, which keeps running until the process exits.
 
 use std::panic::resume_unwind;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};

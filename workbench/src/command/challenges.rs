@@ -73,7 +73,8 @@ fn row(catalogue: &Catalogue, name: &str) -> [String; HEADINGS.len()] {
 fn details(catalogue: &Catalogue, name: &str) -> Result<String, Error> {
     let flags = catalogue.flags(name, FlagsFor::Maelstrom)?;
     let mut targets = catalogue.flags(name, FlagsFor::Workbench { draws: true })?;
-    // `targets` still includes Maelstrom's flags, in the same order as in `flags`. Remove them, and remove `--draw`.
+    // So far, `targets` holds all of the challenge's flags. To leave only the targets, remove `--draw` and the words in
+    // `flags`, which appear in the same order in both lists.
     let mut shared = flags.iter().peekable();
     targets.retain(|word| shared.next_if_eq(&word).is_none() && word != "--draw");
     Ok(format!(

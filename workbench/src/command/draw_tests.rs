@@ -24,7 +24,8 @@ enum Command {
     Watch(Box<WatchArguments>),
 }
 
-/// Whether a command line randomises `--rate`. Returns `off` without `--draw`, and otherwise `varied` or `fixed`.
+/// Whether a command line randomises `--rate`. Returns `off` if `--draw` is neither typed nor implied. Otherwise,
+/// returns `varied` if the rate is randomised, and `fixed` if it isn't.
 fn rate(words: Vec<String>) -> &'static str {
     let words = ["workbench".into()].into_iter().chain(words.into_iter().map(Into::into));
     let options = match parse_from(words.collect()).expect("a valid command line") {
@@ -71,7 +72,7 @@ fn the_workbench_implies_draw_when_it_searches_for_a_failing_seed() {
         wrong.extend((actual != expected).then(|| format!("{line}: {actual}, not {expected}")));
     };
     for (flags, expected) in [
-        // The results for test, sweep, outcomes, shrink and watch. `-` means that the command lacks one of the flags.
+        // The results for test, sweep, outcomes, shrink and watch. `-` skips a command that doesn't accept these flags.
         ("-w echo --rate 9", "off varied varied varied varied"),
         ("-w echo --rate 9 --seed 3", "off varied varied off varied"),
         ("-w echo --rate 9 --draw", "varied varied varied varied varied"),
@@ -92,7 +93,8 @@ fn the_workbench_implies_draw_when_it_searches_for_a_failing_seed() {
             }
         }
     }
-    // For a stage, `watch` doesn't imply `--draw`, because make starts the command and passes `--draw` itself.
+    // When `watch` is given a stage, it doesn't imply `--draw`. In that case make starts `watch`, and make passes
+    // `--draw` itself.
     check("watch starter -- -w echo", "off");
     check("watch starter --challenge echo", "off");
     check("watch starter --challenge echo --draw", "varied");

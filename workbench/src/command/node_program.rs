@@ -9,7 +9,7 @@ use world::error::Error;
 
 use crate::options::{Drawing, Options};
 
-// `--bin`, and the program's arguments. This is not a doc comment, because clap would print that as the command's help.
+// `--bin`, and the program's arguments. Don't make this a doc comment: clap would print it as the command's help.
 #[derive(Debug, Clone, Args)]
 pub(super) struct NodeProgram {
     /// The program to run as each node. Each run has a new working directory (one per node if nodes are killed or
@@ -52,7 +52,8 @@ impl DrawByDefault {
     /// If `goal` implies `--draw`, returns the options as if `--draw` had been the last flag.
     pub fn apply(&self, goal: Goal, mut options: Options) -> Options {
         let is_implied = goal.implies_draw(options.seed.is_some(), options.scenario.is_some());
-        // If make started this command, imply nothing: make passes `--draw` itself, according to its variable `DRAW`.
+        // If make started this command, don't imply `--draw`. Make passes the flag itself, according to its `DRAW`
+        // variable.
         if is_implied && options.drawing == Drawing::Off && !self.no_draw && !options.is_of_make() {
             options.drawing = Drawing::Except(vec![]);
         }

@@ -34,7 +34,8 @@ impl OutcomesArguments {
 /// Judges `count` seeds, and prints each outcome as a line of JSON. Simulated runs are printed in seed order. A real
 /// run is printed as soon as it ends, so that a long run doesn't delay the report of a failure.
 ///
-/// A signal ends this program at once. Separate cleanup processes (the reapers) then kill any real nodes.
+/// A signal such as Ctrl-C ends this process at once. If the nodes are real processes, separate cleanup processes (the
+/// reapers) then kill them.
 pub(super) fn print_outcomes(nodes: &Nodes, options: &Options, count: u64) -> Result<u8, Error> {
     let stdout = OwnStdout::take()?;
     if let Some(pool) = nodes.pool() {

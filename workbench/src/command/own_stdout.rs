@@ -1,5 +1,5 @@
-//! Reserves stdout for the workbench. Debug output from simulated servers is useful in a single
-//! run, but in a sweep it would bury the results, or corrupt what another program reads.
+//! Reserves stdout for the workbench. Debug output from simulated servers is useful in a single run. In a sweep,
+//! though, it would bury the results, or corrupt the output that another program parses.
 
 use std::fs::File;
 use std::io::{self, Write};

@@ -25,7 +25,7 @@ use crate::options::words::has;
 /// How many seeds a stage must pass.
 const SEEDS: u64 = 100;
 
-/// How many seeds a stage must pass under `--churn`. Those runs are short, and the bugs that they find are rare.
+/// How many seeds a stage must pass under `--churn`. Those runs are short, and only a few seeds trigger a given bug.
 const CHURN_SEEDS: u64 = 1000;
 
 const MAX_REASON_CHARS: usize = 60;
@@ -116,7 +116,7 @@ impl ProgressArguments {
 
         let mut compiles = BTreeMap::new();
         for challenge in listed {
-            // Only the first row of a challenge has its name.
+            // Print the challenge's name only in its first row.
             let mut label = Some(challenge.name.as_str());
             for stage in own.iter().filter(|stage| stage.workload() == challenge.workload()) {
                 let stage = stage.name.as_str();
@@ -175,7 +175,8 @@ fn is_met(challenge: &str, attempts: &[StageAttempt]) -> bool {
     attempts.iter().any(|attempt| attempt.challenge == challenge && attempt.result.is_ok())
 }
 
-/// For each stage, a command that reproduces its first failure. Ignores challenges that another stage meets.
+/// For each stage, a command that reproduces the stage's first failure. A failure is skipped if another stage meets
+/// that challenge.
 fn failures(attempts: &[StageAttempt], draw: bool) -> String {
     let simulate = Invocation::of(Goal::Simulate);
     let simulate = if draw { simulate.with(Variable::Draw, "yes") } else { simulate };

@@ -83,7 +83,7 @@ fn why_spared(folder: &Path) -> Result<Option<String>, Error> {
     Ok(foreign.map(|path| format!("the workbench did not write {}", path.display())))
 }
 
-/// The targets of the links in the store, and in the folders of its workloads.
+/// The targets of the symbolic links in the store's root folder and in each workload's folder.
 fn linked(root: &Path) -> Result<Vec<PathBuf>, Error> {
     let mut groups = sub_folders(root)?;
     groups.push(root.to_owned());

@@ -1,4 +1,4 @@
-//! `workbench shrink`: finds the smallest failing run of a program, as real processes.
+//! `workbench shrink`: finds the smallest failing run of a program whose nodes run as real processes.
 
 use std::mem::replace;
 
@@ -137,7 +137,8 @@ fn store(mut run: ProcessRun, program: &NodeProgram, typed: &Options) -> Result<
     write_scenario(&run.options, run.seed, &store)?;
     run.options.reproduced_by = store.has("scenario.toml").then_some(rerun);
     let (options, seed, console) = (run.options.clone(), run.seed, Console::stderr());
-    // Take the original error, to report it below. Leave a copy of its text, which is all that storing the run needs.
+    // Move the error out of the run, to report it below. Storing the run needs only the error's text, so leave a new
+    // error with the same text in the run.
     let error = run.outcome.as_mut().err();
     let error = error.map(|error| replace(error, Error::Asked(error.to_string())));
     print(&conclude_with(&run.store(&store)?, PlanSource::of(&options), &store, &console)?)?;

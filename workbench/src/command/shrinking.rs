@@ -27,7 +27,7 @@ use crate::store::Store;
 /// The label before the command that reruns the smallest scenario. `workbench shrink` prints that command last.
 pub(super) const RUN_AGAIN: &str = "\nRun it again: ";
 
-/// A search in progress, whose result is a `T`.
+/// A search for the smallest failing run, which is in progress on another thread. Its result is a `T`.
 pub(super) struct Shrinking<T> {
     search: Background<T>,
     shared: Arc<Shared<T>>,
@@ -44,7 +44,8 @@ struct Shared<T> {
 
 pub(super) struct SmallestSimulation {
     pub shrunk: Shrunk,
-    /// Whether the run takes only about a second to simulate and render. A quick run is presented even after Ctrl-C.
+    /// Whether the run takes at most about a second to simulate and render. If so, the command still presents the run
+    /// after Ctrl-C.
     pub is_quick: bool,
 }
 
@@ -126,7 +127,7 @@ impl<T: Send + 'static> Shrinking<T> {
         self.shared.progress.lock().clone()
     }
 
-    /// Returns the result if the search has ended. Once it has returned a result, no other method may be called.
+    /// Returns the result if the search has ended. Don't call any method after this one has returned `Some`.
     pub fn try_result(&mut self) -> Option<Result<T, Error>> {
         self.search.poll(Duration::ZERO)
     }
@@ -178,8 +179,8 @@ pub(super) fn store_scenario(
     Ok(Some(scenario_command(&store.path().join("scenario.toml"), options, node)))
 }
 
-/// The command that runs the scenario at `path`: as real processes if `node` is given, and otherwise simulated by this
-/// executable. The command needs no other flags, because the scenario contains them.
+/// The command that runs the scenario at `path`. If `node` is given, the command runs real processes. Otherwise, it
+/// runs a simulation. The command needs no other flags, because the scenario contains them.
 pub(super) fn scenario_command(
     path: &Path,
     options: &Options,

@@ -1,7 +1,8 @@
 //! `--challenge NAME`, which stands for the flags and targets of a challenge.
 //!
-//! The challenge's flags are inserted first, so the user's flags override them. The user's flags also end up after
-//! `--draw`, which randomises only the flags before it. The first command line below expands to the second:
+//! The challenge's flags are inserted before the user's flags, so the user's flags override them. `--draw` goes between
+//! the two groups. It randomises only the flags before it, so the values that the user typed stay fixed. The first
+//! command line below expands to the second:
 //!
 //! ```text
 //! sweep --rate 20 --challenge broadcast-3b

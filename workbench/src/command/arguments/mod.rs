@@ -26,7 +26,8 @@ const AFTER_COMMAND: usize = 2;
 
 /// Parses the command line of this process, whose first argument is the name of a command.
 ///
-/// For invalid arguments or `--help`, prints the message and returns the exit code as the error.
+/// If the arguments are invalid or ask for `--help`, prints the error or the help, and returns `Err` with the exit
+/// code.
 pub fn parse<C: Parser>() -> Result<C, ExitCode> {
     parse_from(std::env::args_os().collect())
 }
@@ -57,13 +58,15 @@ pub(super) fn parse_from<C: Parser>(words: Vec<OsString>) -> Result<C, ExitCode>
 fn list_notes(typed: &Typed, expanded: &[OsString]) -> Vec<String> {
     let name = typed.command.map_or("", clap::Command::get_name);
     let mut words = match (name, typed.value(&["--challenge"])) {
-        // `watch` expands its challenge later, and reports an unknown name then.
+        // `watch` expands `--challenge` later, so `expanded` doesn't have the challenge's flags yet. An unknown
+        // challenge is ignored here, because `watch` reports it.
         ("watch", Some(challenge)) => challenge::flags(challenge, false).unwrap_or_default(),
         ("watch" | "test" | "sweep" | "shrink" | "compare", _) => vec![],
         _ => return vec![],
     };
     words.extend(expanded.iter().map(|word| word.display().to_string()));
-    // Without `--bin`, the words after `--` are more flags, not a node's arguments. So remove the `--` itself.
+    // Without `--bin`, the words after `--` are more flags, not a node's arguments. Remove the `--` in that case, so
+    // that those flags are checked too.
     let flags = words.iter().filter(|word| *word != "--" || typed.has("--bin"));
     notes_on_lists(&flags.map(String::as_str).collect::<Vec<_>>())
 }
@@ -92,7 +95,8 @@ pub fn arguments(words: impl Iterator<Item = OsString>) -> Result<Vec<OsString>,
     Ok(words)
 }
 
-/// Returns the real path if `path` goes through a link such as `store/latest`, because the next run moves the link.
+/// Returns the real path if `path` goes through a link such as `store/latest`. The next run moves the link, so `path`
+/// itself would then refer to a different file.
 fn resolved(path: &Path) -> Option<PathBuf> {
     path.ancestors()
         .find(|link| LINKS.iter().any(|name| link.ends_with(name)) && link.is_symlink())?;

@@ -1,7 +1,8 @@
-//! Detects words that belong elsewhere, such as a make goal used as a command, and suggests the right command line.
+//! Detects misplaced words, such as a make goal that is used as a command, and suggests the right command line.
 //!
-//! Clap suggests whatever is spelled most similarly. That would turn `run` into `prune`, which deletes runs, and
-//! `-w broadcast-3c` into `-w broadcast`, which injects no partitions and so could give a misleading pass.
+//! Clap's own suggestions are based on spelling alone, which can do harm. For `run`, clap would suggest `prune`, which
+//! deletes runs. For `-w broadcast-3c`, it would suggest `-w broadcast`, which injects no partitions, so a faulty node
+//! could pass.
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Command, Error, ValueEnum};
@@ -64,8 +65,8 @@ pub(super) fn with_tip_for_node(mut error: Error, typed: &Typed) -> Error {
     {
         return error;
     }
-    // Clap's suggestions can be far off, such as `--scenario` for `--version`. A typo rarely changes the first letter,
-    // so drop a suggestion that starts with another letter, unless it contains the typed name.
+    // Clap's suggestions can be far off, such as `--scenario` for `--version`. A typo rarely changes the first letter.
+    // So keep a suggestion only if it starts with the same letter as the typed name, or contains that name.
     let name = words[0].trim_start_matches('-').split('=').next().unwrap_or_default();
     if let Some(ContextValue::String(similar)) = error.get(ContextKind::SuggestedArg)
         && similar.chars().nth(2) != name.chars().next()

@@ -288,11 +288,12 @@ pub struct Issued {
     pub node: String,
     /// The client process that requested the ID.
     pub process: u64,
-    /// An outage of the node between the previous reply with this ID and this reply. If there were several, this is the
-    /// last kill, or the last pause if there was no kill.
+    /// An outage of the node since the previous reply with the same ID. If there were several outages, this field holds
+    /// the last kill, or the last pause if there was no kill.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outage: Option<Outage>,
-    /// The node's very first ID, as JSON, if that was also the first ID that the node returned after the kill.
+    /// The first ID that the node ever returned, as JSON. Set only if `outage` is a kill, and the node started again
+    /// from that same ID after its restart.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub began_again: Option<String>,
 }
@@ -307,7 +308,7 @@ fn explain(
     let keys: Vec<JsonKey> = first.iter().map(|(id, _)| JsonKey::from(id)).collect();
     let mut issues = vec![vec![]; first.len()];
     let mut by_node: Vec<Vec<&Event>> = vec![vec![]; nodes.count()];
-    // Most runs have no duplicates, so skip scanning the history.
+    // Skip the operations if there are no duplicates, as in most runs.
     let operations = history.pairs().filter(|_| !first.is_empty());
     for (operation, invocation, completion) in operations {
         let Some(event) = completion.filter(|event| event.kind == Kind::Ok) else { continue };
@@ -340,7 +341,7 @@ fn explain(
     first.iter().zip(issues).map(explain).collect()
 }
 
-/// The node's very first ID, if that was also the first ID that the node returned after being killed.
+/// The first ID that the node ever returned, if `outage` is a kill and the node started again from that same ID.
 fn began_again(given: &[&Event], outage: &Outage) -> Option<String> {
     let (before, after) = given.split_at(given.partition_point(|event| event.time <= outage.from));
     let first = &before.first()?.value;

@@ -14,7 +14,8 @@ macro_rules! models {
         }
 
         impl Model {
-            /// For each model, the weaker models that it directly implies. Weaker models must be listed first.
+            /// For each model, the weaker models that it directly implies. `CLOSURES` requires each model to be
+            /// declared after the models that it implies.
             const IMPLIED: &[&[Model]] = &[$(&[$(Model::$implied),*],)*];
         }
     };
@@ -104,7 +105,8 @@ impl Model {
         self >= Model::Causal
     }
 
-    /// The guarantee of this model that the checker can't test, if any. Like Maelstrom, it then tests a weaker model.
+    /// The guarantee of this model that the checker can't test, if there is one. For such a model, the checker tests a
+    /// weaker model instead, as Maelstrom does.
     pub(super) fn blind_spot(self) -> Option<&'static str> {
         use Model::*;
         Some(match self {

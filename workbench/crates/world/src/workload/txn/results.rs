@@ -21,7 +21,8 @@ use crate::workload::explanation::one_of_each_first;
 use crate::workload::{Explanation, Tile, WorkloadResults};
 
 impl TransactionResults {
-    /// The wrong replies that were found, whether or not they count for the verdict.
+    /// The kinds of wrong reply that were found, whether or not they affect the verdict. A reply is wrong if it doesn't
+    /// match its request, or has a value that no client wrote.
     fn wrong_replies(&self) -> impl Iterator<Item = Anomaly> {
         Anomaly::WRONG_REPLIES
             .into_iter()
@@ -69,8 +70,9 @@ impl TransactionResults {
             if model.is_unchecked() {
                 return Some(format!("{} is not checked at all for transactions", model.name()));
             }
-            // Registers reveal only part of the order of writes. That matters for models stronger than cursor
-            // stability, except for serializable models, which the search for a serial order verifies.
+            // Reads of registers reveal only part of the order of writes, and models stronger than cursor stability
+            // depend on that order. Serializable models are exempt, because the search for a serial order verifies
+            // them.
             let needs_write_order = self.objects == Objects::Registers
                 && model.implies(Model::CursorStability)
                 && *model != Model::CursorStability

@@ -11,8 +11,9 @@ use super::anomaly::{CycleKind, TransactionOrder};
 use super::graph::{Graph, Relation};
 use crate::compact::{CollectCompact, SortCompact};
 
-/// How many edges the search for a shortest cycle may follow. Reaching the limit can only hide
-/// [`OneOverwritten`] cycles, because a separate fast test detects all other kinds.
+/// How many edges the search for a shortest cycle may follow. If a search reaches this limit, it can miss
+/// [`OneOverwritten`] cycles. Cycles of the other kinds are still detected, because a separate fast test proves that
+/// they exist, although it gives no example.
 const MAX_EDGES: usize = 1_000_000;
 
 /// The kind of a cycle, and the process or real-time order that it needs, if any.
@@ -21,8 +22,9 @@ pub type CycleName = (CycleKind, Option<TransactionOrder>);
 /// The cycles of a graph.
 #[derive(Debug, Default)]
 pub struct Cycles {
-    /// The shortest cycle of each kind in each strongly connected component, as a list of transactions. A kind is
-    /// skipped if the component has a more serious cycle that also counts as this kind.
+    /// The shortest cycle of each kind in each strongly connected component, as a list of transactions. The kinds
+    /// overlap. If a cycle that was found in a component also counts as a less serious kind, that component isn't
+    /// searched for the less serious kind.
     pub found: Vec<Vec<usize>>,
     /// The kinds of cycle that are proven to exist, with or without an example.
     pub exist: BTreeSet<CycleName>,
@@ -31,8 +33,10 @@ pub struct Cycles {
 }
 
 /// Finds the cycles in `graph`, which includes the edges of `order`. `transactions` is the number of transactions,
-/// which are the graph's first nodes. The caller classifies each cycle with `name`, because two transactions may be
-/// linked by several kinds of edge.
+/// which are the graph's first nodes.
+///
+/// Two transactions may be linked by several kinds of edge, so one list of transactions can match several kinds of
+/// cycle. The caller's `name` function decides which kind the list counts as.
 pub fn find(
     graph: &Graph,
     transactions: usize,
@@ -159,7 +163,7 @@ impl<'a> Component<'a> {
     }
 
     /// The transactions on the path that ends at `trail[at]`, or `None` if the path visits a transaction twice. Such a
-    /// path contains a more serious cycle, which has already been found.
+    /// path contains a shorter cycle of a more serious kind, and the search for that kind has already run.
     fn along(&self, trail: &[Stop], mut at: usize) -> Option<Vec<usize>> {
         let mut nodes = vec![trail[0].node];
         while at > 0 {
@@ -223,7 +227,7 @@ impl Walk {
         }
     }
 
-    /// Searches breadth first for the shortest cycle through `start`. Ignores cycles of `below` or more transactions.
+    /// Searches breadth first for the shortest cycle through `start` that has fewer than `below` transactions.
     fn cycle(&mut self, component: &Component, start: usize, below: usize) -> Option<Vec<usize>> {
         let mut trail = vec![Stop { node: start, state: 0, before: 0 }];
         let mut level = vec![0];

@@ -49,8 +49,8 @@ impl From<&Datum> for Edn {
     }
 }
 
-/// Maps each datum to its ID. Clients use small consecutive integers, so their IDs are stored in a
-/// list. All other IDs are stored in a map.
+/// Maps each datum to its ID. Clients use small consecutive integers as keys and values, so the IDs of such integers
+/// are stored in a list. All other IDs are stored in a map.
 #[derive(Debug, Default)]
 pub struct Numbering {
     counted: Vec<Option<usize>>,
@@ -58,7 +58,7 @@ pub struct Numbering {
 }
 
 impl Numbering {
-    /// How far the list may grow in one step. A datum beyond that goes into the map.
+    /// How many entries one insertion may add to the list. A datum that would need more goes into the map.
     const MAX_GAP: usize = 32;
 
     pub fn get(&self, name: &Datum) -> Option<usize> {

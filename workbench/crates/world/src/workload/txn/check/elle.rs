@@ -1,4 +1,4 @@
-//! Formats the evidence for an anomaly as Elle does.
+//! Formats the evidence for an anomaly in the same way as Elle, the transaction checker that Maelstrom uses.
 
 use super::anomaly::{Anomaly, TransactionOrder};
 use super::evidence::{Dependency, Evidence};

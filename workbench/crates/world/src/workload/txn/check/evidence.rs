@@ -17,7 +17,7 @@ pub enum Evidence {
     Unexpected { read: StepId, expected: Vec<ValueId>, is_end: bool },
     /// A read of an element that its own transaction appends later.
     Early { read: StepId, element: ValueId },
-    /// Transactions that read the same value of a key before they wrote it.
+    /// Transactions that each read the same value of a key, and then wrote to that key.
     Collision { key: KeyId, value: Vec<ValueId>, transactions: Vec<usize> },
     /// Values that form a cycle in the version order.
     Versions { key: KeyId, values: Vec<ValueId> },
@@ -32,15 +32,16 @@ pub enum Evidence {
     /// A read of a value that no client wrote.
     Unwritten(StepId),
     /// A read of null, although `writer` had written the key. `since` is when the reader's node could first have known
-    /// of the write, which is normally when the write was acknowledged. If another node took the write, and a partition
-    /// or an outage ended after the acknowledgement, `since` is that end.
+    /// of the write. Normally, that is when the write was acknowledged. But a write to another node may be delayed by a
+    /// partition or an outage. If such a fault ended after the acknowledgement, `since` is when the fault ended.
     Missing { read: StepId, writer: usize, since: Time },
     /// The node `reader` returned many values, but none that was written at the node `writer`.
     NeverShown { writer: usize, reader: usize },
     /// Each node's final read of a key on which the nodes disagree.
     Diverged { key: KeyId, reads: Vec<StepId> },
-    /// An acknowledged write, `lost`, that the final `reads` don't reflect. `known` is an earlier step that shows that
-    /// the writing node had already seen the final value. It is `None` for lists, and if the final value is null.
+    /// An acknowledged write, `lost`, that the final `reads` don't reflect. For a register, `known` is an earlier step
+    /// in which the same node read or wrote the final value. That step proves that `lost` should have replaced the
+    /// final value. `known` is `None` if no such proof is needed: for a list, or if the final value is null.
     LostWrite { key: KeyId, lost: StepId, known: Option<StepId>, reads: Vec<StepId> },
     /// The anomaly must exist, but there is no example.
     Certain,

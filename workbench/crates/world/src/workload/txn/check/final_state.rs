@@ -1,4 +1,4 @@
-//! Checks the final reads for diverged nodes, lost writes and interleaved transactions.
+//! Checks the final reads for diverged nodes, lost writes and cycles of write-write dependencies.
 //!
 //! Maelstrom makes no final reads, so these checks need `--final-reads`.
 
@@ -28,7 +28,7 @@ pub struct FinalState {
     pub anomalies: Vec<(Anomaly, Vec<Evidence>)>,
 }
 
-/// Checks the final reads, which were sent to that many `nodes`.
+/// Checks the final reads. `nodes` is the number of nodes that were sent final reads.
 pub fn check(
     history: &History,
     transactions: &Transactions,
@@ -105,11 +105,11 @@ struct EndedRun<'a> {
     writes: Vec<Vec<Write>>,
     /// The step that wrote each value, or `None` unless exactly one step did.
     writers: Vec<Option<StepId>>,
-    /// For each transaction, when its writes were first read by another transaction: the index of the reader's
-    /// completion.
+    /// For each transaction, when another transaction first read one of its writes. The time is given as the index of
+    /// the reader's completion event.
     seen: Vec<Option<usize>>,
-    /// For each final value and each node, the first step in which that node returned the value or
-    /// acknowledged its write.
+    /// For each node and each value that a final read returned, the first successful step that read or wrote that value
+    /// at that node.
     known: BTreeMap<(ValueId, usize), StepId>,
 }
 
@@ -218,9 +218,10 @@ impl<'a> EndedRun<'a> {
         })
     }
 
-    /// Finds the latest acknowledged write that the final `reads` should reflect but don't. A write to a register may
-    /// just have been overwritten, so it counts as lost only if its node had seen the final value before the write
-    /// started.
+    /// Finds the latest acknowledged write that the final `reads` should reflect but don't.
+    ///
+    /// If a register ends with a different value, that value may simply have overwritten the write. So the write counts
+    /// as lost only if it is known to be newer: its node had already read or written the final value.
     fn lost_write(&self, key: KeyId, reads: Vec<StepId>) -> Option<Evidence> {
         let all = &self.transactions.all;
         let kept = self.shown(reads[0]);

@@ -69,7 +69,7 @@ pub fn build(
     graph
 }
 
-/// Links every transaction in `before` to every other transaction in `after`.
+/// Links each transaction in `before` to each transaction in `after`, but never links a transaction to itself.
 fn link_all(graph: &mut Graph, before: &[StepId], after: &[StepId], relation: Relation) {
     let nodes = |steps: &[StepId]| {
         let mut nodes: Vec<_> = steps.iter().map(|step| NodeIndex::new(step.transaction)).collect();
@@ -85,8 +85,9 @@ fn link_all(graph: &mut Graph, before: &[StepId], after: &[StepId], relation: Re
         }
         return;
     }
-    // Add a junction for each prefix and each suffix of `after`. If a transaction is in both lists, it must not get a
-    // path to itself. So it links to the prefix that ends just before it, and to the suffix that starts just after it.
+    // Add a junction for each prefix and each suffix of `after`. A transaction that is only in `before` links to the
+    // suffix that covers all of `after`. A transaction that is in both lists must not get a path to itself, so it links
+    // to two junctions: the prefix before its position in `after`, and the suffix after that position.
     let mut chain = |after: &mut dyn Iterator<Item = NodeIndex>| {
         let mut junctions: Vec<NodeIndex> = vec![];
         for to in after {

@@ -1,5 +1,5 @@
-//! Finds the strongest consistency models that a history satisfies. Finding no anomaly is not
-//! enough: some order of the transactions must explain the history.
+//! Finds the strongest consistency models that a history satisfies. The absence of anomalies doesn't prove that a model
+//! holds. There must also be an order of the transactions that explains what they read.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -22,7 +22,8 @@ use crate::workload::txn::objects::Objects;
 pub struct Levels {
     /// The strongest models that the history satisfies.
     pub kept: BTreeSet<Model>,
-    /// The serializable models that the history violates without any anomaly: the search found no valid serial order.
+    /// The serializable models that no detected anomaly rules out, but for which the search found no valid serial
+    /// order.
     pub unexplained: BTreeSet<Model>,
     /// Whether `kept` is only a lower bound, so that the history may satisfy a stronger model too.
     pub is_least: bool,
@@ -37,8 +38,8 @@ const SERIAL: [(Model, Option<TransactionOrder>); 3] = [
     (Serializable, None),
 ];
 
-/// The models that allow reads of overwritten values. These models need no search. If there is no anomaly, putting each
-/// writer before its readers gives a valid order.
+/// The models that allow a transaction to read an overwritten value. These models need no search for a serial order: if
+/// the history has no anomaly that they forbid, it is enough to order each writer before its readers.
 const WITHOUT_SNAPSHOTS: [Model; 6] = [
     ReadUncommitted,
     ReadCommitted,

@@ -54,7 +54,7 @@ fn lists_read(transactions: &Transactions) -> Vec<Vec<&[ValueId]>> {
     lists.into_iter().map(|lists| lists.into_iter().map(|(_, list)| list).collect()).collect()
 }
 
-/// Finds the first two lists of a key of which neither is a prefix of the other.
+/// Finds the first pair of a key's `lists` in which neither list is a prefix of the other.
 fn conflict((key, lists): (KeyId, &Vec<&[ValueId]>)) -> Option<Evidence> {
     let pair = lists.windows(2).find(|pair| !pair[1].starts_with(pair[0]))?;
     Some(Evidence::Lists { key, lists: [pair[0].to_vec(), pair[1].to_vec()] })
@@ -67,7 +67,8 @@ fn order(lists: &[&[ValueId]]) -> Vec<ValueId> {
     longest.copied().filter(|element| seen.insert(*element)).collect()
 }
 
-/// The transaction that appended each element. We use a transaction's reply if it succeeded, and otherwise its request.
+/// The transaction that appended each element. The appends of a successful transaction are taken from its reply, and
+/// the appends of any other transaction from its request.
 fn writers(transactions: &Transactions) -> Vec<Option<usize>> {
     let mut writers = vec![None; transactions.known.values.len()];
     for (index, transaction) in transactions.all.iter().enumerate() {
@@ -80,8 +81,8 @@ fn writers(transactions: &Transactions) -> Vec<Option<usize>> {
     writers
 }
 
-/// The versions of each list. A version is identified by its last element, or by null if the list is empty. An append
-/// that no read returned is placed after all appends that were read.
+/// The versions of each list. A version is identified by its last element, or by null if the list is empty. If an
+/// appended element isn't in the key's entry in `orders`, it counts as later than all the elements that are.
 fn versions(transactions: &Transactions, orders: &[Vec<ValueId>]) -> Vec<Version> {
     let known = &transactions.known;
     let mut before: Vec<Option<ValueId>> = vec![None; known.values.len()];
@@ -143,7 +144,7 @@ fn repeated((read, _, shown): (StepId, KeyId, &[ValueId])) -> Option<Evidence> {
 
 /// What a transaction expects a list to contain, given its own earlier reads and appends.
 enum ExpectedList {
-    /// The transaction read null. After that, Elle accepts any result.
+    /// The transaction read null. Elle then accepts any result from the next read, unless an append comes first.
     Anything,
     Exactly(Vec<ValueId>),
     EndingWith(Vec<ValueId>),

@@ -72,7 +72,8 @@ pub struct TransactionResults {
     pub levels: OnceLock<Levels>,
     /// A description of the final reads, if there were any.
     pub final_reads: Option<String>,
-    /// The longest time for which a node returned null although it could have known of a write.
+    /// The longest time from when a node could have known of a write until a read of that key still returned null
+    /// there.
     pub staleness: Duration,
     /// Pairs of node names `(writer, reader)` where the reader never returned the writer's values.
     pub never_shown: Vec<(String, String)>,
@@ -80,7 +81,8 @@ pub struct TransactionResults {
     pub entries: Edn,
 }
 
-/// Checks the transactions of a run. In a scenario, an empty dependency graph is not an anomaly.
+/// Checks the transactions of a run. An empty dependency graph normally counts as an anomaly. In a scenario, it counts
+/// only if a reply also differs from its request or has a value that no client wrote.
 pub fn check(objects: Objects, input: &Input, is_scenario: bool) -> TransactionResults {
     let models = input.options.consistency_models();
     let mut analysis = analyse(input.history, objects, order(&models));

@@ -1,4 +1,4 @@
-//! Finds the anomalies that a single read can reveal, in both registers and lists.
+//! Finds aborted reads, intermediate reads and lost updates. Registers and lists share these checks.
 
 use std::collections::BTreeMap;
 
@@ -17,8 +17,9 @@ pub struct Hidden {
 #[derive(Debug, Clone, Copy)]
 pub struct HiddenWriter {
     transaction: usize,
-    /// Whether the writer itself may read the value, as it normally may. The exception is a request that overwrites the
-    /// value in a step that the reply omits: Elle then treats the writer's read like a read by another transaction.
+    /// Whether the writer itself may read the value. This is true except in one case: the writer's request overwrites
+    /// the value, but its reply omits that second write. Elle then reports the writer's own read as an intermediate
+    /// read.
     may_read: bool,
 }
 
@@ -70,7 +71,7 @@ pub fn seen(
 pub fn collisions(transactions: &Transactions) -> Vec<Evidence> {
     let mut found: BTreeMap<(KeyId, &[ValueId]), Vec<usize>> = BTreeMap::new();
     for (index, transaction) in transactions.ok() {
-        // Each key's first read, which becomes `None` once the transaction writes the key.
+        // The result of each key's first read. The entry becomes `None` once the transaction writes the key.
         let mut first_reads: BTreeMap<KeyId, Option<&[ValueId]>> = BTreeMap::new();
         for step in transaction.steps() {
             match &step.access {

@@ -1,6 +1,6 @@
 //! Checks transactions on registers, as Elle's rw-register checker does in Maelstrom. Only two facts about a key's
-//! version order are known: null comes first, and a value that a transaction writes follows the value that the same
-//! transaction read.
+//! version order are known. Null comes first. And if a transaction reads one value of the key and then writes another,
+//! the written value comes after the value that was read.
 
 use std::collections::BTreeMap;
 
@@ -54,8 +54,8 @@ pub fn check(transactions: &Transactions) -> Result<Findings, Contradiction> {
     Ok(Findings { anomalies, versions })
 }
 
-/// A transaction's external read and external write of one key, each with the index of its step. An external read sees
-/// another transaction's write, and an external write is visible to other transactions.
+/// A transaction's external read and external write of one key, each with the index of its step. A read is external if
+/// it doesn't follow the transaction's own access to the key. A write is external if other transactions may see it.
 #[derive(Default)]
 struct External {
     /// The value that the transaction read, if its first access to the key was a read.
@@ -118,8 +118,8 @@ fn cycles(transactions: &Transactions, orders: Vec<(ValueId, ValueId)>) -> Vec<E
     cycles.into_iter().map(|values| Evidence::Versions { key: key(&values), values }).collect()
 }
 
-/// Finds the first read that differs from the value that its own transaction last read or wrote,
-/// unless that value was null.
+/// Finds the first read that doesn't return the value that its transaction last read from that key or wrote to it. If
+/// that earlier value was null, any result is accepted.
 fn unexpected(
     transactions: &Transactions,
     (transaction, ok): (usize, &Transaction),

@@ -25,9 +25,10 @@ const MIN_READS: usize = 100;
 /// The results of the replication check.
 #[derive(Debug, Default)]
 pub struct Replication {
-    /// The anomalies found by comparing replies with requests.
+    /// The altered replies, the reads of unwritten values, and the reads that missed a write.
     pub anomalies: Vec<(Anomaly, Vec<Evidence>)>,
-    /// The longest time for which a node could have known of a write, and still returned null.
+    /// The longest time from when a node could have known of a write until a read of that key still returned null
+    /// there.
     pub staleness: Duration,
     /// Pairs of nodes `(writer, reader)` in which the reader returned many values, but none from the writer.
     pub never_shown: Vec<(usize, usize)>,
@@ -84,8 +85,8 @@ pub fn check(
     }
 }
 
-/// Finds reads that returned null after their own transaction wrote the key. Another transaction
-/// may have overwritten the value, but never with null.
+/// Finds reads that returned null after their own transaction wrote the key. Such a read is always wrong: another
+/// transaction may have overwritten the value in between, but no client writes null.
 fn own_writes_missed(
     transactions: &Transactions,
     objects: Objects,
@@ -126,11 +127,13 @@ pub fn first_mismatch(requested: &[MicroOperation], replied: &[MicroOperation]) 
     (matching < requested.len().max(replied.len())).then_some(matching)
 }
 
-/// A summary of the reads that are their transaction's first access to a key.
+/// A summary of the reads in a history. A read is included only if it is its transaction's first access to the key.
 struct Reads {
-    /// The reads that returned null after a write was acknowledged, with the fields of [`Evidence::Missing`].
+    /// The reads that returned null after a write was acknowledged, as `(read, writer, since)`: see
+    /// [`Evidence::Missing`].
     missing: Vec<(StepId, usize, Time)>,
-    /// For each node, how many reads returned a value once the network had been healthy for over `max_staleness`.
+    /// For each node, how many reads returned a non-null value when the network had been healthy for longer than
+    /// `max_staleness`.
     settled: BTreeMap<usize, usize>,
 }
 

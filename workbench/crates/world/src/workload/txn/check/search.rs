@@ -35,7 +35,7 @@ pub fn search(
     let Some(mut search) = SerialSearch::new(transactions, objects, order) else {
         return OrderOutcome::Unexplained;
     };
-    // The transactions executed so far, in order, with what is needed to undo them.
+    // The transactions executed so far, in order, each with the data needed to undo it.
     let mut path: Vec<Executed> = vec![];
     let mut tried = BTreeSet::new();
     let mut next = 0;
@@ -53,8 +53,9 @@ pub fn search(
                 search.undo(executed);
             }
         } else if let Some(executed) = path.pop() {
-            // Executing a read-only transaction early is never wrong. So if that led to a dead end, every other
-            // candidate for this position would too, and the search backtracks further.
+            // A read-only transaction changes no state, so executing it early never rules out a valid order. If the
+            // search reached a dead end after such a transaction, the other candidates for this position would fail
+            // too. So skip those candidates, and backtrack further.
             next = if executed.before.is_empty() { usize::MAX } else { executed.index + 1 };
             search.undo(executed);
         } else {

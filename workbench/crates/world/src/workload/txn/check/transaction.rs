@@ -76,7 +76,7 @@ pub struct MicroOperation {
 /// What a micro-operation does.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Access {
-    /// A read of a register's value or a list's elements. A read of null holds one ID: that of the key's initial value.
+    /// A read of a register's value or a list's elements. A read of null holds only the ID of the key's initial value.
     Read(Vec<ValueId>),
     /// A write or an append of this value.
     Write(ValueId),
@@ -142,7 +142,7 @@ impl Transactions {
 }
 
 impl Transaction {
-    /// The steps in the reply or, if there is none, in the request.
+    /// The steps in the reply if the transaction succeeded, and otherwise the steps in the request.
     pub fn steps(&self) -> &[MicroOperation] {
         if self.kind == Kind::Ok { &self.replied } else { &self.requested }
     }
@@ -158,7 +158,8 @@ impl Transaction {
 fn micro_operations(known: &mut Known, event: &Event, lists: bool) -> Vec<MicroOperation> {
     let json = match &event.value {
         Value::Json(json) => Cow::Borrowed(json),
-        // Huge integers become floats here. That is harmless, because clients write neither huge integers nor floats.
+        // Parsing turns huge integers into floats. Clients write neither huge integers nor floats, so a rounded number
+        // can't be mistaken for a value that a client wrote.
         Value::Text(text) => {
             Cow::Owned(serde_json::from_str(&text.to_string()).unwrap_or_default())
         }

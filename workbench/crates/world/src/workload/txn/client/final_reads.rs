@@ -1,5 +1,5 @@
-//! The final phase (`--final-reads`): reads every key at every node, and rereads the keys on which
-//! nodes differ for as long as the values keep changing.
+//! The final phase (`--final-reads`), which reads every key at every node. If the nodes disagree on some keys, those
+//! keys are read again in further rounds, until the nodes agree or the values stop changing.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -17,7 +17,7 @@ const MAX_FAILURES: u32 = 3;
 /// How long to wait before rereading the keys on which nodes differ.
 const ROUND_DELAY: Duration = Duration::from_secs(10);
 
-/// The maximum number of rereads. The limit is high because a node that replicates slowly may have a long backlog.
+/// The maximum number of extra rounds. The limit is high because a node that replicates slowly may have a long backlog.
 const MAX_ROUNDS: u32 = 12;
 
 /// Each node's most recent result for each key.

@@ -22,14 +22,14 @@ use crate::workload::{
     Client, FinalOperations, MalformedReply, Request, Session, SessionOptions, WorkloadOptions,
 };
 
-/// Generates random transactions over a pool of keys. Each value is written to a key once, and a
-/// key that has had enough writes is replaced.
+/// Generates random transactions over a pool of keys. No value is written to the same key twice. When a key has had
+/// `--max-writes-per-key` writes, a new key replaces it in the pool.
 #[derive(Debug)]
 pub struct TransactionSession {
     objects: Objects,
     nodes: usize,
     options: WorkloadOptions,
-    /// The keys in use. The last key is chosen most often: each is half as likely as the next.
+    /// The keys in use. Each key is twice as likely to be chosen as the key before it.
     pool: Vec<usize>,
     /// How many writes each key has had, indexed by key.
     writes: Vec<u32>,

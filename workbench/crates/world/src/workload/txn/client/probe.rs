@@ -1,5 +1,5 @@
-//! The transactions that a liveness check sends in the list-append workload. Their reads also reveal whether faults
-//! made the cluster lose any recent appends.
+//! Probes: the transactions that a liveness check sends in the list-append workload. A probe reads the most recently
+//! appended keys, so it also reveals whether faults made the cluster lose recent appends.
 
 use std::collections::BTreeMap;
 

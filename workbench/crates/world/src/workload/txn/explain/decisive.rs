@@ -10,8 +10,9 @@ use crate::workload::txn::check::transaction::{
 };
 
 impl Transactions {
-    /// The elements that `evidence` is about. For any two lists of the same key, this also includes the elements at the
-    /// first position where the lists differ. `named` are the transactions that the explanation shows.
+    /// The list elements that the explanation of `evidence` must show. These are the elements that its sentences
+    /// mention and, for any two lists of the same key, the elements at the first position where the lists differ.
+    /// `named` holds the transactions that the explanation shows.
     pub(super) fn decisive(&self, evidence: &Evidence, named: &[usize]) -> BTreeSet<ValueId> {
         let mut steps: Vec<&MicroOperation> =
             named.iter().flat_map(|index| self.all[*index].steps()).collect();
@@ -22,7 +23,7 @@ impl Transactions {
         if let Evidence::Unexpected { read, expected, .. } = evidence {
             lists.push((self.micro_operation(*read).key, expected));
         }
-        // Once the lists are sorted, comparing neighbours finds every point where lists differ.
+        // After sorting, it is enough to compare neighbours: that finds the first difference between any two lists.
         lists.sort_compact();
         let pairs = lists.windows(2).filter(|pair| pair[0].0 == pair[1].0);
         let differences = pairs.flat_map(|pair| {

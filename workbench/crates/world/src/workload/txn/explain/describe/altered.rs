@@ -9,7 +9,7 @@ use crate::workload::txn::check::replication::first_mismatch;
 use crate::workload::txn::check::transaction::Access;
 
 impl Explainer<'_> {
-    /// Quotes a transaction's request and reply. If the reply matches another transaction's request, says so too.
+    /// Quotes a transaction's request and reply. Adds a sentence if the reply matches another transaction's request.
     pub(super) fn altered(&self, index: usize) -> Vec<String> {
         let transactions = self.transactions();
         let altered = &transactions.all[index];

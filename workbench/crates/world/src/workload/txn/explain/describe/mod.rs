@@ -225,7 +225,8 @@ impl Explainer<'_> {
 
     /// Describes why the transaction named `before` must precede the one named `after`.
     fn link(&self, link: &Dependency, before: &str, after: &str) -> String {
-        // These are closures because the transactions of a process or real-time edge may have no steps to describe.
+        // `first` and `next` are evaluated lazily. The transactions of a process or real-time edge may have no steps,
+        // and describing a missing step would panic.
         let (first, next) = (|| self.did(link.before), || self.did(link.after));
         let written = |step: StepId| match &self.transactions().micro_operation(step).access {
             Access::Write(value) => self.value(*value),

@@ -20,9 +20,9 @@ pub struct AnomalyStory {
     noun: &'static str,
     #[serde(skip)]
     heading: String,
-    /// A sentence that names the models that forbid the anomaly, and a model that allows it.
+    /// A sentence that names the weakest models that forbid the anomaly, and a model that allows the anomaly.
     pub models: String,
-    /// The transactions, by the names that the sentences use.
+    /// The transactions involved, which the sentences call `T1`, `T2`, and so on.
     pub transactions: Vec<StoryTransaction>,
     /// The sentences that describe what happened.
     pub sentences: Vec<String>,
