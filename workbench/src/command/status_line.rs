@@ -1,4 +1,5 @@
-//! The progress of a long command, on stderr: a live line on a terminal, and occasional plain lines elsewhere.
+//! Shows the progress of a long command on stderr. A terminal gets one *live* line, which is redrawn in place. A file
+//! or a pipe gets an ordinary (*plain*) line from time to time.
 
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::thread::{self, JoinHandle};
@@ -7,7 +8,8 @@ use std::time::Duration;
 use indicatif::ProgressBar;
 use runner::console::{Console, print_stderr, progress_bar};
 
-/// The minimum time between two plain lines. The interval is a tenth of the elapsed time, up to [`MAX_INTERVAL`].
+/// The interval between plain lines is a tenth of the elapsed time, but at least this long and at most
+/// [`MAX_INTERVAL`].
 const MIN_INTERVAL: Duration = Duration::from_secs(5);
 const MAX_INTERVAL: Duration = Duration::from_secs(60);
 

@@ -128,7 +128,8 @@ pub fn telling(run: &MessageWindow) -> Window {
     busiest_window(run, &Explanation::default()).0
 }
 
-/// The outcome of the operation `f`, which takes no argument, given its reply. See [`after_reply`].
+/// The outcome of an operation that received `reply`. `f` names the operation, which must take no argument. See
+/// [`after_reply`].
 pub fn outcome(
     session: &dyn Session,
     f: &str,

@@ -1,4 +1,5 @@
-//! Moved to [`run`](crate::run), whose functions take a [`FinishedRun`] instead of its parts.
+//! The old API for judging a run. Its replacement is [`run`](crate::run), whose functions take a [`FinishedRun`]
+//! instead of separate arguments for the run's parts.
 
 use std::borrow::Cow;
 

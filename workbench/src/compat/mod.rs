@@ -277,7 +277,7 @@ pub mod scene {
     };
 }
 
-/// No longer used, because shrinking is now limited by the work that it does, instead of by time.
+/// No longer used. Shrinking is now limited by an amount of work instead of by time.
 pub const MAX_SHRINKING_TIME: std::time::Duration = std::time::Duration::from_secs(30);
 
 /// Renamed to [`JudgedRun`].

@@ -1,8 +1,9 @@
-//! Access control. Any page in the user's browser can send requests to this machine. Responses are
-//! protected only because the browser hides them from pages of other origins.
+//! Access control. Any page in the user's browser can send requests to this server. Another site can't read the
+//! responses, but only because the browser hides them from pages of other origins.
 //!
-//! Another site can point its own name at this machine, so that its pages share an origin with ours (*DNS rebinding*).
-//! The browser then sends that name in the `Host` header, so we accept only names that no other site can own.
+//! A site can get around that rule by making its own host name resolve to this machine (*DNS rebinding*). The browser
+//! then treats the site's pages and ours as one origin. But the `Host` header still contains the site's name, so we
+//! accept only host names that no other site can own.
 //!
 //! A request that changes something can do harm even if its response is hidden. Such a request must therefore come from
 //! one of this server's pages, and carry a token that only those pages can read.
@@ -68,8 +69,8 @@ impl Guard {
         Ok(())
     }
 
-    /// Whether the `Origin` header names this server. The origin may also be the allowed name instead of matching
-    /// `Host`, because some port forwarders rewrite `Host` to a local name but leave `Origin` unchanged.
+    /// Whether the `Origin` header names this server: it must match either the `Host` header or the allowed name. The
+    /// second case is needed because some port forwarders rewrite `Host` to a local name but leave `Origin` unchanged.
     fn is_own_origin(&self, head: &RequestHead) -> bool {
         let &[origin] = head.all("Origin").as_slice() else { return false };
         let own = head.all("Host").first().and_then(|host| HostName::with_port(host));

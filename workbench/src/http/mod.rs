@@ -2,8 +2,8 @@
 //!
 //! The server's own pages can read everything that it serves, and can request changes. Other sites can do neither.
 //!
-//! The only library used is httparse, which is also hyper's parser. hyper and axum would add several seconds to a
-//! reader's first build, and the small servers that we tried limit neither a body's size nor a request's duration.
+//! The only HTTP library used is httparse, which is also hyper's parser. hyper and axum would add several seconds to a
+//! user's first build. The small server crates that we tried can't limit a body's size or a request's duration.
 
 mod connection;
 mod guard;
@@ -35,8 +35,9 @@ pub struct LocalServer {
     post_handlers: BTreeMap<&'static str, PostHandler>,
 }
 
-// Existing programs rely on these traits, which the compiler cannot infer through `dyn Fn`. Implementing them is safe,
-// because the handlers run on the server's threads, where a panic in the caller cannot interrupt them.
+// Existing programs rely on `LocalServer` having these traits, but the compiler cannot infer them for a struct that
+// holds a `dyn Fn`. Implementing them is safe: the handlers run on the server's threads, so a panic in the caller
+// cannot interrupt a handler.
 impl UnwindSafe for LocalServer {}
 impl RefUnwindSafe for LocalServer {}
 

@@ -12,7 +12,8 @@ use super::HttpResponse;
 /// How long a client may take to send a request, or to close the connection.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// The size limit for a request's head, in bytes. It is large because a browser sends every local server's cookies.
+/// The size limit for a request's head, in bytes. It is large because cookies are shared between ports, so a browser
+/// also sends us the cookies of every other server on this machine.
 const HEAD_LIMIT: usize = 32 << 10;
 
 const HEADERS: usize = 100;
@@ -111,7 +112,7 @@ impl Incoming<'_> {
     fn receive(&mut self) -> Result<(), HttpResponse> {
         let mut piece = [0; 8 << 10];
         let left = self.until.saturating_duration_since(Instant::now());
-        // Once the deadline has passed, the timeout is zero, which `set_read_timeout` rejects.
+        // Once the deadline has passed, `left` is zero. `set_read_timeout` then fails, which gives the 408 below.
         let read =
             self.stream.set_read_timeout(Some(left)).and_then(|()| self.stream.read(&mut piece));
         match read {

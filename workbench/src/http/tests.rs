@@ -5,7 +5,7 @@ use std::net::{Shutdown, TcpStream};
 
 use super::*;
 
-/// A server whose page echoes its path, and which lets its pages post to `/echo`.
+/// A server that answers a `GET` with the requested path, and a `POST` to `/echo` with the request's body.
 fn server() -> LocalServer {
     let server = LocalServer::listen(0).unwrap();
     let server = server.allow(Some("https://box.example/".parse().unwrap())).unwrap();
@@ -149,7 +149,7 @@ fn a_body_needs_a_valid_length_within_the_limit() {
     let own = format!("Host: 127.0.0.1\r\nOrigin: http://127.0.0.1\r\nX-Token: {token}\r\n");
     let largest = "x".repeat(256 << 10);
     assert_eq!(post(&server, "/echo", &own, &largest), (200, largest.clone()));
-    // The response arrives even though the server doesn't accept the body.
+    // The client must receive the 413 response, even though the server rejects the body.
     assert_eq!(post(&server, "/echo", &own, &(largest + "x")).0, 413);
     for (length, status) in [
         ("Content-Length: 99999999999\r\n", 413),

@@ -1,8 +1,8 @@
-//! Describes two conflicting claims in plain words.
+//! Describes two conflicting claims in plain words. A *claim* is a node's statement that a key has a certain value.
 //!
-//! The checker only knows that two values of one key differ. For the keys of the book's Raft, the lab is more specific:
-//! two claims of `term of entry 2` become "n2 and n0 committed different entries at index 2". For any other key, the
-//! description just quotes the key.
+//! The checker only knows that two claims give one key different values. The lab recognises the keys that the book's
+//! Raft uses, and explains what they mean. For example, a conflict over `term of entry 2` becomes "n2 and n0 committed
+//! different entries at index 2". For any other key, the description just quotes the key.
 
 use world::json::value::JsonValue;
 use world::record::claims::Conflict;

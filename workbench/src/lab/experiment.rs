@@ -1,4 +1,5 @@
-//! An experiment: a scenario in the form that the page edits, and the translation between the two.
+//! An *experiment* is a scenario in the form that the lab's page edits. This module converts experiments to scenarios
+//! and back.
 
 use std::time::Duration;
 
@@ -21,7 +22,7 @@ use super::step::{Intervention, LabStep, Links, no_node, node_index, time};
 use super::{extra_steps, limits};
 use crate::options::{Concurrency, Options};
 
-/// The latency of a new experiment if the challenge's latency is zero, which would never show a message in flight.
+/// The latency of a new experiment if the challenge has none. With zero latency, no message would be seen in flight.
 const LATENCY: Duration = Duration::from_millis(100);
 
 /// The maximum number of nodes in a new experiment. With more nodes, messages overlap in the picture.
@@ -43,7 +44,7 @@ pub struct Experiment {
 }
 
 impl Experiment {
-    /// An experiment without steps, on a cluster like that of a challenge.
+    /// An experiment without steps, whose cluster settings are based on `challenge`.
     pub fn blank(challenge: &Options) -> Experiment {
         // One client per node is enough, because the run adds a client whenever a node's clients are all busy.
         let mut options = Options { concurrency: Concurrency::PerNode(1), ..challenge.clone() };
@@ -53,10 +54,11 @@ impl Experiment {
         if options.nodes.count() > NODES {
             options.nodes = NodeNames::numbered(NODES);
         }
-        // Drop the cost targets, which only suit long runs. Excuse outages, because a killed node can't reply.
+        // Drop the cost targets, which only suit long runs. Don't count failed requests to a node that is down, because
+        // such a node can't reply.
         let max_failures = options.targets.max_failures;
         options.targets = Targets { max_failures, excuse_outages: true, ..Targets::default() };
-        // An experiment should contain only the user's faults and requests, but the liveness check would add its own.
+        // Remove the liveness check too, because it adds faults and requests that the user didn't ask for.
         options.remove_cost_limits();
         options.remove_liveness_check();
         Experiment::of(&options, &Scenario::default())
@@ -109,7 +111,6 @@ impl Experiment {
         self.settings.iter().filter(|(name, _)| is_key(name)).cloned().collect()
     }
 
-    /// Parses the settings into options.
     pub(super) fn cluster(&self) -> Result<Options, Error> {
         let is_key = |name: &str| name.chars().all(|c| c.is_ascii_lowercase() || c == '-');
         if let Some((name, _)) = self.settings.iter().find(|(name, _)| !is_key(name)) {
@@ -180,7 +181,8 @@ impl Translator<'_> {
                     Assignment::Node(node) => (node, None),
                     Assignment::Turn(worker) => (worker % nodes.count(), Some(worker)),
                 };
-                // Omit a numbered value, because its number changes if the user reorders the steps.
+                // Some workloads, such as broadcast, number their values in the order of the requests. Omit such a
+                // value, because it would change if the user reordered the steps.
                 let value = value.clone().filter(|_| workload.values().is_none());
                 Intervention::Ask { node: name(node), worker, op: (*f).to_owned(), value }
             }

@@ -12,7 +12,7 @@ const MAX_SECONDS: usize = 600;
 /// How many faults one `Question::Try` may contain.
 const MAX_TRIES: usize = 200;
 
-/// How many messages of a run are shown.
+/// The maximum number of a run's messages that the lab shows.
 pub const MAX_MESSAGES: usize = 20_000;
 
 /// Fails if the cluster has too many nodes. Clients are not limited, because a shrunk run may have hundreds of them.

@@ -1,4 +1,5 @@
-//! The page's queries about an experiment. Only a stage's program can answer them, because it contains the server.
+//! The page's queries about an experiment. Only a stage's `simulate` example can answer them, because the stage's
+//! server is compiled into that program.
 
 use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
@@ -19,9 +20,11 @@ pub enum Question {
     Run(Experiment),
     /// Runs the experiment, but answers only with its [`LabVerdict`].
     Judge(Experiment),
-    /// Runs the experiment once per given step, adding only that step. The answer is a [`LabVerdict`] per step.
+    /// Tries each of the given steps separately: adds the step to a copy of the experiment, and runs the copy. The
+    /// answer has one [`LabVerdict`] per step.
     Try(Experiment, Vec<LabStep>),
-    /// Shrinks the experiment. The answer has the smallest failing `experiment`, and its number of `nodes`.
+    /// Shrinks the experiment. The answer is an object with two keys: `experiment` is the smallest failing experiment,
+    /// and `nodes` is its number of nodes.
     Shrink(Experiment),
 }
 

@@ -41,9 +41,10 @@ pub struct LabRun {
     pub verdict: LabVerdict,
     /// The run's [`trace`], for the replay.
     pub trace: Box<RawValue>,
-    /// Each message's position on its link, which is how a scenario identifies it. Client messages get 0.
+    /// Each message's position among the messages on its link, starting at 1. A scenario identifies a message by this
+    /// position. The entry is 0 if the message is not between two servers.
     nth: Vec<usize>,
-    /// The guarantee that was broken, or else all guarantees.
+    /// The guarantee that the run broke or, if it broke none, every guarantee that was checked.
     promise: String,
     /// The names of the workload's operations.
     operations: &'static [&'static str],
@@ -143,7 +144,8 @@ fn plain_headline(run: &FinishedRun) -> Option<String> {
     conflict.map(|conflict| ConflictWords::of(conflict).headline).or_else(|| missing_values(run))
 }
 
-/// If missing values make the run invalid, lists them, as in `n3 ends without value 0`. The report only counts them.
+/// If the run is invalid because nodes are missing values, returns a headline that lists the values, such as
+/// `n3 ends without value 0`. The report's headline only counts them.
 fn missing_values(run: &FinishedRun) -> Option<String> {
     let workload = &run.results.as_ref()?.workload;
     let mut nodes = BTreeMap::<_, Vec<_>>::new();
@@ -190,7 +192,8 @@ fn replies(run: &FinishedRun) -> Vec<LabReply> {
         let told = match completed {
             Some(Event { failure: Some(failure), .. }) => truncate(&failure.in_words(), MAX_CHARS),
             None | Some(Event { kind: Kind::Info, .. }) => "no reply".into(),
-            // A reply that repeats the request is shown as "ok", unless it contains null, which marks a missing value.
+            // Show a reply that just repeats the request's value as "ok". The exception is a value that contains null:
+            // null means that a read found nothing, which the user should see.
             Some(event) if event.value == invoked.value && !asked.contains("null") => "ok".into(),
             Some(event) => words(event),
         };
@@ -209,7 +212,7 @@ fn replies(run: &FinishedRun) -> Vec<LabReply> {
     replies.collect()
 }
 
-/// The position of each message on its link, counting set-up messages from before the window.
+/// The position on its link of each message in `window`. The count includes set-up messages sent before the window.
 fn positions(run: &FinishedRun, window: &MessageWindow) -> Result<Vec<usize>, Error> {
     let mut links = BTreeMap::<_, Vec<u64>>::new();
     run.messages(|message| {

@@ -1,4 +1,5 @@
-//! Flags that were added after `Options` was released. Adding fields to `Options` would break existing programs.
+//! Flags that were added after `Options` was released. They are in a separate struct, because adding fields to
+//! `Options` would break existing programs.
 
 use std::time::Duration;
 
@@ -23,7 +24,8 @@ pub(super) const LIVENESS_WORKLOADS: &str = "lin-kv, txn-list-append and unique-
 /// The range of `--liveness`, in seconds. A shorter check could not try every kind of operation.
 const LIVENESS_SECONDS: std::ops::RangeInclusive<f64> = 1.0..=600.0;
 
-/// The smallest allowed `--max-downtime`. If only the leader accepts requests, successful probes are this far apart.
+/// The smallest allowed `--max-downtime`. If only the leader accepts requests, one probe succeeds per probe interval,
+/// so even a healthy cluster would exceed a smaller limit.
 const MIN_DOWNTIME_MILLIS: u64 = PROBE_INTERVAL.as_millis() as u64;
 
 /// The largest `--clock-skew`: an hour.
@@ -219,8 +221,8 @@ impl Options {
         plan
     }
 
-    /// Whether `--consensus` adds the rule that a read must find a written key. With `--no-cas`, which already includes
-    /// that rule, this is false.
+    /// Whether `--consensus` adds the rule that a read must find a key once it has been written. False with `--no-cas`,
+    /// because that flag enforces the same rule itself.
     pub(super) fn requires_keys(&self) -> bool {
         self.added().consensus && self.workload == WorkloadKind::LinKv && !self.added().no_cas
     }

@@ -24,8 +24,8 @@ use crate::run::rejections::Rejections;
 use crate::store::Store;
 use crate::store::lock::Lock;
 
-/// Writes a run's files, except its journal, and renders its report. Returns the summary to print.
-/// Without a verdict, there is no report and the summary is empty.
+/// Writes a run's files, except its journal (the log of its messages), and renders its report. Returns the summary to
+/// print. If the run has no verdict, no report is rendered and the summary is empty.
 pub(crate) fn conclude_with(
     run: &FinishedRun,
     source: PlanSource,
@@ -33,7 +33,8 @@ pub(crate) fn conclude_with(
     console: &Console,
 ) -> Result<String, Error> {
     run.write_record_with(source, store)?;
-    // Write the story now. Without a verdict, a later report is rendered from the files, which omit node activity.
+    // A run without a verdict gets its report later, from the stored files. Those files omit the nodes' activity, which
+    // the story (the step-by-step account of a failure) needs, so write the story now.
     let Some(results) = &run.results else { return store_story(run, store).map(|_| String::new()) };
     let explanation = console.patiently("explaining the results", || run.explain())?;
     run.write_results(&explanation, store)?;
@@ -77,14 +78,14 @@ fn style(verdict: Verdict) -> Style {
     colour.on_default()
 }
 
-/// A journal up to this size is rendered in about a second.
+/// If a run's journal is no larger than this, its report takes about a second to render.
 const MAX_QUICKLY_RENDERED_BYTES: u64 = 30_000_000;
 
 /// For a run without a verdict, prints where its files are, and how to render or remove them.
 pub fn print_what_is_left(store: &Store, error: &Error, options: &Options, console: &Console) {
     let bytes = store.bytes("journal.jsonl");
     let is_interrupted = matches!(error, Error::Interrupted);
-    // After Ctrl-C, do not make the user wait for a report.
+    // After Ctrl-C, render the report only if that is quick.
     let is_rendered = !is_interrupted || bytes <= MAX_QUICKLY_RENDERED_BYTES;
     let draw = || draw_page(store, console, "run", || render_report(store));
     let report = is_rendered.then(draw).flatten();

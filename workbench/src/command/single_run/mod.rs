@@ -97,7 +97,8 @@ pub(crate) struct PreparedRun {
 }
 
 impl PreparedRun {
-    /// Plans and announces the run, and creates its folder. Also writes `scenario.toml`, in case the run is aborted.
+    /// Plans the run, creates its folder and prints its introduction. Also writes `scenario.toml` now, so that the file
+    /// exists even if the run is aborted.
     pub fn new(options: &Options, console: Arc<Console>) -> PreparedRun {
         let seed = options.seed_or_random();
         let options = options.for_seed(seed);
@@ -207,7 +208,8 @@ fn write_and_judge(
     // A run that ended early gets no verdict, but its record is still stored.
     if let Err(error) = outcome {
         run.write_record_with(PlanSource::of(options), store)?;
-        // Write the story now, because the report is rendered from the stored files, which omit node activity.
+        // The report is rendered from the stored files. Those files omit the nodes' activity, which the story (the
+        // step-by-step account of a failure) needs, so write the story now.
         store_story(&run, store)?;
         print_what_is_left(store, &error, options, console);
         let is_shrinkable =

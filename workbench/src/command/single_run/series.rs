@@ -6,7 +6,7 @@ use clap::Args;
 use world::checker::Verdict;
 use world::text::{counted, listed};
 
-/// The verdicts from best to worst. `None` is a run without a verdict.
+/// The verdicts from best to worst. `None` means that a run has no verdict.
 const ENDINGS: [Option<Verdict>; 4] =
     [Some(Verdict::Valid), Some(Verdict::Unknown), Some(Verdict::Invalid), None];
 

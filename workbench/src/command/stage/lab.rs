@@ -12,7 +12,8 @@ use world::error::{Error, NO_VERDICT};
 use crate::command::own_stdout::OwnStdout;
 use crate::lab::Question;
 
-/// The time limit for an answer. The simulation detects a blocked node before this limit, and reports which node it is.
+/// The time limit for an answer. It is long enough for the simulation to detect a blocked node first, and to name that
+/// node in its error.
 const TIME_LIMIT: Duration = Duration::from_secs(15);
 
 /// Reads a question from stdin, and prints the answer or the error to stdout. Servers log to stderr.

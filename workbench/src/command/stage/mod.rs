@@ -68,7 +68,7 @@ pub fn simulate<H: Handler>() -> ExitCode {
     Program::of::<H>().main(simulate_program)
 }
 
-/// Like [`simulate`], but not generic, so that it is not recompiled whenever a stage changes.
+/// Like [`simulate`], but not generic, so that changing a stage doesn't recompile this function.
 pub fn simulate_program(program: Program) -> ExitCode {
     match parse() {
         Ok(SimulateCommand::Test(arguments)) => exit(test(program, arguments.options)),
@@ -101,7 +101,7 @@ fn test(program: Program, mut options: Options) -> Result<u8, Error> {
     let mut ctrl_c = CtrlC::of_process()?;
     let (same_program, same_options) = (program.clone(), options.clone());
     let caveats = Box::new(move |store: &Store, seed| {
-        // The determinism check simulates the seed again. Discard what the servers print then, which is a duplicate.
+        // The determinism check simulates the seed again. Discard the servers' output, which was already printed once.
         let _stdout = OwnStdout::take();
         let compared = store.read("journal.jsonl", |journal| {
             Ok(compare(&same_program, &same_options, seed, journal))

@@ -36,10 +36,13 @@ pub struct ShrinkArguments {
 const SEEDS: u64 = 1_000;
 
 impl ShrinkArguments {
-    /// Shrinks the run, and prints the smallest run's story and scenario. Returns the smallest run's options.
+    /// Shrinks the run, and prints the smallest run's scenario and its story (a step-by-step account of the failure).
+    /// Returns the smallest run's options.
     ///
-    /// Fails if there is no failure to shrink. Without `--seed`, that means that none of the first 1,000 seeds fails.
-    /// After Ctrl-C, if the smallest run so far is too slow to simulate again, this stores only its scenario and fails.
+    /// Fails if there is no failure to shrink. Without `--seed`, the first 1,000 seeds are searched for one.
+    ///
+    /// Ctrl-C ends the search early, and the smallest run so far is used. If simulating that run again would be slow,
+    /// this method only stores the run's scenario, and then fails.
     pub fn run(&self, program: &Program) -> Result<Options, Error> {
         let ShrinkArguments { options, .. } = self;
         options.check()?;

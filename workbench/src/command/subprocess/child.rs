@@ -47,7 +47,8 @@ pub async fn run_with_input(command: &mut Command, input: &[u8]) -> Result<Finis
     run_to_string(command, input, |_| {}, pending()).await
 }
 
-/// Like [`run`], and passes each line of stderr to `on_stderr`. When `interrupt` completes, the program gets Ctrl-C.
+/// Like [`run`], but also passes each line of stderr to `on_stderr`. When `interrupt` completes, sends SIGINT (Ctrl-C)
+/// to the program.
 pub async fn run_observed(
     command: &mut Command,
     on_stderr: impl FnMut(&str),
@@ -151,8 +152,9 @@ const SHELL: &str = "/bin/sh";
 
 /// A process group that is killed when this value is dropped, or when this process dies.
 ///
-/// This process can't clean up after SIGKILL. The group's leader is therefore a shell that reads from a pipe, and kills
-/// the group when this process closes the pipe or dies. While the leader exists, the group's ID can't be reused.
+/// This process can't clean up if it gets SIGKILL, so a shell does the killing. The shell is the group's leader, and
+/// waits on a pipe from this process. When this process closes the pipe or dies, the shell kills the group. The shell
+/// also keeps the group's ID from being reused.
 struct ProcessGroup {
     id: Pid,
     _leader: Child,

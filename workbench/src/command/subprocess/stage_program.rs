@@ -109,8 +109,8 @@ pub async fn read_outcomes(
     })
 }
 
-/// Whether an error from [`read_outcomes`] suggests that the program is not a stage's `simulate` example. When such an
-/// example fails, it prints the reason, whereas another program prints nothing or prints its usage.
+/// Whether an error from [`read_outcomes`] suggests that the program is not a stage's `simulate` example. A `simulate`
+/// example always prints why it failed. Other programs tend to print nothing, or their usage.
 pub fn is_another_program(why: &str) -> bool {
     why.starts_with("exit status") || why.contains("Usage:")
 }

@@ -30,7 +30,7 @@ use crate::simulation::simulate_with_logs;
 use crate::store::Store;
 use crate::sweep::Nodes;
 
-/// The failure that a sweep explains. It is the most severe failure, and the earliest one if there is a tie.
+/// The failure that a sweep explains: the most severe one so far. If several are equally severe, the earliest is used.
 pub(super) struct SweepExample<'a> {
     nodes: &'a Nodes,
     /// The node's program, if the nodes are real processes.
@@ -38,7 +38,8 @@ pub(super) struct SweepExample<'a> {
     options: &'a Options,
     sweep: &'a Store,
     failure: Option<SeedOutcome>,
-    /// The failing run of real processes, if it can't be shrunk. The run is kept because its seed may not fail again.
+    /// The failing run, if it used real processes and can't be shrunk. It is kept because running the same seed again
+    /// may not reproduce the failure.
     whole_run: Option<ProcessRun>,
     shrinking: Option<Shrinking<Smallest>>,
     /// The summary's rows about the smallest run, once shrinking has ended.
@@ -145,7 +146,8 @@ impl<'a> SweepExample<'a> {
         self.rows.as_ref()
     }
 
-    /// Waits until shrinking ends or Ctrl-C is pressed, and then sets the summary's [`rows`](SweepExample::rows).
+    /// Waits until shrinking ends or Ctrl-C is pressed, and then sets the summary's [`rows`](SweepExample::rows). If no
+    /// smallest run was stored, tries to store the original failing run instead.
     pub fn finish(&mut self, has_failures: bool, interrupt: &mut Interrupt) {
         if let Some(shrinking) = self.shrinking.take() {
             let result = shrinking.finish(interrupt);
@@ -178,7 +180,7 @@ impl<'a> SweepExample<'a> {
         self.discard_if_failed(stored);
     }
 
-    /// Stores the result of shrinking, and returns the summary's rows about it.
+    /// Stores the smallest run, and returns the summary's rows that describe it.
     fn store_smallest(&self, result: Result<Smallest, Error>, interrupt: &mut Interrupt) -> Rows {
         let (shrunk, described, repeats) = match result {
             Ok(Smallest::Simulated(smallest)) => {
@@ -218,7 +220,8 @@ impl<'a> SweepExample<'a> {
         command.inspect_err(|error| print_stderr(&error.to_string())).ok().flatten()
     }
 
-    /// Simulates and stores the smallest run. Returns `None` if a nondeterministic server passes this time.
+    /// Simulates and stores the smallest run. Returns `None` if the run is valid this time, which can happen if the
+    /// server isn't deterministic.
     fn simulate_smallest(
         &self,
         SmallestSimulation { shrunk, is_quick }: &SmallestSimulation,
@@ -259,7 +262,7 @@ impl<'a> SweepExample<'a> {
         Ok(run)
     }
 
-    /// If storing the example failed, prints the error and removes the example: reports need a complete run.
+    /// If storing the example failed, prints the error and removes the example, because a report needs a complete run.
     fn discard_if_failed<T>(&self, stored: Result<T, Error>) -> Option<T> {
         if let Err(error) = &stored {
             print_stderr(&format!("The sweep's report has no replay: {error}"));

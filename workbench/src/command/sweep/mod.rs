@@ -1,4 +1,5 @@
-//! The `sweep` command: many seeds, and a summary. A stage's `simulate` example and `workbench sweep` share it.
+//! The `sweep` command, which runs many seeds and prints a summary. Both `workbench sweep` and a stage's `simulate`
+//! example use this module.
 
 mod example;
 
@@ -147,7 +148,8 @@ pub(super) fn sweep(
     if interrupt.is_requested() { Err(Error::Interrupted) } else { Ok(tally.exit_status()) }
 }
 
-/// Fails if every run would fail for the same reason. May return a note on how the simulation hosts the nodes.
+/// Checks the nodes before the sweep, and fails if it finds a problem that would make every run fail. May return a note
+/// for the user about how the simulation runs the nodes, for example in separate processes.
 fn check_nodes(
     nodes: &Nodes,
     options: &Options,
@@ -160,7 +162,8 @@ fn check_nodes(
         Nodes::Simulated(program) => {
             let (program, options, seeds) = (program.clone(), options.clone(), seeds.clone());
             interrupt.run(move || {
-                // The check needs a run that kills nodes. If faults are random, twenty seeds are enough to find one.
+                // `check_server` only finds problems if the run kills nodes. With random faults, not every run does,
+                // but twenty seeds are enough to find such a run.
                 let notes =
                     seeds.take(20).map(|seed| Ok(check_server(&program, &options, seed)?.note));
                 notes.filter_map(Result::<_, Error>::transpose).next().transpose()
@@ -238,7 +241,8 @@ fn tally(
             break;
         }
         let next = sweep.next(POLL);
-        // Report a failure of real processes at once. Simulated failures are reported in seed order, for determinism.
+        // With real processes, report a failure as soon as it occurs. In a simulation, report failures in seed order
+        // (below), so that the output is deterministic.
         if let Some((outcome, run)) = first_failure.take() {
             example.offer(&outcome, Some(run), &status)?;
         }
@@ -265,7 +269,7 @@ fn tally(
         throttle.set(shrinking.is_some());
         let mut details = shrinking.map(|progress| format!("; {progress}")).unwrap_or_default();
         if let Some(pool) = nodes.pool() {
-            // Also count the runs that have finished, but whose outcomes are waiting for a run with a lower seed.
+            // Outcomes are tallied in seed order. Also count the finished runs that are still waiting for their turn.
             valid += sweep.waiting().filter(|outcome| outcome.is_valid()).count() as u64;
             other += sweep.waiting().filter(|outcome| !outcome.is_valid()).count() as u64;
             details.insert_str(0, &format!(", {} running", pool.running()));

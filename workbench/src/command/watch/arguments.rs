@@ -189,7 +189,8 @@ impl WatchArguments {
                 "name a challenge, as in `--challenge broadcast-3c`: `workbench challenges` lists them".into(),
             ));
         }
-        // `--draw` is the default for a round's sweep but not for its single runs, so pass the flag explicitly to both.
+        // A round runs both a sweep and single runs, which must agree on whether to randomise the settings. Only a
+        // sweep has `--draw` by default, so decide here and pass the flag explicitly.
         let is_implied = Goal::Sweep.implies_draw(has(&flags, "--seed"), has(&flags, "--scenario"));
         let draws = is_implied && !self.no_draw;
         if draws && self.challenge.is_none() {

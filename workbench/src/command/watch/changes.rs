@@ -1,11 +1,11 @@
 //! Detects changes to a program, or to the files that a stage is built from, by polling.
 //!
-//! Notifications from the operating system are unreliable: they don't work on network drives or on Windows drives under
-//! WSL, and the number of watched folders is limited.
+//! We poll because the operating system's file notifications are unreliable: they don't work on network drives or on
+//! Windows drives under WSL, and the number of watched folders is limited.
 //!
-//! A stage's files are found in two ways. Searching the stage's folders finds new files, and works before the first
-//! build. Cargo's *dep-info* file, which is next to the program, lists every file that the compiler read. It adds path
-//! dependencies, modules with a `#[path]`, and files used by `include_str!`.
+//! A stage's files are found in two ways. First, we search the stage's folders, which finds new files and works before
+//! the first build. Second, we read the *dep-info* file that cargo writes next to the program. That file lists
+//! everything that the compiler read, including path dependencies, modules with a `#[path]`, and `include_str!` files.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
@@ -40,7 +40,7 @@ const SCRIPT_DEPTH: usize = 2;
 pub struct FileChanges {
     /// The folders to search and the files to watch. The files may not exist yet.
     roots: Vec<PathBuf>,
-    /// Selects the entries to watch in the `roots`.
+    /// Decides which files and subfolders to watch inside the folders in `roots`.
     counts: Filter,
     /// Folders in which only scripts are watched, so that files written by a node don't start a round.
     script_folders: Vec<PathBuf>,
@@ -143,7 +143,6 @@ impl FileChanges {
     }
 }
 
-/// Finds a file that was added, changed or removed.
 fn difference(new: &SourceFiles, old: &SourceFiles) -> Option<PathBuf> {
     new.keys().chain(old.keys()).find(|file| new.get(*file) != old.get(*file)).map(PathBuf::from)
 }
@@ -178,8 +177,8 @@ fn build_inputs(dep_info: &Path) -> Vec<OsString> {
     inputs.flat_map(with_manifest).map(OsString::from).collect()
 }
 
-/// Collects the files in `roots`, and searches the folders in `roots` up to `depth` levels deep for entries that
-/// `counts` accepts. Follows links, but searches each folder only once.
+/// Collects the files in `roots`, and the files up to `depth` levels below each folder in `roots`. Inside a folder,
+/// entries that `counts` rejects are skipped. Follows links, but searches each folder only once.
 fn search(roots: &[PathBuf], counts: Filter, depth: usize) -> SourceFiles {
     let with_metadata = |path: PathBuf| fs::metadata(&path).ok().map(|metadata| (path, metadata));
     let (mut files, mut searched) = (SourceFiles::new(), BTreeSet::new());

@@ -29,7 +29,8 @@ pub struct Curriculum {
 pub struct RoundSetup {
     /// The complete flags of the round's runs.
     pub flags: Vec<String>,
-    /// The tutorial's challenge, if known, with any added flags: `broadcast-3b with --loss 0.2`.
+    /// The name of the tutorial challenge that the flags match, if any. Any extra flags follow the name, as in
+    /// `broadcast-3b with --loss 0.2`.
     pub challenge: Option<String>,
     pub next: Option<NextChallenge>,
 }
@@ -37,7 +38,8 @@ pub struct RoundSetup {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NextChallenge {
     pub name: String,
-    /// The command that starts this challenge. `None` if the workload is the same, so the current server can continue.
+    /// The command that starts this challenge. `None` if this challenge has the same workload as the current one,
+    /// because the user can then continue with the same server.
     pub command: Option<String>,
 }
 
@@ -55,9 +57,10 @@ impl Curriculum {
         let current =
             current.ok_or_else(|| Error::Asked(format!("there is no challenge `{name}`")))?;
         let listed = challenge_of(&challenges, &current.flags);
-        // The user can change a stage's own challenge later, so a command that reproduces a run should name the
-        // equivalent tutorial challenge instead. The two are only equivalent if the stage refers to the tutorial
-        // challenge by name, because `--draw` doesn't vary flags that a stage lists itself.
+        // Choose the challenge to name in commands that reproduce a run. The user may change a stage's own challenge
+        // later, so prefer the equivalent tutorial challenge. Equal flags don't make the two equivalent, because
+        // `--draw` doesn't vary flags that a stage lists itself. The stage must also refer to the tutorial challenge by
+        // name.
         let is_same = |listed: &&Challenge| {
             listed.flags == current.flags && current.began_as.as_ref() == Some(&listed.name)
         };
@@ -76,7 +79,7 @@ impl Curriculum {
         Ok(RoundSetup { flags, challenge, next })
     }
 
-    /// The command or flag with which the user starts `next`, using a different stage or program.
+    /// What the user must type to start `next`: a command for another stage, or the `--challenge` flag for a program.
     fn command_for(&self, next: &Challenge, challenges: &[Challenge]) -> String {
         match self.stage {
             Some(_) => watch_command(next, stages_for(challenges, next).next()),
@@ -100,7 +103,8 @@ impl Curriculum {
         }
     }
 
-    /// Switches to `challenge`. A reader's stage also records it in `Cargo.toml`, so that other commands use it.
+    /// Switches to `challenge`. If the stage's `Cargo.toml` refers to a challenge, also updates that file, so that
+    /// other commands use the new challenge.
     ///
     /// Fails if that file cannot be read or written.
     pub fn continue_to(&mut self, challenge: &str) -> Result<(), Error> {

@@ -70,7 +70,8 @@ impl WatchedProgram {
         self.candidates().into_iter().chain(arguments).chain(self.watched.clone()).collect()
     }
 
-    /// The folders of any scripts among the program and its arguments. A script may import other scripts near it.
+    /// The folders that contain the program or a file in its arguments, if that file is a script. These folders are
+    /// watched because a script may import other scripts near it.
     pub fn script_folders(&self) -> Vec<PathBuf> {
         let arguments = self.node.arguments.iter().flat_map(|argument| files_in(argument));
         // Don't search the PATH here: a script there, such as a wrapper for `python3`, isn't part of the node.
@@ -147,7 +148,8 @@ impl Drop for WatchedProgram {
         for folder in [self.store(), self.temporary()] {
             let _ = fs::remove_dir_all(folder);
         }
-        // If a smallest scenario was saved here, this call fails and keeps the file, which a printed command refers to.
+        // `remove_dir` fails if a smallest scenario was saved in this folder. That is intended: we have printed a
+        // command that uses the scenario, so the file must stay.
         let _ = fs::remove_dir(&self.folder);
     }
 }

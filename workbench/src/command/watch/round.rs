@@ -127,8 +127,8 @@ impl<O: Observer> Round<'_, O> {
         .await
     }
 
-    /// Explains the sweep's failure, and then judges the remaining seeds. `built` says how long the build took, and
-    /// `warnings` are the compiler's warnings.
+    /// Explains the sweep's failure, and then judges the remaining seeds. If they include a more severe failure,
+    /// explains that failure too. `built` says how long the build took, and `warnings` are the compiler's warnings.
     async fn explain_and_count(
         &self,
         mut swept: Swept,
@@ -142,7 +142,8 @@ impl<O: Observer> Round<'_, O> {
             explained = self.explain(&failing).await?;
             explained.text.insert_str(0, warnings);
             if failing.is_endless {
-                // This run had to be cut off. Skip the remaining seeds, which would probably take just as long.
+                // This run was stopped because it would never have finished. Skip the remaining seeds, which would
+                // probably be just as slow.
                 return Ok(explained);
             }
             self.observer.explained(&explained);
@@ -153,7 +154,8 @@ impl<O: Observer> Round<'_, O> {
                 return Ok(RoundOutcome::broken("The sweep did not finish.", why));
             }
         }
-        // The terminal has already shown the text. Keep it only if there is no report, because the page then shows it.
+        // The terminal has already shown the explanation's text. Keep the text only if there is no report, because the
+        // page then shows the text instead.
         let text = if explained.report.is_some() { String::new() } else { explained.text };
         Ok(RoundOutcome {
             headline: headline(&swept),
@@ -227,7 +229,8 @@ impl<O: Observer> Round<'_, O> {
         }
     }
 
-    /// Ends a program's round after a valid sweep. A sweep stores no run, so this reruns the first seed for its report.
+    /// Ends a program's round when every run was valid. The sweep stores no runs, so this method runs the first seed
+    /// again to get a report.
     async fn show_valid_run(&self, swept: &Swept) -> Result<RoundOutcome, Error> {
         let (seed, took) = (self.first, format!("Swept in {:.0} s.", swept.took.as_secs_f64()));
         let without_run =
@@ -249,7 +252,8 @@ impl<O: Observer> Round<'_, O> {
     /// Continues a sweep until `seeds` seeds are judged or a failure needs explaining. Returns `Ok(Err(output))` if the
     /// sweep's process exits early.
     async fn sweep(&self, swept: &mut Swept, seeds: u64) -> Result<Result<(), String>, Error> {
-        // Resume at the first seed without an outcome. Real runs end in any order, so later seeds may be done.
+        // Resume at the first seed without an outcome. Some later seeds may have one already, because runs of real
+        // processes finish in any order.
         let is_pending = |index: &u64| !swept.has(self.first.saturating_add(*index));
         let Some(done) = (0..seeds).find(is_pending).filter(|_| !swept.is_enough()) else {
             return Ok(Ok(()));
@@ -277,7 +281,7 @@ impl<O: Observer> Round<'_, O> {
         ended
     }
 
-    /// Runs a seed again, and stores the whole run. `failing` is its earlier outcome, if that was a failure.
+    /// Runs a seed again, and stores the whole run. `failing` is the seed's outcome in the sweep, if the seed failed.
     async fn rerun(&self, seed: u64, failing: Option<&SeedOutcome>) -> Result<RoundOutcome, Error> {
         self.observer.doing(&format!("running seed {seed} again for its report"));
         let finished =

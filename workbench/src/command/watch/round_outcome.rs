@@ -10,7 +10,8 @@ use world::text::counted;
 pub struct RoundOutcome {
     pub kind: RoundKind,
     pub headline: String,
-    /// The compiler's output, followed by the smallest run's story or the valid runs' costs. May contain colour codes.
+    /// The compiler's output, followed by an account of the smallest failing run, or by the costs of the valid runs.
+    /// May contain colour codes.
     pub text: String,
     /// The HTML report of the run to show, if there is one.
     pub report: Option<Vec<u8>>,
@@ -18,7 +19,7 @@ pub struct RoundOutcome {
     pub smallest: Option<String>,
     /// The challenge that the stage can continue to.
     pub next: Option<String>,
-    /// Whether the system failed to start the program, which may work on a retry.
+    /// Whether the operating system failed to start the program. If so, retrying the round may succeed.
     pub may_be_transient: bool,
 }
 

@@ -27,14 +27,15 @@ use crate::command::{process_sweep, progress};
 use crate::http::LocalServer;
 use crate::options::Options;
 
-/// The initial backoff before retrying a program that could not be started. It doubles up to [`MAX_BACKOFF`].
+/// The backoff before the first retry of a program that could not be started. The backoff doubles with each retry, up
+/// to [`MAX_BACKOFF`].
 const FIRST_BACKOFF: Duration = Duration::from_millis(250);
 const MAX_BACKOFF: Duration = Duration::from_secs(4);
 
 /// The settings that all rounds share.
 pub struct Watch {
     pub subject: WatchSubject,
-    /// The value of `--seeds`. The default depends on the challenge.
+    /// The value of `--seeds`. If it is `None`, the number of seeds depends on the challenge.
     pub seeds: Option<u64>,
     pub first: u64,
     /// `None` for a program, because only a stage has a lab.
@@ -96,7 +97,8 @@ impl Watch {
                         return Ok(0);
                     }
                     changed = changes.next() => {
-                        // Name the file, to reveal nodes that write to a watched file and keep restarting the round.
+                        // Name the file. If a node writes to a watched file, the round keeps restarting, and the user
+                        // needs to see why.
                         if matches!(self.subject, WatchSubject::Program(_)) {
                             print_headline(&format!("{} has changed.", quoted(changed.display())))?;
                         }

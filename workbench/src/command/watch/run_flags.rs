@@ -24,7 +24,8 @@ impl Args for RunFlags {
     fn augment_args(command: Command) -> Command {
         // `watch` declares `--draw` itself, with a different help text.
         let flags = declared().into_iter().filter(|flag| flag.get_id() != "draw");
-        // Turn off overriding. `--reset-nemesis` must reset the challenge's list even if `--nemesis` follows it.
+        // Normally, a later `--nemesis` makes clap forget an earlier `--reset-nemesis`. Turn such overriding off,
+        // because `--reset-nemesis` must still clear the challenge's list of faults.
         command.args(flags.map(|flag| flag.required(false).hide(true).overrides_with(Reset)))
     }
 

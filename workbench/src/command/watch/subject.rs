@@ -18,8 +18,8 @@ use crate::options::words::without_flags;
 /// The crate that every stage depends on.
 const COMMON: &str = "common";
 
-/// The folder for the runs of each stage's last round. It is not inside `store/`, where Maelstrom's start page would
-/// try to parse a stage's name as a time, and fail.
+/// The folder for the runs of each stage's last round. It is outside `store/` because Maelstrom's start page expects
+/// the subfolders there to be named after times, and would fail on a stage's name.
 pub(super) const STORE: &str = "target/watch";
 
 #[derive(Debug)]
@@ -96,7 +96,7 @@ impl WatchSubject {
         }
     }
 
-    /// Starts to watch the subject's files. Also returns a description, such as
+    /// Starts to watch the subject's files. Also returns a phrase that tells the user when a round starts, such as
     /// `after every save in echo/ and common/`.
     pub fn watch(&self) -> (FileChanges, String) {
         match self {

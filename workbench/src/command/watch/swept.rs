@@ -31,7 +31,8 @@ impl Swept {
         self.judged.contains(&seed)
     }
 
-    /// Whether the sweep should stop, because too many runs were cut off or a new failure needs explaining.
+    /// Whether the sweep should stop: either a new failure needs explaining, or too many runs had a message storm or
+    /// stalled.
     pub fn is_enough(&self) -> bool {
         self.tally.says_enough() || self.is_unexplained
     }

@@ -37,8 +37,10 @@ impl FromArgMatches for WatchedPaths {
         let mut all = WatchedPaths::default();
         for mut words in matches.get_occurrences::<PathBuf>("watch").into_iter().flatten() {
             let Some(first) = words.next() else { continue };
-            // Nodes run in a different folder, so paths in their arguments must be absolute. If the first path is
-            // relative, a later absolute path therefore counts as an argument. So does a word that names no file.
+            // The first word is always a path to watch. A later word is an argument of the program in two cases:
+            // - The word names no existing file or folder.
+            // - The word is an absolute path, but the first word is relative. Nodes run in a different folder, so a
+            //   path in their arguments has to be absolute, which makes an argument the likelier meaning.
             let is_watched =
                 |word: &&PathBuf| word.exists() && (word.is_relative() || first.is_absolute());
             let (paths, arguments): (Vec<_>, Vec<_>) = words.partition(is_watched);

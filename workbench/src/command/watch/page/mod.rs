@@ -44,7 +44,7 @@ struct Shown {
     text: Option<String>,
     /// The `version` at which the report last changed, or `None` if there is no report.
     report_version: Option<u64>,
-    /// The scenario of the reported run, if that run is the smallest failing run.
+    /// The scenario of the run in the report, if that run is the smallest failing run.
     smallest: Option<String>,
     /// The command that runs `smallest` without the lab.
     run_smallest: String,
