@@ -185,7 +185,7 @@ fn advice(
     // Warn if runs aren't deterministic, because their verdicts then mean little.
     let caveats = match Caveat::blocked(tally.slept()) {
         Some(blocked) => vec![blocked],
-        // The first failure is a stall or a message storm. Skip the check, because repeating such a run takes seconds.
+        // The first verdict other than "valid" is "unknown". Skip the check, because repeating that run may be slow.
         None if tally.first_failing() != tally.first_invalid() => vec![],
         None => {
             let seed = tally.first_invalid().unwrap_or(options.seeds(1).start);
