@@ -31,7 +31,7 @@ use crate::known_bad::protocol::{
 };
 use crate::known_bad::registers::{KeysInMemory, Proxy, RejectsWhatItWrote};
 use crate::known_bad::steady_state::{Disrupts, KeepsEveryResult, Logged, LogsReads};
-use crate::known_bad::transactions::at_service::InLinKv;
+use crate::known_bad::transactions::at_service::{InLinKv, WastesTimestamps};
 use crate::known_bad::transactions::led::Led;
 use crate::known_bad::transactions::one_node::{
     ForgetsEvenValues, Interleaves, Invents, KeepsWhatFailed, OneNode, Serial,
@@ -214,7 +214,7 @@ fn all() -> Vec<Requirement> {
     let unreplicated = Program::of::<OneNode<Serial>>;
     let one_key = Program::of::<InLinKv<true>>;
     let challenge = "two-phase-commit";
-    let anomalies = "incompatible-order, lost-update, G0, G0-realtime, G1c, G-single-item, G-single-item-realtime, G-nonadjacent-item, G2-item";
+    let anomalies = "incompatible-order, lost-update, G0-realtime, G1c, G-single-item, lost-write";
     let nothing_commits = "no-progress, empty-transaction-graph, availability";
     add(challenge, "Transactions are", unreplicated(), anomalies);
     add(challenge, "Every request succeeds", rejects(), nothing_commits);
@@ -222,17 +222,20 @@ fn all() -> Vec<Requirement> {
     add(challenge, "hot key", one_key(), "hot-key-share");
 
     let challenge = "commit-record";
-    let anomalies = "incompatible-order, lost-update, G0-realtime, G-single-item, G-single-item-realtime, G-nonadjacent-item, G2-item";
+    let anomalies = "incompatible-order, lost-update, G0-realtime, G-single-item, lost-write";
     add(challenge, "Transactions are", unreplicated(), anomalies);
     add(challenge, "Every request succeeds", rejects(), "never-ok, availability");
     add(challenge, "hot key", one_key(), "hot-key-share");
 
     let challenge = "percolator";
-    let anomalies = "incompatible-order, lost-update, G0, G0-realtime, G-single-item, G-single-item-realtime, G-nonadjacent-item";
+    let anomalies = "incompatible-order, lost-update, G0, G-single-item, lost-write";
     add(challenge, "Transactions have", unreplicated(), anomalies);
     add(challenge, "Every request succeeds", rejects(), "never-ok, availability");
-    add(challenge, "hot key", one_key(), "hot-key-share");
-    add(challenge, "Messages stay within", Program::of::<stage_commit_record::Server>(), "server-msgs-per-op");
+    // These two also fail a request when a message is lost.
+    let (chatty, too_many) =
+        (Program::of::<WastesTimestamps>(), "server-msgs-per-op, hot-key-share, availability");
+    add(challenge, "hot key", one_key(), "hot-key-share, availability");
+    add(challenge, "Messages stay within", chatty, too_many);
     all
 }
 

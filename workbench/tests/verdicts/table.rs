@@ -94,6 +94,8 @@ const LOGS_ANSWERED: &str = "-w kafka --node-count 1 --rate 100 --time-limit 2 -
 const LOGS_BUSY: &str = "-w kafka --node-count 2 --concurrency 4n --rate 300 --time-limit 2";
 const KEYS: &str = "-w lin-kv --node-count 3 --concurrency 2n --rate 300 --time-limit 2";
 const KEYS_ALONE: &str = "-w lin-kv --node-count 1 --concurrency 4n --rate 300 --time-limit 2";
+const NO_HOT_KEY: &str =
+    "-w txn-list-append --node-count 2 --rate 40 --time-limit 2 --max-key-share 75";
 const STEADY_STATE: &str = "-w txn-list-append --node-count 3 --time-limit 1 --liveness 2 --max-disk-overhead 150 \
      --write-free-reads --max-downtime 400 --minority-links send-only";
 /// Flags for transactions on one node's registers, under the given models.
@@ -265,6 +267,7 @@ fn invalid() -> Vec<Row> {
         // Valid if no write happens between the compare and the set.
         row(COMPARES_THEN_SETS, KEYS, proxy::<ComparesThenSets>(), InMost(Invalid, 15), &[NOT_LINEARIZABLE, FAILURES]),
         row("never compacts its log", STEADY_STATE, Program::of::<Logged<NeverCompacts>>(), Always(Invalid), &[Finding::DISK_OVERHEAD]),
+        row("keeps all lists in one key", NO_HOT_KEY, Program::of::<InLinKv<true>>(), Always(Invalid), &[MISSED_TARGETS]),
         row("logs reads", STEADY_STATE, Program::of::<Logged<LogsReads>>(), Always(Invalid), &[Finding::WRITES_ON_READ]),
         row("lets a deaf node start elections", STEADY_STATE, Program::of::<Logged<Disrupts>>(), Always(Invalid), &[Finding::DOWNTIME, FAILURES]),
         row("refuses what it wrote", KEYS, proxy::<RejectsWhatItWrote>(), Always(Invalid), &[NOT_LINEARIZABLE, FAILURES]),

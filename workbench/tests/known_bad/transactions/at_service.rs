@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use common::{Error, ErrorCode, Handler, Node, Result};
 use serde::{Deserialize, Serialize};
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 
 use super::{Request, Response, State, Step, execute_all};
 
@@ -67,5 +67,29 @@ impl<const RETRIES: bool> InLinKv<RETRIES> {
             }
             Err(error) => Err(error),
         }
+    }
+}
+
+/// Like [`InLinKv`], and also requests 20 timestamps for each transaction, which it doesn't use.
+pub struct WastesTimestamps(InLinKv<true>);
+
+impl Handler for WastesTimestamps {
+    type Request = Request;
+    type Response = Response;
+
+    fn init(node: Node) -> Self {
+        WastesTimestamps(InLinKv::init(node))
+    }
+
+    async fn handle(&self, request: Request) -> Result<Response> {
+        for _ in 0..20 {
+            let node = self.0.node.clone();
+            self.0.node.spawn(async move {
+                _ = node
+                    .rpc::<Json>("lin-tso", &json!({"type": "ts"}), Duration::from_secs(1))
+                    .await;
+            });
+        }
+        self.0.handle(request).await
     }
 }

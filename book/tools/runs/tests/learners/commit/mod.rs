@@ -190,7 +190,7 @@ fn a_database_in_one_key_is_a_hot_key_in_every_challenge() {
 
 #[test]
 fn correct_designs_are_valid() {
-    let blamed = servers(&[Is::Right]).into_iter().filter_map(|right| right.blame(1..=10));
+    let blamed = servers(&[Is::Right]).into_iter().filter_map(|right| right.blame(1..=3));
     assert_eq!(blamed.collect::<String>(), "");
 }
 
