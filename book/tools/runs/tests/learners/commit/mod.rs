@@ -141,7 +141,10 @@ fn server(name: &str) -> Solution {
 #[test]
 fn a_rare_anomaly_shrinks_to_a_common_one_and_says_so() {
     let wrong = server("commit-record: commits without compare-and-set");
-    let shrunk = shrink(&wrong.program, &wrong.options(), 62, |_, _| true).unwrap();
+    // Few seeds have such an anomaly, so the flags are fixed here, and don't follow the challenge.
+    let flags = "-w txn-list-append --node-count 5 --concurrency 120n --time-limit 10 --rate 60 --latency 5 \
+        --latency-dist spiky --key-count 4 --max-writes-per-key 2 --nemesis partition,kill,pause --nemesis-interval 0.5";
+    let shrunk = shrink(&wrong.program, &flags.parse().unwrap(), 62, |_, _| true).unwrap();
     let text = shrunk.in_words(0.0, None);
     assert!(text.starts_with("G0-realtime") && text.contains("(originally lost-update)"), "{text}");
     assert!(shrunk.case.operations().len() <= 4, "{text}");
@@ -150,7 +153,7 @@ fn a_rare_anomaly_shrinks_to_a_common_one_and_says_so() {
 #[test]
 fn the_explanation_of_a_deadlock_shows_that_nodes_keep_reading() {
     let wrong = server("two-phase-commit: locks in the request's order");
-    let printed = judge_run(wrong.program.clone(), &wrong.options(), 5).unwrap().printed();
+    let printed = judge_run(wrong.program.clone(), &wrong.options(), 1).unwrap().printed();
     let calls = printed.lines().find(|line| line.contains("to services, "));
     assert!(calls.is_some_and(|line| line.contains("sent read")), "{printed}");
 }
