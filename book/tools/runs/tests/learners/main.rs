@@ -205,7 +205,7 @@ fn assert_valid_with_a_thousand_seeds(solutions: Vec<Solution>) {
 }
 
 #[test]
-#[ignore = "measures: prints book/performance/solutions.txt"]
+#[ignore = "measures: prints the first failing seed of each bug, and the size of its smallest run"]
 fn a_wrong_solution_passes_only_if_its_chapter_says_so() {
     assert_only_unseen_pass(solutions(&[Is::Wrong, Is::Large, Is::Unseen]), WATCHED, SMALL);
 }
