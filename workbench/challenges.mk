@@ -68,14 +68,6 @@ raft-reads_targets = --duplicate 0.2 --liveness 5 --churn --consensus --no-servi
 # Short lists, because the deduplication table holds the lists that transactions have read.
 raft-snapshots = -w txn-list-append --node-count 5 --concurrency 10n --time-limit 20 --rate 10 --latency 10 --key-count 4 --max-writes-per-key 16 --nemesis partition,kill --nemesis-interval 3
 raft-snapshots_targets = --duplicate 0.2 --liveness 5 --churn --consensus --no-services --max-disk-overhead 3000 --separate-saves --races interrupted-saves,late-duplicate
-# Atomic commit. Keys are replaced after two appends, so that transactions on different keys can overlap, and the
-# database outgrows a single value. Latency is spiky, or requests that are sent together would be atomic. A client of a
-# dead node waits for 5 s, so it takes many to keep up the rate.
-# Two-phase commit blocks, so its outages are short, and all of them end before the first client can time out. The
-# liveness check is short too: its probes all use the same keys, so a request can starve for as long as they keep coming.
-two-phase-commit = -w txn-list-append --node-count 5 --concurrency 80n --time-limit 3 --rate 120 --latency 5 --key-count 2 --max-writes-per-key 2 --nemesis partition,kill,pause --nemesis-interval 0.5
-two-phase-commit_targets = --latency-dist spiky --loss 0.0002 --availability total --excuse-outages --liveness 3 --final-reads --one-final-reader --recovery-time 1 --max-key-share 75
-raft-snapshots_targets = --duplicate 0.2 --liveness 5 --churn --consensus --no-services --max-disk-overhead 3000
 # Atomic commit. Keys are replaced after two appends, so that transactions on different keys can overlap. Only the final
 # reads see what became of a replaced key. Latency is spiky, or requests that are sent together would be atomic. Loss is
 # rare, because each lost message costs a transaction one of its client's five seconds. A client of a dead node waits for
