@@ -245,7 +245,7 @@ fn an_unacknowledged_value_can_be_lost() {
     for (failure, is_definite, got) in [
         (Failure::Timeout, false, "no answer in time"),
         (Failure::Reply { code: json!(11), text }, true, "error 11"),
-        (malformed(), false, "a malformed reply"),
+        (malformed(), false, "an answer that does not fit"),
     ] {
         let mut run = Run::new();
         let broadcast = run.broadcast(100, 0);

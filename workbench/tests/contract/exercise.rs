@@ -302,7 +302,7 @@ fn check_lab(session: &mut Session, run: &serde_json::Value, output: &Output) {
     let kind = &run["verdict"]["kind"];
     session.check(CommandsAgree, kind != "valid", output, &format!("the lab says {kind}"));
     // Other subjects use the unique-ids workload too, but their banner must not blame the IDs.
-    let blames_ids = run["promise"].as_str().is_some_and(|banner| banner.contains("ids are equal"));
+    let blames_ids = run["promise"].as_str().is_some_and(|banner| banner.contains("IDs are equal"));
     let has_duplicates = session.case.subject.symptom == Symptom::Invalid(&["duplicated-ids"]);
     let problem = format!("the lab's banner is {}", run["promise"]);
     session.check(CausesAreSupported, blames_ids == has_duplicates, output, &problem);

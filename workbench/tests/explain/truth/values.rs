@@ -105,7 +105,9 @@ fn is_true(facts: &Facts, explained: &Explained, line: &str) -> Option<bool> {
     if let Some([node, time, got]) = scan("a client sent it to {} at {}, and got {}", line) {
         let failure = invocation.failure.as_ref().map_or("", |(_, words)| words);
         let is_so = match got {
-            "a malformed reply" => !failure.starts_with("error") && failure != "no answer in time",
+            "an answer that does not fit" => {
+                !failure.starts_with("error") && failure != "no answer in time"
+            }
             got => failure.starts_with(got),
         };
         return Some(invocation.node == node && invocation.started.to_string() == time && is_so);

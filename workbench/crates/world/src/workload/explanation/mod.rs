@@ -346,7 +346,7 @@ pub(crate) fn one_of_each_first<T>(items: Vec<T>, kind: impl Fn(&T) -> &'static 
 /// A short name for the failure that a client got: `error 11`.
 pub fn got(failure: &Failure) -> String {
     match failure {
-        Failure::Malformed { .. } => "a malformed reply".to_owned(),
+        Failure::Malformed { .. } => "an answer that does not fit".to_owned(),
         Failure::Timeout | Failure::Reply { .. } => failure.name(),
     }
 }
