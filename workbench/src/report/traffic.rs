@@ -1,4 +1,5 @@
-//! Statistics from a run's journal: message counts by time and by partition, and how values spread.
+//! Message statistics of a run: counts by time and by network partition, and how broadcast values spread. They are
+//! computed from the run's journal, which records every message.
 
 use std::io::{self, BufRead};
 
@@ -38,7 +39,8 @@ pub struct Traffic {
     pub delivered: Series,
     /// Messages that a partition stopped, that the network lost, or whose receiver was down.
     pub dropped: Series,
-    /// The number of set-up messages. The series above don't include them.
+    /// The number of messages that were sent before the main phase, such as `init`. The series above don't include
+    /// these set-up messages.
     pub set_up: u64,
     /// Messages that were still in flight when the run ended.
     pub under_way: u64,
@@ -117,8 +119,8 @@ impl Traffic {
         }
     }
 
-    /// The start of the earliest interval such that the messages from there to `at` fit into `limit`. Returns `at` if
-    /// the interval that contains `at` exceeds the limit by itself.
+    /// Finds how far before `at` a time window can start, if its messages must fit into `limit`. The result is the
+    /// start of an interval. Returns `at` if the interval that contains `at` exceeds the limit by itself.
     pub(super) fn shortly_before(&self, at: Time, limit: Volume) -> Time {
         let index = ((at.seconds() / self.stretch) as usize).min(self.stretches - 1);
         let volumes = self.volumes[..=index].iter().enumerate().rev();

@@ -1,4 +1,5 @@
-//! Where and when a run went wrong. The story, the replay and the diagram all show this part of the run.
+//! Where and when a run went wrong. The story (a text account of the run), the replay and the message diagram all show
+//! this part of the run.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -25,15 +26,16 @@ type Pair<'a> = (&'a Operation, &'a Event, Option<&'a Event>);
 pub(crate) struct Violation {
     /// The operations or messages that the violation is about.
     pub focus: Focus,
-    /// The time at which pictures of the violation start.
+    /// The time at which the violation starts.
     pub start: Time,
-    /// The claims that conflict, or the crash.
+    /// The events at nodes that are part of the violation: two conflicting claims, a crash, or both.
     pub events: Vec<NodeEvent>,
     /// The node and start time of each operation that the explanation relies on, including operations outside `focus`.
     suspects: Vec<(String, Time)>,
 }
 
-/// Part of a violation that is neither an operation nor a message: a claim or a crash.
+/// A part of a violation that is neither an operation nor a message. It is either a crash or a claim (a node's
+/// statement that a key has a certain value).
 #[derive(Debug)]
 pub(crate) struct NodeEvent {
     pub node: usize,
@@ -63,9 +65,10 @@ impl Symptom {
 pub(crate) struct Evidence {
     /// The symptoms, in time order.
     pub symptoms: Vec<Symptom>,
-    /// If the violation is that reads are missing a value, that value.
+    /// The lost value, if the violation is that reads are missing a value.
     pub missing: Option<usize>,
-    /// The final reads that reveal the violation, if the symptoms are only the writes that caused it.
+    /// The final reads that reveal the violation but are not among the symptoms. The symptoms may include only the
+    /// writes that caused the violation.
     pub final_reads: Vec<Symptom>,
 }
 
@@ -88,8 +91,10 @@ impl Violation {
         Some(Violation { focus: reason.focus(), start, events, suspects: reason.suspects() })
     }
 
-    /// Like [`Violation::explained`], but also uses the history. If a liveness check failed, the focus also gets the
-    /// check's last request. If there is no explanation, the violation is the first operations that failed.
+    /// Like [`Violation::explained`], but also uses the history, in two cases:
+    ///
+    /// - If a liveness check failed, the check's last request to a failing node is added to the focus.
+    /// - If an invalid run has no explanation, the violation consists of the first operations that failed.
     pub fn of(
         info: &RunInfo,
         history: &History,
@@ -141,8 +146,8 @@ impl Violation {
         self.symptoms_with(self.operations(info, history).into_iter().map(Symptom::of).collect())
     }
 
-    /// What a replay highlights. Normally these are the symptoms. For a lost value, they are the nodes' last reads,
-    /// where those reads are missing the value.
+    /// What a replay highlights. Normally, that is the violation's symptoms. If a value was lost, the replay highlights
+    /// each node's last read instead, provided that the read is missing the value.
     pub fn evidence(&self, info: &RunInfo, history: &History) -> Evidence {
         let FocusMessages::Value(value) = self.focus.messages else {
             let reveals = |&(operation, invoked, completed): &Pair| {
@@ -193,8 +198,9 @@ pub(crate) fn node_events(info: &RunInfo, conflict: Option<&Conflict>) -> Vec<No
     claims.chain(crash(info)).collect()
 }
 
-/// The node failure that ended the run. A stored run has only the error's text, so this parses text such as
-/// `n0 exited with status 1, 3.200 s into the run`. If the text has no time, the node failed at its last restart.
+/// The node failure that ended the run. A stored run has only the error's text, so this function parses text such as
+/// `n0 exited with status 1, 3.200 s into the run`. If the text has no time, the time of the node's last restart is
+/// used.
 pub(crate) fn crash(info: &RunInfo) -> Option<NodeEvent> {
     /// The text rounds the time to milliseconds, so the crash may have happened up to this much later.
     const ROUNDING: Duration = Duration::from_micros(499);
@@ -206,9 +212,11 @@ pub(crate) fn crash(info: &RunInfo) -> Option<NodeEvent> {
     Some(NodeEvent { node, at: at + ROUNDING, action: "fails".to_owned() })
 }
 
-/// The IDs of at most `max` messages that led to the symptoms. For each symptom, these are the latest messages that
-/// could have influenced its node, and the messages that the nodes involved sent meanwhile. `messages` must be in
-/// sending order.
+/// The IDs of at most `max` messages that led to the symptoms. `messages` must be in sending order.
+///
+/// The search goes backwards in time from each symptom. At first, only the symptom's node is involved. Another node
+/// becomes involved if its message reached an involved node in time to cause the symptom. The search collects the
+/// messages to and from the involved nodes.
 pub(crate) fn leading_messages(
     messages: &[&Message],
     symptoms: &[Symptom],
@@ -239,7 +247,8 @@ pub(crate) fn leading_messages(
             };
             let ids: Vec<u64> =
                 instant.iter().filter(is_relevant).map(|message| message.id).collect();
-            // A part of an instant's messages would mislead, so take a part only if the symptom has no messages yet.
+            // Showing only some of the messages that were sent at one instant would mislead. So if they don't all fit,
+            // stop here, unless that would leave the symptom without any messages.
             let capacity = limit - chosen.len();
             if ids.len() > capacity && chosen.len() > before {
                 break;

@@ -13,10 +13,11 @@ use super::FinishedRun;
 /// How long a correct node may wait before it forwards a value, for example to collect a batch.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// Explains missing values, if a restarted node acknowledged a broadcast but never contacted another node.
+/// Blames a run's missing values on a forgotten topology, if a restarted node acknowledged a broadcast but never
+/// contacted another node.
 ///
 /// Returns `None` if the run contradicts this explanation: either some restarted node did contact another node, or a
-/// node was just as silent before its first restart.
+/// node that had not yet been restarted also acknowledged a broadcast without contacting anyone.
 pub(super) fn lost_topology(run: &FinishedRun) -> Option<String> {
     let (info, values) = (&run.info, run.results.as_ref()?.workload.values()?);
     let kills = |node: usize| -> Vec<&Outage> {

@@ -19,7 +19,7 @@ use crate::output::panics::log_lines;
 use crate::output::rows::Rows;
 use crate::output::run_info::RunOutcome;
 
-/// How many kinds of rejection a summary shows. The same limit applies to the node names in a sentence.
+/// The maximum number of kinds of rejection that a summary shows, and of nodes that one sentence names.
 const MAX_SHOWN: usize = 3;
 
 /// The errors with which `common` rejects a request before its handler runs.
@@ -111,8 +111,8 @@ struct SimilarRejections {
 }
 
 impl Rejections {
-    /// Searches a run's logs and journal. Skips whatever can't be read, because the verdict doesn't depend on it.
-    /// Finds nothing in a valid run, where rejections did no harm.
+    /// Searches a run's logs and journal for rejections. Skips any file that can't be read, because the verdict doesn't
+    /// depend on this search. A valid run is not searched, because its rejections did no harm.
     pub(crate) fn of(run: &FinishedRun) -> Rejections {
         let (nodes, mut found) = (&run.info.nodes, Rejections::default());
         if run.info.outcome == RunOutcome::Valid {

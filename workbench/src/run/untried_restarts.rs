@@ -1,4 +1,4 @@
-//! Detects a run that is valid only because its restarts were never tested.
+//! Detects a valid run that proves nothing about restarts, even though its nodes were killed.
 
 use world::checker::Verdict;
 use world::record::history::Kind;
@@ -8,8 +8,9 @@ use super::FinishedRun;
 
 /// Returns a caveat if the run is valid and has kills, but no kill could have revealed that a node loses its state.
 ///
-/// A kill reveals this only if the node had state to lose, and answers a client after its restart. A node is assumed to
-/// have state if it answered a client before the kill or, when servers exchange messages, if any node did.
+/// A kill can reveal lost state only if the node had state to lose, and answers a client after its restart. A node is
+/// assumed to have state if it answered a client before the kill. If the servers exchange messages, they may share
+/// state, so an earlier answer from any node is enough.
 pub fn untried_restarts(run: &FinishedRun) -> Option<String> {
     let is_valid = run.results.as_ref()?.verdict == Verdict::Valid;
     let answers = || {

@@ -132,8 +132,8 @@ impl Case {
         case
     }
 
-    /// Moves each operation to the time and node at which it was invoked. These differ from the
-    /// plan if a worker was busy, so that its operation waited or went to another node.
+    /// Moves each operation to the time and node at which a run actually invoked it. The time and node differ from the
+    /// plan if a worker was busy, so that the operation waited or went to another node.
     pub(super) fn with_operations_as(&self, invocations: &[(Time, usize)]) -> Case {
         let mut operations = self.operations();
         operations.truncate(invocations.len());
@@ -145,8 +145,8 @@ impl Case {
         self.with(&operations, &self.spans()).with_operations_at_nodes()
     }
 
-    /// Makes the operations between two faults simultaneous. They move to the time of the first of them if `is_early`
-    /// is set, and to the time of the last otherwise.
+    /// Makes all operations between two consecutive faults simultaneous. Each such group moves to the time of its first
+    /// operation if `is_early` is set, and to the time of its last operation otherwise.
     pub(super) fn with_bursts(&self, is_early: bool) -> Case {
         let mut case = self.clone();
         for burst in

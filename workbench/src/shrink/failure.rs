@@ -46,14 +46,14 @@ impl FailureKind {
         [Finding::NEVER_OK, Finding::FAILURES].map(FailureKind::Found).contains(&self)
     }
 
-    /// Whether the failure disappears under the more lenient checks for scenarios. If it does, the run can't be shrunk.
-    /// `as_scenario` must return the results of those checks.
+    /// Whether the failure disappears when the run is judged as a scenario, for which the checks are more lenient. Such
+    /// a run can't be shrunk. `as_scenario` must return the results of the lenient checks.
     pub(crate) fn is_excused_in_scenario(self, as_scenario: impl FnOnce() -> Results) -> bool {
         self.is_statistical() && FailureKind::of(&as_scenario()).is_none()
     }
 
-    /// The failure of a run that ended with `error`. Returns `None` if the nodes are not to blame,
-    /// or if the run stalled, because every attempt to shrink a stall would take seconds.
+    /// The failure of a run that ended with `error`. Returns `None` if the nodes are not to blame. Also returns `None`
+    /// if the run stalled, because every attempt to shrink a stalled run would take seconds.
     pub fn of_error(error: &Error) -> Option<FailureKind> {
         match error {
             Error::Node { .. } => Some(FailureKind::NodeFailed),

@@ -1,8 +1,8 @@
 //! Shrinks runs that end with a liveness check.
 //!
-//! If the liveness check or a later check failed, the case keeps the check. The event loop then
-//! generates the check's steps for each attempt, so shrinking can't remove them. After any other
-//! failure, the check is converted to ordinary steps, which can be removed one by one.
+//! If the liveness check or a later check failed, the case keeps that check. The check's steps are not part of the
+//! scenario: the event loop generates them in each attempt, so shrinking can't remove them. If the run failed for any
+//! other reason, the check is converted to ordinary steps, which can be removed one by one.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -38,7 +38,8 @@ impl FailureKind {
 const MIN_NODES: usize = 3;
 
 impl Case {
-    /// Removes the checks after the main phase that `failure` doesn't need. `history` supplies the probe requests.
+    /// Removes the checks after the main phase that `failure` doesn't need. If it needs none of them, they are replaced
+    /// with ordinary steps, whose requests are copied from `history`. Returns `None` if nothing changes.
     pub(super) fn with_fewer_checks(
         &self,
         failure: FailureKind,
@@ -51,7 +52,8 @@ impl Case {
         // Set the kind of link failure explicitly, so that the scenario file records it.
         case.options.added_mut().minority_links =
             self.options.downtime_check(self.seed).map(|check| check.links());
-        // If every read was rejected, `NO_PROGRESS` comes from the check that reads don't write, so keep that check.
+        // The check that reads don't write to disk also reports `NO_PROGRESS`, if every read was rejected. In that
+        // case, keep that check.
         let has_rejected_reads =
             finding == Finding::NO_PROGRESS && DiskWrites::find(history).is_some();
         case.options.keep_steady_state_check(Some(if has_rejected_reads {
@@ -109,9 +111,11 @@ impl Case {
         [heal(healed), cut].into_iter().chain(window.rejoins.map(heal)).collect()
     }
 
-    /// The longest outage that shrinking may produce, or `None` if there is no limit. With a liveness check, every
-    /// outage ends, so a correct server may wait for a node to return. A longer outage would make that server fail
-    /// requests too.
+    /// The longest outage that shrinking may produce, or `None` if there is no limit.
+    ///
+    /// A limit applies if the failure is that requests failed, and the run has a liveness check. In such a run every
+    /// outage ends, so a correct server may wait for a node to return. If shrinking made an outage longer, requests to
+    /// that correct server would fail too.
     pub(super) fn max_outage(&self, failure: FailureKind) -> Option<Duration> {
         let applies = failure == FailureKind::Found(Finding::FAILURES)
             && self.options.added().liveness.is_some();
@@ -144,8 +148,8 @@ impl Case {
         self.options.added().max_downtime.is_some() && self.options.nodes.count() < MIN_NODES
     }
 
-    /// Whether shrinking `original` to this case could make a correct server fail the liveness check: either
-    /// the cluster has become too small, or the latency now continues after the faults have ended.
+    /// Whether shrinking `original` to this case could make a correct server fail the liveness check. That is possible
+    /// if the cluster has become too small, or if messages are now still delayed after the faults have ended.
     pub(super) fn is_unfair_to_liveness(&self, original: &Case) -> bool {
         self.options.nodes.count() < original.options.nodes.count().min(MIN_NODES)
             || (self.has_latency_after_faults() && !original.has_latency_after_faults())

@@ -1,9 +1,9 @@
 //! Shrinking: reduces a failing run to the smallest one it can find that fails in the same way.
 //!
-//! The run's plan is first written out as a scenario, which can be edited. Each attempt removes or
-//! simplifies something, and simulates the result in virtual time. The change is kept only if the
-//! run still has the same [`FailureKind`], so the result is always a run that was seen to fail. Only
-//! `passes::interruptions` may settle for a related failure.
+//! The run's plan is first written out as a scenario, which can be edited. Each attempt removes or simplifies
+//! something, and simulates the result in virtual time. The change is kept only if the run still has the same
+//! [`FailureKind`], so the result is always a run that was seen to fail. As an exception, `passes::interruptions` may
+//! switch from one kind of transaction anomaly to another.
 //!
 //! The first attempts are the coarsest: they remove a whole kind of fault, or a node with all of its
 //! operations. Then single operations, faults and slow messages are removed by delta debugging: try a part of the list,
@@ -17,9 +17,9 @@
 //!   2   4           both are needed: done
 //! ```
 //!
-//! Other passes remove nodes, and simplify arguments, partitions, latencies and times; `passes` has
-//! their order. Random losses, duplicates and latencies are first replaced by explicit faults of
-//! single messages where possible, so that these can be removed one by one too.
+//! Other passes remove nodes, and simplify arguments, partitions, latencies and times. The `passes` module defines
+//! their order. Where possible, random losses, duplicates and latencies are first replaced by explicit faults of single
+//! messages, so that those faults can be removed one by one too.
 //!
 //! The result is a local minimum at best. [`MAX_RUNS`] and [`MAX_MESSAGES`] limit work, not time,
 //! so a busy machine finds the same run unless the caller stops the search. A run that only missed
@@ -107,8 +107,8 @@ impl Shrunk {
         self.failure == MISSED_TARGETS
     }
 
-    /// The options of the smallest run. Their command for reproducing the run repeats the search from the original
-    /// `options` and `seed`.
+    /// The options of the smallest run. `options` and `seed` describe the original run. In the returned options, the
+    /// command that reproduces the run is the command that shrinks the original run again.
     ///
     /// Fails if the shrunk scenario cannot be parsed, which would be a bug.
     pub fn options(&self, options: &Options, seed: u64) -> Result<Options, Error> {
@@ -183,7 +183,6 @@ impl Shrunk {
         format!("{failure}: {from}\n  -> {}; {effort}\n{note}", case.size())
     }
 
-    /// Like [`Shrunk::describe`], with a custom text for the search's `effort`.
     fn describe_with(&self, effort: &str, run: Option<&FinishedRun>) -> String {
         let mut text = self.headline(effort);
         if self.is_whole() {
@@ -222,8 +221,9 @@ impl Shrunk {
     }
 }
 
-/// The explanation's first paragraph. If the paragraph doesn't mention all `interrupting` outages, this adds them, and
-/// drops the outages that had ended before the violation.
+/// The explanation's first paragraph. `interrupting` lists the outages that interrupted an operation. If the paragraph
+/// omits any of them, it is rebuilt: the first few interrupting outages are added, and the outages that ended before
+/// the violation are removed.
 fn first_paragraph(
     mut explanation: Explanation,
     info: &RunInfo,
@@ -267,7 +267,8 @@ pub fn shrink(
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Effort {
     Full,
-    /// A third of the message budget, and a limit on operations. Searches that start automatically use this effort.
+    /// Allows a third of the message budget, and limits the total number of operations. Used for searches that start
+    /// automatically.
     Brief,
 }
 

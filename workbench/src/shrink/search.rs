@@ -110,8 +110,8 @@ impl<J: Judge> Search<J> {
         }
     }
 
-    /// Keeps the first of `cases` that fails in the same way. `cases` must be ordered simplest first, because the loop
-    /// stops when it reaches the current best case.
+    /// Keeps the first of `cases` that fails in the same way. Stops early if it reaches a case that equals the current
+    /// best case, so `cases` must be ordered simplest first.
     pub(super) fn keep_first_that_fails(
         &mut self,
         cases: impl IntoIterator<Item = Case>,

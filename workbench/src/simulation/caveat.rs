@@ -83,7 +83,7 @@ impl fmt::Display for Caveat {
     }
 }
 
-/// Simulates a seed twice, and compares the two runs.
+/// Simulates a seed twice, and compares the two runs' journals (their records of all messages).
 ///
 /// Fails if a run cannot be started, or stalls.
 pub fn caveats(program: &Program, options: &Options, seed: u64) -> Result<Vec<Caveat>, Error> {

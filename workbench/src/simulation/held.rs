@@ -1,11 +1,12 @@
 //! Finds out what each node would have replied to a read at each moment of a run.
 //!
-//! The lab simulates every experiment twice, to check that the server is deterministic. The second simulation also
-//! *probes* each node whenever the node has run, by sending its handler a read that bypasses the network and the
-//! journal. If both journals are equal, the probes had no effect, so their replies also describe the first run.
+//! The lab (the interactive workbench in the browser) simulates every run twice, to check that the server is
+//! deterministic. The second simulation also *probes* each node after every step that the node takes. A probe is a read
+//! request that goes straight to the node's handler, so it doesn't appear in the journal (the record of all messages).
+//! If both journals are equal, the probes had no effect, so their replies also describe the first run.
 //!
-//! A probe does have an effect if the read contacts a service or a leader. The second simulation then stops at the
-//! first differing message, and a third simulation, without probes, checks determinism.
+//! A probe does have an effect if the handler contacts a service or a leader to answer the read. The second simulation
+//! then stops at the first differing message, and a third simulation, without probes, checks determinism.
 
 use std::io::{self, Cursor};
 use std::sync::Arc;
@@ -22,8 +23,8 @@ use super::caveat::{Caveat, compare, repeat};
 use crate::options::Options;
 use crate::run::FinishedRun;
 
-/// The minimum budget for probes, in bytes. The budget grows by half the journal's size, so that probing takes a
-/// bounded share of an experiment's time.
+/// The minimum budget for probes, in bytes. Half the journal's size is added to this minimum, so that probing takes a
+/// bounded share of a run's time.
 const BASE_BUDGET: usize = 32 * 1024;
 
 #[derive(Default)]
@@ -61,7 +62,8 @@ impl SecondRun {
     }
 }
 
-/// The requests with which to probe a run's nodes. Empty if the servers expose their state, or if reads have to wait.
+/// The requests with which to probe a run's nodes. Empty if the servers already expose their state, or if they never
+/// answer a read immediately.
 fn probes(run: &FinishedRun) -> Vec<Box<RawValue>> {
     let is_shown = run.history.states().iter().any(|track| track.kind == StateKind::Shown);
     if is_shown || reads_wait(&run.history) {

@@ -1,11 +1,11 @@
-//! A journal that is kept in memory.
+//! A journal (the record of a run's messages) that is kept in memory.
 
 use std::io::{self, Write};
 use std::sync::Arc;
 
 use common::Mutex;
 
-/// The text of a journal, which another thread may write. Clones share it.
+/// The text of a journal. Clones share the same buffer, so one thread can write the text and another can read it.
 #[derive(Clone, Default)]
 pub struct InMemory(pub Arc<Mutex<Vec<u8>>>);
 

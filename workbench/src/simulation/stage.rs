@@ -23,8 +23,8 @@ pub struct Stage {
 }
 
 impl Stage {
-    /// Looks up a stage and its challenge by name, such as `env!("CARGO_PKG_NAME")`. This works
-    /// only in the tutorial's workspace. In a separate project, use [`Stage::with_flags`].
+    /// Looks up a stage and its challenge by name, such as `env!("CARGO_PKG_NAME")`. This works only in this
+    /// repository's Cargo workspace. In a separate project, use [`Stage::with_flags`].
     ///
     /// Panics if the stage has no challenge, since this function is meant for tests.
     pub fn named(name: &str) -> Stage {
@@ -76,8 +76,9 @@ impl Stage {
     }
 }
 
-/// The root of the Git clone in which the tests run. It is looked up at run time, because cargo doesn't rebuild a clone
-/// that was copied or renamed. Outside a clone, this is the workspace in which this crate was built.
+/// The root of the Git clone in which the tests run. The root is looked up at run time, because a path that was
+/// compiled in may be stale: cargo doesn't rebuild after a clone is copied or renamed. If the tests run outside a
+/// clone, returns the workspace in which this crate was built.
 fn workspace_root() -> PathBuf {
     let package = env::var_os("CARGO_MANIFEST_DIR").map(PathBuf::from);
     let start = package.or_else(|| env::current_dir().ok()).unwrap_or_default();

@@ -52,18 +52,20 @@ pub fn warnings(program: &Program, caveats: &[Caveat]) -> Vec<String> {
     named.map(|(_, text)| text.to_owned()).chain(unexplained).collect()
 }
 
-/// The remark to print if a node has called a service. Returns `None` unless the run is known to test consensus.
+/// The remark to print if a node has called a service, such as `lin-kv`. Returns `None` unless the run is known to test
+/// consensus.
 ///
-/// A liveness check marks a consensus challenge. Atomic commit challenges have that check too, but are meant to use
-/// services. They are recognised because they excuse outages and don't set `--churn`. A scenario could be from either
-/// kind of challenge, so it gets no remark.
+/// Consensus challenges are recognised by their liveness check. Atomic commit challenges have that check too, but they
+/// are meant to use services, so they get no remark. They differ in that they set `--excuse-outages` and don't set
+/// `--churn`. A scenario could come from either kind of challenge, so it gets no remark either.
 pub fn remark_on_service_call(options: &Options) -> Option<String> {
     let may_be_atomic_commit = options.targets.excuse_outages || options.scenario.is_some();
     let is_about_consensus = options.added().churn || !may_be_atomic_commit;
     options.added().liveness.filter(|_| is_about_consensus).map(|_| SERVICE.to_owned())
 }
 
-/// A hint for a failing run, if this platform can't simulate `std`'s clocks. A node's timeouts may then never expire.
+/// A hint for a failing run, if this platform can't simulate `std`'s clocks. On such a platform, a timeout that a node
+/// measures with those clocks may never expire.
 pub(crate) fn real_clock_hint() -> Option<String> {
     const HINT: &str = "On this system, std::time::Instant and SystemTime show the real clock, which hardly advances \
                         during a simulation. If your server measures time with them, use tokio::time::Instant.";

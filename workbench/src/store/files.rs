@@ -45,7 +45,7 @@ impl Store {
         self.create_file(&path).map(BufWriter::new).map_err(Error::path("create", &path))
     }
 
-    /// Gives a file that `stream` created its final name.
+    /// Renames a file that `stream` created to its final name.
     pub fn complete(&self, name: &str) -> Result<(), Error> {
         let path = self.path.join(name);
         fs::rename(self.unfinished(name), &path).map_err(Error::path("write", &path))

@@ -74,7 +74,8 @@ mod tests {
     #[test]
     fn folders_are_sorted_by_time_whatever_their_zone_and_version() {
         let root = tempfile::tempdir().unwrap();
-        // Names without an offset are in local time. They are a day from the rest, so any zone gives this order.
+        // Names without an offset are in local time. Their times are at least a day away from the other names' times,
+        // so the order is the same in every time zone.
         let oldest_first = [
             "echo/20260101T120000.000",
             "echo/20260101T120000.000-2",

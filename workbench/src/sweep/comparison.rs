@@ -58,7 +58,6 @@ impl Comparison {
         format!("{}\n{}\n{}", self.table(), self.notes(), self.differences(reproduce))
     }
 
-    /// A table with a row for each statistic, and a column for each stage.
     fn table(&self) -> String {
         let names = self.names.each_ref().map(|name| truncate(name, MAX_NAME_CHARS));
         let rows = [("", names)].into_iter().chain(self.rows());
@@ -128,7 +127,6 @@ impl Comparison {
         self.pairs.iter().flatten().any(|run| run.failed_comparisons > 0)
     }
 
-    /// The notes below the table, which explain its numbers.
     fn notes(&self) -> String {
         let mut notes = "Numbers are medians over the runs, with the range in brackets. \
                          Each seed gives both stages the same operations and partitions."

@@ -153,8 +153,9 @@ fn converged(
     let heal = recording.partitions.last().map_or(Some(Time::ZERO), |cut| cut.until)?;
     match outages.iter().filter_map(|outage| outage.until).max() {
         None => propagation.converged_after(heal),
-        // With outages, the final reads decide whether the nodes converged. Deliveries alone would mislead: a kill may
-        // erase a value that was already delivered, and it may legitimately lose a value that was never acknowledged.
+        // With outages, the final reads decide whether the nodes converged. Message deliveries alone would mislead, for
+        // two reasons. A kill may erase a value that was already delivered. And a value that was never acknowledged may
+        // never reach the other nodes, which is not a failure.
         Some(back) => {
             values.incomplete.is_empty().then(|| propagation.slowest_after(heal.max(back)))
         }
@@ -193,7 +194,6 @@ impl FirstFailure {
         }
     }
 
-    /// Removes and returns the kept run and its outcome, if there is one.
     pub fn take(&self) -> Option<(SeedOutcome, ProcessRun)> {
         self.0.lock().take()
     }
@@ -302,7 +302,8 @@ impl Sweep {
         Ok(sweep)
     }
 
-    /// A handle to the sweep's failing run of real processes. The handle stays valid after the sweep is dropped.
+    /// A handle to the failing run that the sweep keeps if its nodes are real processes. The handle stays valid after
+    /// the sweep is dropped.
     pub(crate) fn first_failure(&self) -> FirstFailure {
         self.first_failure.clone()
     }
@@ -355,7 +356,7 @@ impl OrderedSweep {
         self.waiting.values()
     }
 
-    /// Ends the sweep, and returns the outcomes that were buffered behind lower seeds.
+    /// Ends the sweep, and returns the outcomes that were still waiting for a lower seed to finish.
     pub fn interrupt(self) -> impl Iterator<Item = SeedOutcome> {
         self.waiting.into_values()
     }

@@ -82,7 +82,6 @@ impl SweepRuns {
     }
 }
 
-/// Creates the four histograms, without any values yet.
 fn histograms(info: &SweepInfo) -> [Histogram; 4] {
     let empty = |file, title, words, resolution| Histogram {
         file,

@@ -25,10 +25,11 @@ use crate::shrink::search::{Search, invocations};
 /// A dry run stops once its cases have this many steps in total.
 const MAX_STEPS: usize = 100_000;
 
-/// Some passes repeat a candidate with many seeds. Only seeds up to this one are worth a real run.
+/// Some passes repeat a candidate with many seeds. Real runs are slow, so seeds above this number are skipped.
 const MAX_OTHER_SEED: u64 = 2;
 
-/// How many candidates a promising source contributes per turn. Every other source contributes one.
+/// Candidates are taken from their sources in turn. A source that is likely to succeed, such as the guesses,
+/// contributes this many candidates per turn. Every other source contributes one.
 const PROMISING: usize = 5;
 
 #[derive(Clone)]
@@ -91,7 +92,7 @@ impl<'a> Candidates<'a> {
             return vec![];
         }
         let simpler = Candidates::new(&cut, failure, self.run).all(&[]);
-        // Drop the edits: their indexes refer to the truncated case, not to the best case.
+        // Discard each candidate's `edit`, because its index is valid only for the shorter case, not for the best case.
         let cases = [cut].into_iter().chain(simpler.into_iter().map(|new| new.case));
         cases.map(|case| Candidate { case, edit: None }).collect()
     }
@@ -128,7 +129,7 @@ impl<'a> Candidates<'a> {
         all
     }
 
-    /// Candidates of the same size that may fail more often.
+    /// Variants of the case that depend less on timing, and so may fail more reliably.
     pub fn steadier(&self) -> Vec<Candidate> {
         self.admissible(guesses::steadier(&self.search.best))
     }
@@ -168,7 +169,7 @@ impl<'a> Candidates<'a> {
         same
     }
 
-    /// The case with all `edits` applied, then with one fewer, and so on.
+    /// Applies `edits` to the best case, one after another. Returns the case after each edit, the most edited first.
     fn combined(&self, edits: &[Edit]) -> Vec<Case> {
         let mut edits = edits.to_vec();
         // An edit may shift the later entries in its pass's list, so apply the highest indexes first.
@@ -190,8 +191,8 @@ impl<'a> Candidates<'a> {
         interleave(clues.map(|clue| (2, guesses::from_clue(&pinned, &clue, faults))).collect())
     }
 
-    /// Keeps the cases that could show the same bug. A case with more latency is kept only if servers use the network,
-    /// and the extra latency can't cause a failure of its own.
+    /// Keeps the cases that could show the same bug. A case with more latency than the best case is kept only if the
+    /// servers use the network, and if the extra latency can't cause the same failure for a different reason.
     fn admissible(&self, cases: Vec<Case>) -> Vec<Candidate> {
         let search = &self.search;
         let is_slower = |case: &Case| case.options.latency > search.best.options.latency;

@@ -43,7 +43,7 @@ pub fn clues(run: &FinishedRun) -> Vec<Clue> {
     clues.collect()
 }
 
-/// The time after which no step can have contributed to the run's first failure, if that is known.
+/// The time of the run's first failure, if it is known. No later step can have contributed to that failure.
 pub fn failure_time(run: &FinishedRun) -> Option<Time> {
     if run.results.is_none() {
         return run.history.events().last().map(|event| event.time);

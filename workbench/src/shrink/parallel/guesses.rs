@@ -23,7 +23,7 @@ const RACE_LATENCY: Duration = Duration::from_millis(50);
 /// How many nearby operations a guess adds to the operations that its clue names. Each count is tried in turn.
 const NEIGHBOURS: [usize; 3] = [0, 2, 6];
 
-/// How many nearby operations the last guess, an [`excerpt`] of the run, includes.
+/// The last guess is an [`excerpt`] of the run. It includes this many nearby operations.
 const EXCERPT: usize = 16;
 
 /// The guesses for a clue, the most likely first. The operations of `case` must be assigned to nodes, and be
@@ -65,7 +65,8 @@ pub fn steadier(case: &Case) -> Vec<Case> {
     vec![calm.spaced(), calm.with_spacing(1_000), calm.racing(), calm.spaced().with_race_latency()]
 }
 
-/// The operations that a clue names, plus the `count` operations nearest in time whose name passes `is_wanted`.
+/// The operations that a clue names, plus the `count` other operations that are nearest to the clue's time. Those other
+/// operations must have a name that `is_wanted` accepts.
 fn suspects(case: &Case, clue: &Clue, count: usize, is_wanted: fn(&str) -> bool) -> Vec<Step> {
     let operations = case.operations();
     let is_other = |position: &usize| {
@@ -103,8 +104,9 @@ fn excerpt(case: &Case, operations: &[Step]) -> Case {
 }
 
 impl Case {
-    /// Switches to a reliable network and as few settings as possible. A value counts as lost only if a later read
-    /// misses it, so the final phase first reads the nodes that got operations, and then the other nodes.
+    /// Switches to a reliable network and as few settings as possible. Also reorders the final reads, so that the nodes
+    /// that got no operations are read last. Those nodes are the most likely to be missing a value, and a value counts
+    /// as lost only if the last read misses it.
     fn plain(&self) -> Case {
         let case = self.without_latency().with_faults_by_name(MessageFaults::default());
         let mut case = case.with_faults(std::iter::empty()).with_default_ends();

@@ -13,9 +13,11 @@
 //!
 //! The simplifications come from the passes of the sequential search: see `candidates`. `rank` compares cases.
 //!
-//! A single failure may be chance, so the next round also repeats the best case. If that case rarely fails, `trials`
-//! falls back to a larger case. If any case was flaky, the search ends with fresh repeats, and computes the reported
-//! failure rate from those alone. Candidates keep the full recovery time, so that no node is blamed for being slow.
+//! A single failure may be due to chance, so the next round also repeats the best case. If that case rarely fails,
+//! `trials` falls back to a larger case. If any case was flaky, the search ends with an extra round of repeats, and the
+//! reported failure rate is computed from that round alone.
+//!
+//! Shrinking never shortens the recovery time, because a correct node could then fail just for being slow.
 
 mod candidates;
 mod evidence;

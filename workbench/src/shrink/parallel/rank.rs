@@ -1,4 +1,4 @@
-//! Ranks cases by simplicity, because a round may end with many that fail.
+//! Ranks cases by simplicity, so that the search can choose among the cases that fail in a round.
 
 use std::time::Duration;
 

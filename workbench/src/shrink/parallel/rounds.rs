@@ -20,16 +20,19 @@ const MAX_ROUNDS: usize = 40;
 /// The search also stops trying new candidates after this many consecutive rounds without a smaller case.
 const MAX_IDLE: usize = 5;
 
-/// After this many rounds without a smaller case, the search skips candidates that are tidier but not smaller.
+/// After this many rounds without a smaller case, the search skips candidates that have less clutter than the best case
+/// but the same size.
 const MAX_TIDYING: usize = 2;
 
 /// How long a round continues after a smaller case has failed, so that runs of a similar length can finish.
 const GRACE: Duration = Duration::from_secs(3);
 
-/// If failures are flaky, a round repeats this many of the best cases, and runs up to this many copies of a candidate.
+/// If failures are flaky, a round repeats this many of the best cases. It also runs each candidate up to this many
+/// times.
 const HEDGE: usize = 3;
 
-/// A case with more operations than this will probably be replaced, so it is repeated only if a round has room.
+/// If the best case has more operations than this, it will probably be replaced soon. It is then repeated only in
+/// rounds with fewer than `WIDTH` candidates.
 const FEW_OPERATIONS: usize = 12;
 
 /// The progress of a search.
@@ -47,7 +50,8 @@ pub struct Progress<'a> {
 pub(super) struct Rounds<R> {
     failure: FailureKind,
     pub trials: Trials<R>,
-    /// The simplifications whose candidates also failed in the last round, but that the best case doesn't include.
+    /// The edits that produced other failing candidates in the last round. The next round applies them to the best
+    /// case.
     edits: Vec<Edit>,
     /// How many rounds have started.
     pub rounds: usize,
@@ -87,7 +91,7 @@ impl<R: CaseRun> Rounds<R> {
         }
     }
 
-    /// Runs a last round if failures are flaky, because the best case may then owe its rank to chance. The round
+    /// If any case was flaky, runs a last round, because the best case may have ranked first only by chance. The round
     /// repeats the best case and the simplest case. The simplest case wins, unless the best case fails clearly more
     /// often.
     fn confirm(
@@ -158,8 +162,8 @@ impl<R: CaseRun> Rounds<R> {
         })
     }
 
-    /// Runs a round. Once a smaller case has failed, the round continues only for `GRACE`. However, it first waits for
-    /// any running case that has at most half as many operations as the best case.
+    /// Runs a round. Once a smaller case has failed, the round may end early. It first waits for every running case
+    /// that has at most half as many operations as the new best case, and then continues for at most `GRACE`.
     fn run_round(
         &mut self,
         round: &[Candidate],
@@ -191,8 +195,8 @@ impl<R: CaseRun> Rounds<R> {
         }
         let best = self.trials.best();
         self.idle = if best.size < before { 0 } else { self.idle + 1 };
-        // Keep only the edits that removed no operation. An edit is an index into a pass's list of cases, so on the new
-        // best case it would remove different operations.
+        // Keep only the edits that removed no operation. An edit is just an index into a pass's list of cases, so an
+        // edit that removed operations would remove different ones when it is applied to the new best case.
         failed.retain(|other| {
             other.case != best.case && Size::of(&other.case).operations() == before.operations()
         });

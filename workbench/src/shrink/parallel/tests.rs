@@ -16,7 +16,8 @@ const BROADCAST: &str = "-w broadcast --node-count 5 --time-limit 20 --rate 10 -
 const COUNTER: &str =
     "-w g-counter --node-count 3 --time-limit 1 --rate 200 --latency 5 --latency-dist uniform";
 
-/// A simulated run. A lucky run passes regardless of its results, which simulates flakiness.
+/// A simulated run. To imitate a flaky failure, a run can be marked as *lucky*: it then passes whatever its results
+/// are.
 struct FakeRun {
     run: JudgedRun,
     is_lucky: bool,
@@ -35,7 +36,7 @@ impl CaseRun for FakeRun {
 /// Simulates cases, and reports each one at the time when its real run would end.
 struct FakeExecutor {
     program: Program,
-    /// Whether a case is lucky, given how often it has run before.
+    /// Whether a run of this case is lucky, given how many times the case has run before.
     is_lucky: fn(&Case, usize) -> bool,
     /// The unfinished runs of this round. The last element is the next to end.
     running: Vec<(Duration, usize, Case)>,
@@ -217,7 +218,8 @@ fn a_failure_that_is_always_flaky_is_shrunk_and_reported_as_flaky() {
 
 #[test]
 fn lucky_repeats_are_not_reported_as_reliability() {
-    // A case with latency happens to fail in all of its first six runs. Apart from that, every third run fails.
+    // A case with latency happens to fail in all of its first six runs. After those runs, and in cases without latency,
+    // only every third run fails.
     let is_lucky = |case: &Case, earlier| {
         (case.options.latency.is_zero() || earlier > REPEATS) && earlier % 3 != 0
     };

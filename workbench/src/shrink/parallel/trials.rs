@@ -5,7 +5,7 @@ use world::compact::SortCompact;
 use super::rank::{Clutter, Size};
 use crate::shrink::case::Case;
 
-/// How often a failing case is repeated to confirm it.
+/// How many times a failing case is repeated to confirm it.
 pub const REPEATS: usize = 5;
 
 /// A case fails *rarely* if at least this many of its repeats pass.
@@ -109,7 +109,8 @@ impl<R> Trials<R> {
         if self.failing.iter().any(|trial| trial.is_flaky) { cases } else { vec![] }
     }
 
-    /// Picks the winner among the `finalists` by their fresh `repeats`, and discards all other failing cases.
+    /// Picks the winner among the `finalists`, and discards all other failing cases. `repeats` has each finalist's
+    /// results from the last round. Earlier results are ignored.
     pub fn decide(&mut self, finalists: &[Case], repeats: &[Reliability]) {
         let last = finalists.len() - 1;
         let (best, simplest) = (repeats[0].failed, repeats[last].failed);
@@ -120,7 +121,7 @@ impl<R> Trials<R> {
         self.failing[0].repeats = repeats[winner];
     }
 
-    /// The cases that rank above all confirmed cases and still need repeats, best first.
+    /// The cases that still need repeats, best first. The list stops at the first case that has had all its repeats.
     pub fn unconfirmed(&self) -> impl Iterator<Item = &Trial<R>> {
         self.failing.iter().take_while(|trial| trial.missing_repeats() > 0)
     }

@@ -14,7 +14,7 @@ impl<J: Judge> Search<J> {
     /// Tries the run without each kind of fault. One run can remove dozens of faults.
     pub fn drop_kinds_of_faults(&mut self) -> Result<(), Over> {
         self.keep_if_fails(self.best.with_faults(std::iter::empty()))?;
-        // Try the simplest kinds last. If any one kind is enough for the failure, a simple kind then remains.
+        // Try to remove the simplest kinds last. If several kinds can each cause the failure, the simplest one remains.
         for &kind in FaultKind::ALL.iter().rev() {
             self.keep_if_fails(self.best.without(kind))?;
         }
@@ -37,8 +37,9 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// If few kills remain, tries to remove each kill, with several seeds. A kill's effect on the disk is random, so an
-    /// earlier kill may seem necessary only because it advances the node's random number generator.
+    /// If few kills remain, tries to remove each kill, with several seeds. A kill's effect on the disk is random, so
+    /// removing one kill changes the random numbers of the later kills. With a single seed, an irrelevant kill could
+    /// therefore seem necessary.
     pub fn drop_kills_with_some_seed(&mut self) -> Result<(), Over> {
         const FEW: usize = 6;
         let is_kill = |span: &Span| matches!(&span[0].action, Action::Nodes(fault) if fault.verb == Verb::Kill);

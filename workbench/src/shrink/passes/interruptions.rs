@@ -13,7 +13,7 @@
 //! 2.025 s  operation at n1  sees the result
 //! ```
 //!
-//! No round affects the timing of another, so the ordinary passes can remove all but one.
+//! No round affects the timing of another, so the ordinary passes can then remove all rounds but one.
 
 use std::time::Duration;
 
@@ -32,7 +32,7 @@ use crate::shrink::search::{Over, Search};
 /// The ordinary passes can handle a run with up to this many operations.
 const MANAGEABLE: usize = 250;
 
-/// How many excerpts of the run's operations are replayed, with each kind of outage.
+/// How many excerpts of the run's operations are replayed. Each excerpt is replayed once for each kind of outage.
 const PARTS: usize = 100;
 
 const OPERATIONS_PER_PART: usize = 48;
@@ -93,8 +93,8 @@ impl<J: Judge> Search<J> {
             && is_anomaly(failure)
     }
 
-    /// The kinds of outage that occur in the run. If the failure is that requests failed, the planned outages may be
-    /// longer than a client's timeout.
+    /// The outages to try: a kill if the run has kills, and a pause if it has pauses. If the failure is that requests
+    /// failed, these outages may be longer than a client's timeout.
     fn interruptions(&self) -> Vec<PlannedOutage> {
         let length = if self.failure.is_statistical() { LONG_OUTAGE } else { SECOND };
         let length = length.min(self.best.longest_outage());

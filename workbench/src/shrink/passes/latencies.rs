@@ -39,8 +39,9 @@ impl Case {
 }
 
 impl<J: Judge> Search<J> {
-    /// Replaces random latencies with explicit ones. First delays no messages, then a sample, and then all. Delaying
-    /// all messages is the last resort, because every operation then affects the timing of the others.
+    /// Replaces random latencies with explicit latencies for single messages. It first tries delaying no messages, then
+    /// samples of the messages, and then all of them. Delaying all messages is the last resort, because every operation
+    /// then affects the timing of the others.
     pub fn name_latencies(&mut self) -> Result<(), Over> {
         const ONE_IN: [usize; 4] = [101, 31, 11, 5];
         const TRIES: usize = 5;
@@ -61,21 +62,24 @@ impl<J: Judge> Search<J> {
         self.keep_first_that_fails(all.iter().map(|delays| case.with_delays(delays)))
     }
 
-    /// The best run's explicit latencies. Empty while latencies are random, because a random latency belongs to the nth
-    /// message on a link, which may be a different message in another run.
+    /// The best run's explicit latencies. Returns none while latencies are still random. A random latency is tied to a
+    /// position on a link, and in another run a different message may have that position.
     fn named_delays(&self) -> Vec<Delay> {
         if self.best.options.conditions().draws_latencies() { vec![] } else { self.delays.clone() }
     }
 
-    /// Whether shrinking may increase latencies. If the failure is about failed requests or liveness, it may not,
-    /// because a new timeout could cause the same failure for a different reason.
+    /// Whether shrinking may increase latencies. That is not allowed if the failure is about failed requests or
+    /// liveness, because more latency could make a request time out, which would cause the same failure for a different
+    /// reason.
     pub fn may_slow_down(&self) -> bool {
         !self.failure.is_statistical() && !self.failure.is_after_faults()
     }
 
-    /// Like `keep_if_fails`, but delays the same messages as the best run, matched by link and send time. A small run
-    /// gets two fallbacks. The first moves the delays to earlier messages of the same instant. The second matches
-    /// messages by their position on the link.
+    /// Like `keep_if_fails`, but delays the same messages as the best run does. Messages are matched by link and send
+    /// time. If the case then passes and the best run is small, two other ways of matching are tried:
+    ///
+    /// 1. Each delay moves to an earlier message that was sent on the same link at the same instant.
+    /// 2. Each delay applies to the message that has the same position on the link, whenever it was sent.
     pub fn keep_if_fails_as_slow(&mut self, case: Case) -> Result<bool, Over> {
         let mut delays = self.named_delays();
         if delays.is_empty() || case == self.best {

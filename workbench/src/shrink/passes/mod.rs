@@ -60,14 +60,15 @@ impl<J: Judge> Search<J> {
         self.try_all(first.faults, MAX_CYCLES)
     }
 
-    /// Removes the checks after the main phase that did not fail, or converts them to ordinary steps.
+    /// Removes the checks after the main phase that the failure doesn't need, or converts them to ordinary steps.
     fn replace_liveness_check(&mut self, history: &History) -> Result<(), Over> {
         let case = self.best.with_fewer_checks(self.failure, history);
         self.keep_first_that_fails(case)
     }
 
-    /// Runs the passes. Fails as soon as the budget is spent, because a pass can take minutes just to list its
-    /// candidates. Also fails if the refinements were still making progress after `cycles` repetitions.
+    /// Runs the passes. Returns `Over` as soon as the budget is spent, without starting the remaining passes, because a
+    /// pass can take minutes just to list its candidates. Also returns `Over` if the refinements were still making
+    /// progress after `cycles` repetitions.
     fn try_all(&mut self, faults: MessageFaults, cycles: usize) -> Result<(), Over> {
         const PATIENCE: usize = 200;
         self.keep_if_fails(self.best.with_faults_by_name(faults))?;

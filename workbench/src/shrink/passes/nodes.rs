@@ -4,7 +4,8 @@ use crate::shrink::judge::Judge;
 use crate::shrink::search::{Over, Search};
 
 impl<J: Judge> Search<J> {
-    /// Tries each of the first few nodes as a one-node cluster with its own operations. Many bugs need only one node.
+    /// Tries one-node clusters, because many bugs need only one node. Each attempt keeps one of the first few nodes,
+    /// and only that node's operations.
     pub fn try_single_nodes(&mut self) -> Result<(), Over> {
         const FEW: usize = 5;
         let case = self.best.clone();

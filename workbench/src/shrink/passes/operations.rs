@@ -31,8 +31,9 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Finds the last operation that the failure needs. Binary search works, because later operations can't affect
-    /// earlier ones. Then makes one quick pass to remove earlier operations. Each remaining message keeps its latency.
+    /// Finds the last operation that the failure needs, and removes the operations after it. Binary search works for
+    /// this, because later operations can't affect earlier ones. Then makes one quick pass to remove earlier
+    /// operations. Each remaining message keeps its latency.
     pub fn narrow_to_failure(&mut self) -> Result<(), Over> {
         let (operations, spans) = (self.best.operations(), self.best.spans());
         let mut fails = |part: &[Step]| self.keep_if_fails_as_slow(self.best.with(part, &spans));
@@ -63,8 +64,9 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Looks for the failure in short excerpts of the run, with other seeds or with all operations at once. This helps
-    /// when hardly any operation can be removed, because each removal changes all later random numbers.
+    /// Looks for the failure in short excerpts of the run `whole`. Each excerpt is tried with another seed, both with
+    /// all its operations at once and with its original timing. This helps if delta debugging can remove hardly any
+    /// operation, which happens when each removal changes all later random numbers.
     pub fn start_with_a_part_of(&mut self, whole: &Case) -> Result<(), Over> {
         const LENGTH: usize = 24;
         const TRIES: u64 = 60;
@@ -99,7 +101,8 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Removes latencies, and then operations. Returns false if it gave up on the operations after `runs` attempts.
+    /// Removes explicit latencies, and then operations. Returns false if `runs` attempts were not enough to finish
+    /// removing operations.
     pub fn drop_operations_within(&mut self, runs: usize) -> Result<bool, Over> {
         self.drop_delays()?;
         let (spans, last) = (self.best.spans(), self.runs + runs);
