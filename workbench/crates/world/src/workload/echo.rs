@@ -2,10 +2,10 @@
 //!
 //! This file has the whole workload: its client, checker, results and explanation.
 //!
-//! The checker pairs each invocation in the history with its completion, and checks each pair
-//! separately. An operation that ended `ok` must have returned its payload, compared as a JSON
-//! value and not as text. An operation that ended `fail` is an error too: the node definitely did
-//! not echo. An operation that ended `info` has an unknown outcome, and is ignored.
+//! The checker pairs each invocation in the history with its completion, and checks each pair separately. An operation
+//! that ended `ok` must have returned its payload, compared as a JSON value and not as text. An operation that ended
+//! `fail` is an error too: the node definitely did not echo. An operation that ended `info` has an unknown outcome, and
+//! is ignored.
 //!
 //! ```text
 //! sent              completion              result
@@ -15,8 +15,8 @@
 //! "Please echo 3"   info (timeout)          ignored
 //! ```
 //!
-//! One error makes the history invalid. A node that never answers an echo passes this checker, but
-//! not the shared `stats` checker, which requires at least one `ok`.
+//! One error makes the history invalid. A node that never answers an echo passes this checker, but not the shared
+//! `stats` checker, which requires at least one `ok`.
 //!
 //! The rules follow the checker in Maelstrom's `maelstrom.workload.echo`.
 

@@ -2,7 +2,7 @@
 
 use super::set::{ValueOperation, ValuesWorkload};
 
-/// The definition of the workload. Half of the operations are reads. The others add 0, 1, 2, … in order.
+/// The definition of the workload. Half of the operations are reads. The others add the elements 0, 1, 2, … in order.
 pub const G_SET: ValuesWorkload = ValuesWorkload {
     name: "g-set",
     operations: &["add", "read"],

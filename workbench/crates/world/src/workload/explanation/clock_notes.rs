@@ -34,8 +34,8 @@ fn notes(reason: &dyn Reason, changes: &[ClockChange]) -> Vec<String> {
     shown
 }
 
-/// Describes the last backward jump of the node's clock between `from` and `to` or, if there was
-/// none, the clock's error at `to`.
+/// Describes the last backward jump of the node's clock between `from` and `to`. If there was no such jump, describes
+/// how far off the clock was at `to`.
 fn describe(changes: &[ClockChange], node: &str, from: Time, to: Time) -> Option<String> {
     let changes = changes.iter().rev();
     let mut changes = changes.filter(|change| change.node() == node && change.at() <= to);

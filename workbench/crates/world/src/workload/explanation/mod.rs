@@ -26,7 +26,7 @@ pub const ENDS: usize = 4;
 /// How many violations are explained in the summary.
 const MAX_SHOWN: usize = 3;
 
-/// The maximum number of sentences in a paragraph. Sentences are omitted from the middle to fit.
+/// The maximum number of sentences in a paragraph, not counting notes on outages. A longer paragraph loses its middle.
 const MAX_LINES: usize = 30;
 
 /// The explanation of one violation: what happened to a value, an ID, an echo, …
@@ -43,21 +43,23 @@ pub trait Reason: Any + fmt::Debug + Send + Sync {
     /// What a picture of the violation should show.
     fn focus(&self) -> Focus;
 
-    /// The nodes whose outages may be relevant, each with the latest time at which an outage could matter. For a
-    /// missing value, that is the time of the read. Return an empty list if `in_words` already describes the outages.
+    /// The nodes whose outages (kills and pauses) may have caused the violation. Each node is paired with the latest
+    /// time at which an outage could matter: for a missing value, the time of the read that missed it. Return an empty
+    /// list if `in_words` already describes the outages.
     fn suspects(&self) -> Vec<(String, Time)> {
         self.focus().operations()
     }
 
-    /// Whether the paragraph's last sentence says that no cause was found. If notes about a cause are added later, they
-    /// replace that sentence.
+    /// Whether the paragraph's last sentence says that no cause was found. That sentence is removed if notes about a
+    /// cause are added later.
     fn reports_no_cause(&self) -> bool {
         false
     }
 }
 
 /// Wraps a reason to add sentences (notes) about its causes. The notes appear in the paragraph, but not in the JSON.
-/// They aren't stored in the reason structs, because adding a field to those public structs would be a breaking change.
+/// They are kept in this wrapper because the types that implement `Reason` are public, so adding a field to them would
+/// be a breaking change.
 ///
 /// Don't add another type of wrapper: [`Explanation::of`] unwraps only this type, so it would miss the wrapped reasons.
 #[derive(Debug)]
@@ -133,7 +135,7 @@ pub enum FocusMessages {
     Requests(JsonValue, Vec<Time>),
     /// The client requests that were sent to these nodes at these times.
     AskedAt(Vec<(String, Time)>),
-    /// The replies to clients that have this content, each identified by its node and its arrival time.
+    /// The replies that have this content and were sent to clients. Each is identified by its node and arrival time.
     Replies(JsonValue, Vec<(String, Time)>),
     /// Replies to clients, whatever their content, each identified by its node and its arrival time.
     Answers(Vec<(String, Time)>),
@@ -159,7 +161,7 @@ pub struct Paragraph {
     pub lines: Vec<String>,
     /// A table that illustrates the explanation, if there is one.
     pub grid: Option<Grid>,
-    /// The moment to look at first.
+    /// The time in the run that the user should look at first.
     pub at: Time,
     /// The broadcast value that a replay should follow, starting at `at`.
     pub value: Option<usize>,
@@ -225,7 +227,7 @@ impl Explanation {
         Explanation { reasons, unexplained, outages: vec![] }
     }
 
-    /// The reasons of one type.
+    /// The reasons whose type is `R`.
     pub fn of<R: Reason>(&self) -> Vec<&R> {
         fn find<R: Reason>(reason: &dyn Any) -> Option<&R> {
             reason.downcast_ref().or_else(|| find(&*reason.downcast_ref::<Annotated>()?.reason))
@@ -251,8 +253,8 @@ impl Explanation {
         JsonValue::of(&json)
     }
 
-    /// Formats the first three explanations as paragraphs, each after a blank line, and counts the
-    /// rest. `partitions` are the run's network partitions.
+    /// Formats the first three explanations as paragraphs, each after a blank line, and counts the rest. `partitions`
+    /// are the run's network partitions.
     pub fn in_words(&self, partitions: &[PartitionRecord]) -> String {
         let paragraphs = self.paragraphs(partitions).take(MAX_SHOWN);
         let text: String = paragraphs.map(|paragraph| paragraph.wrapped()).collect();
@@ -287,8 +289,8 @@ impl Explanation {
         (!counts.is_empty()).then(|| format!("Not shown: {counts}; {hint}"))
     }
 
-    /// Counts the violations in the range `positions` by noun: `13 lost values and 89 incomplete values`. Positions
-    /// start at 0 with the explained violations, and continue through the unexplained violations.
+    /// Counts the violations in the range `positions` by noun: `13 lost values and 89 incomplete values`. Violations
+    /// are numbered from 0, with the explained violations first and the unexplained violations after them.
     pub fn counts(&self, positions: Range<usize>) -> String {
         let explained = self.reasons.iter().map(|reason| (reason.noun(), 1));
         let unexplained = self.unexplained.iter().copied();
@@ -319,7 +321,6 @@ impl Paragraph {
         self.lines.push(text);
     }
 
-    /// The paragraph wrapped for a terminal, after a blank line.
     fn wrapped(&self) -> String {
         let lines = self.lines.iter().map(|line| wrap("  ", "    ", line));
         let grid = self.grid.iter().map(Grid::to_string).collect::<String>();
@@ -329,7 +330,7 @@ impl Paragraph {
     }
 }
 
-/// Notes an omission, unless `count` is zero: `not shown: 2 more nodes`.
+/// Says how many items were omitted: `not shown: 2 more nodes`. Returns `None` if `count` is zero.
 pub(crate) fn not_shown(count: usize, noun: &str) -> Option<String> {
     (count > 0).then(|| format!("not shown: {}", counted(count, noun)))
 }

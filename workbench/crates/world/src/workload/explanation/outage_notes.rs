@@ -1,4 +1,4 @@
-//! Chooses the kills and pauses that an explanation mentions.
+//! Chooses the outages (kills and pauses of nodes) that an explanation mentions.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,8 +11,8 @@ use crate::time::Time;
 /// How many outages a paragraph describes. The others are only counted.
 const MAX_DESCRIBED: usize = 3;
 
-/// How long after its end a pause still counts as a possible cause of a violation. A pause loses no state, so its
-/// effects don't last.
+/// A pause counts as a possible cause of a violation for this long after the pause ends. A paused node loses no state,
+/// so the effects of a pause don't last.
 const PAUSE_MATTERS_FOR: Duration = Duration::from_secs(5);
 
 /// Describes the `outages` that may explain a violation. Each suspect is a node, paired with the latest time at which
@@ -33,9 +33,8 @@ pub(super) fn describe(outages: &[Outage], suspects: &[(String, Time)], at: Time
     described.into_iter().map(Outage::in_words).chain(omitted).collect()
 }
 
-/// The outages of `suspects`, most relevant first. For each node, selects the kills since `start`. If there are none,
-/// selects the node's last kill before `start`. If there is no such kill either, selects one of the node's recent
-/// pauses: the pause nearest to `start`.
+/// The outages of `suspects`, most relevant first. For each node, selects the first of these that exists: the kills
+/// since `start`, the last kill before `start`, or the recent pause that is nearest to `start`.
 fn by_relevance<'a>(
     outages: &'a [Outage],
     suspects: &[(String, Time)],

@@ -23,7 +23,7 @@ impl KafkaResults {
         counts.into_iter()
     }
 
-    /// Describes how many anomalies of each type there are: `1 aborted read (G1a), 12 poll-skip, 2 unseen`.
+    /// Formats the counts: `1 aborted read (G1a), 12 poll-skip, 2 unseen`.
     fn describe_anomalies(&self) -> String {
         let counts = self.ranked().map(|(name, count)| match name.starts_with('G') {
             true => format!("{} ({name})", counted(count, noun(name))),
@@ -32,7 +32,6 @@ impl KafkaResults {
         listed(counts)
     }
 
-    /// Describes how many messages were acknowledged: `10 messages in 3 logs`.
     fn describe_messages(&self) -> String {
         format!("{} in {}", counted(self.acknowledged, "message"), counted(self.keys, "log"))
     }

@@ -31,13 +31,13 @@ pub struct KeySession {
     /// The next unused key.
     next: i64,
     has_cas: bool,
-    /// Whether a read that finds no value counts as observing an empty key.
+    /// Whether a read that finds no value counts as observing an empty key. Maelstrom ignores such reads.
     reads_nothing: bool,
     read_fraction: Option<f64>,
 }
 
 impl KeySession {
-    /// Creates a session that uses this many keys at a time.
+    /// Creates a session that uses `keys` keys at a time.
     pub fn new(keys: usize) -> KeySession {
         let next = keys.max(1) as i64;
         KeySession {
@@ -171,7 +171,6 @@ fn is<'a, T: Deserialize<'a>>(value: &'a Json) -> bool {
 }
 
 struct KeyClient {
-    /// Whether a read that finds no value counts as observing an empty key. Maelstrom ignores such reads.
     reads_nothing: bool,
 }
 
@@ -253,7 +252,6 @@ mod tests {
         assert!(keys.values().all(|count| *count <= 100) && unfinished <= 2, "{keys:?}");
     }
 
-    /// Returns the request body for an operation, and the operation's outcome after `reply`.
     fn exchange(f: &str, value: Json, reply: &str) -> (Json, String) {
         let request = KeySession::new(1).request(f, Some(&value)).unwrap();
         let ClientStep::Send(body) = KeySession::new(1).client().ask(&request) else {

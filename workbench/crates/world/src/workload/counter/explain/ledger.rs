@@ -1,4 +1,5 @@
-//! Compares the total that each node forwarded with the total that clients added at that node.
+//! Compares two totals for each node: the sum of the deltas that the node forwarded to a service or to another node,
+//! and the sum of the deltas that clients added at the node.
 
 use super::adds::{self, Add};
 use super::clue::Clue;
@@ -16,8 +17,8 @@ pub struct Account<'a> {
     pub reasons: Vec<Vec<Clue>>,
 }
 
-/// Explains why nodes forwarded wrong totals to the service or node named `to`. A set of clues is accepted only if it
-/// accounts for exactly the difference between a node's forwarded total and what clients added at that node.
+/// Explains why nodes forwarded wrong totals to the service or node named `to`. For each node, looks for a set of clues
+/// that accounts for exactly the difference between the two totals. If no set does, reports just the difference.
 pub fn balance(to: &str, accounts: Vec<Account>) -> Vec<Clue> {
     let shortfall = |clues: &[Clue]| clues.iter().map(Clue::lacking).sum::<i128>();
     let mut differences = vec![];
@@ -27,8 +28,9 @@ pub fn balance(to: &str, accounts: Vec<Account>) -> Vec<Clue> {
         let other = off.map_or(0, |(_, off)| off + shortfall(losses));
         differences.push((off, other, due));
     }
-    // If one node forwards too much and another too little, the first node may be relaying the second node's adds. In
-    // that case, a mismatch at a single node is no evidence of a bug.
+    // If one node forwards too much and another too little, the first node may be relaying the second node's adds. A
+    // mismatch is then no evidence of a bug, so only `losses` are reported. The same applies if any node's total is
+    // unknown.
     let is_any = |holds: fn(i128) -> bool| differences.iter().any(|(_, other, _)| holds(*other));
     let is_clear = differences.iter().all(|(off, ..)| off.is_some())
         && !(is_any(|other| other > 0) && is_any(|other| other < 0));

@@ -44,7 +44,7 @@ pub struct WrongRead {
     pub between: bool,
     /// The evidence for the cause.
     pub clues: Vec<Clue>,
-    /// How many more clues there are.
+    /// How many clues were omitted from `clues`.
     pub more_clues: usize,
 }
 
@@ -159,7 +159,7 @@ impl Trail<'_> {
         })
     }
 
-    /// Describes each `cas` that succeeded but appeared to fail, because the network duplicated it. Returns nothing
+    /// Describes each `cas` that took effect but appeared to fail because the network duplicated it. Returns nothing
     /// unless those requests explain the wrong sum, alone or together with the `clues`.
     fn duplicated_adds(
         &self,
@@ -194,8 +194,8 @@ impl Trail<'_> {
         added.iter().take(MAX_CLUES).map(sentence).chain(more).collect()
     }
 
-    /// A clue if another node was cut off from the node that returned the wrong sum. Returns `None` if the sum came
-    /// from a service.
+    /// Returns a clue if another node was cut off from the node that returned the wrong sum. Returns `None` if the node
+    /// read its sum from a key-value service.
     fn cut_off(&self, wrong: &WrongSum, shortfall: i128) -> Option<Clue> {
         let (invoked, answered) = (wrong.invocation.time, wrong.completion.time);
         let has_read = self.keys.view(&wrong.node, invoked, answered).is_some();
@@ -207,7 +207,7 @@ impl Trail<'_> {
     }
 }
 
-/// A clue if the same node had returned a larger sum earlier. Ignores earlier sums that exceed every valid sum.
+/// Returns a clue if the same node had returned a larger sum earlier. Ignores earlier sums that exceed every valid sum.
 fn went_back(
     wrong: &WrongSum,
     results: &CounterResults,

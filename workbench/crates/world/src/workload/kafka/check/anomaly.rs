@@ -48,7 +48,7 @@ pub enum LogFault<'a> {
         reader: &'a LogOperation<'a>,
         why: Impossible<'a>,
     },
-    /// Two successive messages are not neighbours in the log.
+    /// A poll skipped messages or went backwards in the log, or a process's sends were stored out of order.
     Jump {
         step: Succession,
         from: Entry<'a>,
@@ -76,7 +76,7 @@ pub enum Impossible<'a> {
     NeverSent,
 }
 
-/// Why two messages are expected to follow each other.
+/// Why one message is expected to follow another in the log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Succession {
     /// They are adjacent in the reply to one poll.
@@ -211,7 +211,7 @@ fn operation(operation: &LogOperation) -> Edn {
     }
 }
 
-/// A node's reply to `list_committed_offsets` had an impossible offset.
+/// An impossible offset in a node's reply to `list_committed_offsets`.
 #[derive(Debug, Clone, Copy)]
 pub struct WrongCommit<'a> {
     /// The `assign` whose client requested the committed offsets.
@@ -219,11 +219,11 @@ pub struct WrongCommit<'a> {
     /// The offset that the node listed, or `None` if it omitted the key.
     pub listed: Option<i64>,
     /// The commit that contradicts `listed`, if any. If `listed` is too low, this is the last commit acknowledged
-    /// before the `assign`. If `listed` is too high, this is the highest commit.
+    /// before the `assign`. If `listed` is too high, this is the commit with the highest offset.
     pub commit: Option<Commit<'a>>,
 }
 
-/// A poll that returned messages, and then committed the highest of their offsets.
+/// A commit of an offset. After a poll returns messages, the client commits the highest of their offsets.
 #[derive(Debug, Clone, Copy)]
 pub struct Commit<'a> {
     /// The poll. It completes as `ok` only once the commit is acknowledged.
@@ -233,7 +233,7 @@ pub struct Commit<'a> {
 }
 
 impl WrongCommit<'_> {
-    /// Whether the listed offset is missing, or lower than the committed one.
+    /// Whether an offset was committed, but the node listed a lower offset or none.
     pub fn is_forgotten(&self) -> bool {
         self.commit.is_some_and(|commit| self.listed.is_none_or(|listed| listed < commit.offset))
     }

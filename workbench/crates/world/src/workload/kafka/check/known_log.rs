@@ -8,8 +8,8 @@ use crate::workload::kafka::message::LogMessage;
 
 /// Everything that sends and polls revealed about one log.
 ///
-/// Offsets may start anywhere and have gaps. The offsets that are known to hold a message are
-/// numbered 0, 1, 2, …, which gives each message an *index*.
+/// Offsets may start anywhere and have gaps. So the offsets that are known to hold a message are numbered 0, 1, 2, …
+/// This number is the *index* of the offset, and of the message at that offset.
 #[derive(Debug, Default)]
 pub struct KnownLog<'a> {
     /// The operation that sent each message.

@@ -1,4 +1,4 @@
-//! How far polls lagged behind (Jepsen's `realtime-lag`). This doesn't affect the verdict.
+//! Measures how far polls lagged behind the end of the log (Jepsen's `realtime-lag`). Lag doesn't affect the verdict.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,7 +18,8 @@ pub struct PollLag {
     pub process: Process,
     /// The key.
     pub key: String,
-    /// How long before the poll started some client had already seen a higher offset than the poll reached.
+    /// How stale the poll was. Measured from when any client first saw an offset beyond the poll's position to when the
+    /// poll started.
     pub lag: Duration,
 }
 
@@ -58,7 +59,7 @@ pub fn worst(history: &LogHistory) -> Option<PollLag> {
     worst
 }
 
-/// For each key, every new highest offset and the time at which it became known.
+/// For each key, lists each offset that was the highest so far when a client saw it, and the time at which it was seen.
 fn known(history: &LogHistory) -> Vec<Vec<(i64, Time)>> {
     let mut known: Vec<Vec<(i64, Time)>> = vec![vec![]; history.keys.len()];
     for operation in &history.operations {

@@ -7,8 +7,8 @@
 //! - An offset holds one message, and a message has one offset.
 //! - Every acknowledged message is returned by at least one poll.
 //! - A poll returns no message whose send failed, started after the poll ended, or never happened.
-//! - A process's polls neither skip a message nor go back, and its sends get increasing offsets.
-//!   An `assign` that omits a key resets this rule for that key.
+//! - A process's polls neither skip a message nor go back, and its sends get increasing offsets. After an `assign`
+//!   (which sets the keys that the process polls), the checker forgets the process's position in every other key.
 //!
 //! ```text
 //! operation   result                    index
@@ -50,7 +50,7 @@ use crate::names::NodeNames;
 use crate::record::history::{Failure, History, Kind};
 use crate::record::jepsen;
 
-/// How many examples `results.edn` shows for each type of anomaly that involves skipped or out-of-order messages.
+/// How many examples `results.edn` shows for each type of skipped or out-of-order message.
 const SHOWN: usize = 8;
 /// How many entries `results.edn` shows in its other lists.
 pub const MORE_SHOWN: usize = 32;
@@ -62,7 +62,7 @@ pub struct KafkaResults {
     pub verdict: Verdict,
     /// How many anomalies there are of each type, by Jepsen's names.
     pub counts: BTreeMap<&'static str, usize>,
-    /// The acknowledged messages that a node never returned although others did, by node and key.
+    /// For each node and key, the acknowledged messages that other nodes returned but this node never did.
     pub incomplete: BTreeMap<String, BTreeMap<String, Vec<LogMessage>>>,
     /// Whether `incomplete` makes the run invalid (`--strict`). Maelstrom doesn't check this.
     pub strict: bool,
@@ -160,7 +160,6 @@ fn unseen(anomalies: &[LogAnomaly], history: &LogHistory) -> Edn {
     ])
 }
 
-/// The distinct errors that left sends and polls indeterminate.
 fn causes(history: &LogHistory) -> Vec<Edn> {
     let mut causes = vec![];
     for operation in &history.operations {

@@ -1,4 +1,5 @@
-//! Jepsen's rules for a log, with one function per rule.
+//! The rules for a log, with one function per rule. Each function's comment states its rule, and the function returns
+//! the violations. The rules are Jepsen's unless noted.
 
 use std::cell::LazyCell;
 use std::collections::BTreeMap;
@@ -109,7 +110,6 @@ fn impossible<'a>(
     })
 }
 
-/// Yields each poll once for each key in its reply, with that key's entries.
 fn polls<'a>(
     history: &'a LogHistory<'a>,
 ) -> impl Iterator<Item = (&'a LogOperation<'a>, usize, &'a Entries)> {
@@ -119,13 +119,11 @@ fn polls<'a>(
     })
 }
 
-/// The last message that a process polled and sent in each log, by key.
 #[derive(Default)]
 struct ProcessProgress<'a> {
-    /// The last poll whose reply included the key. The entry is the last message that this poll returned for the key,
-    /// if it returned any.
+    /// For each key, the process's last poll whose reply included the key, and the last message (if any) in that reply.
     polled: BTreeMap<usize, (Option<Entry<'a>>, &'a LogOperation<'a>)>,
-    /// The last message that the process sent to the key.
+    /// For each key, the last message that the process sent.
     sent: BTreeMap<usize, (Entry<'a>, &'a LogOperation<'a>)>,
 }
 

@@ -1,5 +1,5 @@
-//! The messages that each node returned. Jepsen only requires that some node returns a message, so
-//! it accepts a node that never returns the messages sent to other nodes.
+//! Records the messages that each node returned, to check that every node eventually returns every message. Jepsen only
+//! requires that some node returns each message, so it accepts a node that never returns the messages sent to others.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,5 +1,5 @@
-//! The final phase: every worker restarts as a new process, and polls all logs from the start up to
-//! the highest known offsets.
+//! The final phase of a run: each worker restarts its client as a new process, and polls every log from the start up to
+//! the highest known offset.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -30,7 +30,7 @@ pub struct FinalPolls {
     is_final: Rc<Cell<bool>>,
     /// The highest offset of each key in the main phase, or -1 for a key without messages.
     highest: BTreeMap<String, i64>,
-    /// For each worker: when it started polling, and the logs that it has not read to the end yet, as in `highest`.
+    /// For each worker: when it started polling, and the entries of `highest` whose offsets it has not reached yet.
     unread: BTreeMap<usize, (Time, BTreeMap<String, i64>)>,
 }
 

@@ -126,8 +126,8 @@ impl Client for LogClient {
         }
     }
 
-    /// An `assign` changes nothing in the cluster, so a failed `assign` definitely had no effect. Any other failed
-    /// operation may have taken effect. That includes a poll, because a poll also commits offsets.
+    /// An `assign` changes nothing in the cluster, so its failure is always definite. For other operations, the error
+    /// decides whether the failure is definite. That is true even of a poll, because a poll also commits offsets.
     fn after_failure(&mut self, request: &Request, failure: &Failure) -> Kind {
         if request.f == "assign" { Kind::Fail } else { failure.ending() }
     }

@@ -26,19 +26,18 @@ const CRASH_INTERVAL: Duration = Duration::from_secs(60);
 
 #[derive(Debug)]
 pub struct LogSession {
-    /// The keys in use, each with its number of messages. The last key is chosen most often.
+    /// The keys in use, each with the number of messages sent to it. The last key is chosen most often.
     slots: Vec<(u32, u32)>,
     next_key: u32,
     max_writes_per_key: u32,
     /// An operation that was postponed so that an `assign` could go first, and the operation's key.
     pending: Option<(u32, Request)>,
-    /// The keys that were sent messages recently, and that perhaps no client polls. Some `assign` operations give all
-    /// of these keys to one client, and empty the set.
+    /// The keys that received messages recently. It's possible that no client polls them, so some `assign` operations
+    /// give all of these keys to one client and empty the set.
     unassigned: BTreeSet<u32>,
-    /// The maximum time between client crashes in this run.
     crash_interval: Duration,
     next_crash: Time,
-    /// The keys and messages that a scenario has sent.
+    /// The keys and messages that a scenario (a scripted run) has sent, so that a repeated message can be rejected.
     sent: BTreeSet<(String, u64)>,
     /// Whether clients resume from committed offsets.
     resumes: bool,
@@ -61,7 +60,7 @@ impl LogSession {
         }
     }
 
-    /// Chooses a random `send` or `poll`, and its key. Each key in `slots` is half as likely as the next.
+    /// Chooses a random `send` or `poll`, and its key. Each key in `slots` is twice as likely as the key before it.
     fn choose(&mut self, rng: &mut StdRng) -> (u32, Request) {
         loop {
             let from_the_end = rng.random::<u64>().trailing_zeros() as usize;
@@ -145,7 +144,7 @@ impl Session for LogSession {
         }
     }
 
-    /// For an `assign` of several keys, returns one single-key list for each of those keys.
+    /// Returns simpler arguments for an `assign` of several keys. Each argument is a list with just one of those keys.
     fn smaller(&self, request: &Request) -> Vec<Json> {
         let keys = request.value.as_ref().and_then(Json::as_array);
         let keys = keys.filter(|keys| request.f == "assign" && keys.len() > 1);
@@ -172,7 +171,6 @@ mod tests {
     use super::*;
     use crate::random;
 
-    /// Generates one minute of requests, at 1,000 operations per second.
     fn generate(workers: usize) -> Vec<Request> {
         let mut session = LogSession::new(&SessionOptions { workers, ..SessionOptions::default() });
         let mut rng = random::generator(1, "test");

@@ -27,8 +27,7 @@ pub struct BrokenCommit {
     /// The offset that was committed earlier, if any. The tuple also has the node that acknowledged the commit, and the
     /// time of that acknowledgement.
     pub committed: Option<(i64, String, Time)>,
-    /// The offsets to show: the listed offset, the committed offset and, if those two are close,
-    /// the offsets between them.
+    /// The offsets to show: the listed offset and the committed offset. If they are close, also the offsets in between.
     pub offsets: Vec<i64>,
 }
 

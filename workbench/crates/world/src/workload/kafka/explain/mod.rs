@@ -75,7 +75,7 @@ pub struct LogAnswer {
 pub enum Answered {
     /// The node acknowledged that it had stored the message.
     Acknowledged,
-    /// The send failed, for this reason.
+    /// The send failed or timed out. The string describes the error.
     Failed(String),
     /// A poll returned the message.
     Returned,

@@ -1,4 +1,4 @@
-//! Finds messages that a node overwrote in a key-value service, by using `write` instead of `cas`.
+//! Finds messages that were overwritten in a key-value service because a node used `write` instead of `cas`.
 
 use std::collections::BTreeMap;
 

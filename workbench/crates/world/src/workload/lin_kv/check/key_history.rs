@@ -26,7 +26,8 @@ pub enum KeyAction {
     /// A read that returned this value. The value is `None` if the read failed or returned null. As in Knossos,
     /// Jepsen's linearizability checker, a read of `None` is legal whatever the key holds.
     Read(Option<JsonValue>),
-    /// A read that found no value. Such reads are only checked under `--no-cas` or `--consensus`.
+    /// A read that found no value, which is legal only before the key's first write. Only runs with `--no-cas` or
+    /// `--consensus` record such reads.
     ReadNothing,
     /// A write of this value.
     Write(JsonValue),
@@ -40,8 +41,8 @@ impl KeyOperation<'_> {
         self.completion.map_or(Kind::Info, |event| event.kind)
     }
 
-    /// The index of the completion event, or `usize::MAX` if the operation is indeterminate and may
-    /// take effect at any time.
+    /// The index of the completion event. For an indeterminate operation, returns `usize::MAX`, because the operation
+    /// may take effect at any later time.
     pub fn end(&self) -> usize {
         let end = self.completion.filter(|event| event.kind != Kind::Info);
         end.map_or(usize::MAX, |event| event.index)

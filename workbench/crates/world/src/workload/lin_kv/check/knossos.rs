@@ -64,7 +64,6 @@ fn register(held: Option<&JsonValue>) -> Edn {
     Edn::Tagged("knossos.model.CASRegister", Box::new(register))
 }
 
-/// Why an operation cannot take effect on a key that holds `held`.
 fn inconsistency(action: &KeyAction, held: Option<&JsonValue>) -> String {
     let held = held.map_or_else(String::new, JsonValue::to_string);
     match action {
@@ -75,7 +74,6 @@ fn inconsistency(action: &KeyAction, held: Option<&JsonValue>) -> String {
     }
 }
 
-/// The completion of an operation, or its invocation if it never completed.
 fn completion(operation: Option<&KeyOperation>) -> Edn {
     operation.map_or(Edn::Nil, |operation| {
         let event = operation.completion.unwrap_or(operation.invocation);
@@ -89,7 +87,6 @@ fn invocation(operation: &KeyOperation) -> Edn {
     jepsen::operation(operation.invocation, value)
 }
 
-/// The second element of an event's `[key, value]` pair.
 fn value(event: &Event) -> Edn {
     let value = event.value.json();
     let value = value.as_ref().and_then(JsonValue::parse::<(IgnoredAny, &RawValue)>);

@@ -1,8 +1,8 @@
 //! The lin-kv checker: the operations on each key must be linearizable.
 //!
-//! A history is *linearizable* if every operation can be given one instant between its invocation
-//! and its completion, such that executing the operations in that order on a single register gives
-//! the results that the clients saw. This history, with time running to the right, is not:
+//! A history is *linearizable* if every operation can be given one instant between its invocation and its completion,
+//! such that executing the operations in that order on a single register gives the results that the clients saw. This
+//! history, with time running to the right, is not:
 //!
 //! ```text
 //! process 0   |-write 1-|  |------------write 2------------|
@@ -10,8 +10,8 @@
 //! process 2                                  |-read: 1-|
 //! ```
 //!
-//! Either read alone would be legal, because it overlaps the second write. But the first read shows
-//! that the write has already taken effect, so the second read is stale.
+//! Either read alone would be legal, because it overlaps the second write. But the first read shows that the write has
+//! already taken effect, so the second read is stale.
 //!
 //! Linearizability is a local property: a history is linearizable if the history of each key is. So the checker splits
 //! the history by key (`key_history`), and looks for an order for each key (`search`). An operation that ended `fail`
@@ -22,9 +22,9 @@
 //!
 //! The problem is NP-complete in general, so a key's verdict is unknown if its search exceeds `--max-search-steps`.
 //!
-//! The verdicts and their format (`knossos`) follow Knossos, which Jepsen also runs on each key
-//! separately. The definition is from Herlihy and Wing, "Linearizability: A Correctness Condition
-//! for Concurrent Objects" (1990), and the search from Lowe, "Testing for Linearizability" (2017).
+//! The verdicts follow Knossos, which Jepsen also runs on each key separately. The module `knossos` formats them. The
+//! definition of linearizability is from Herlihy and Wing, "Linearizability: A Correctness Condition for Concurrent
+//! Objects" (1990). The search is from Lowe, "Testing for Linearizability" (2017).
 
 pub mod errors;
 pub mod key_history;

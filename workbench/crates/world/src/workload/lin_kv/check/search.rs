@@ -29,7 +29,7 @@ pub enum SearchOutcome<'a> {
 pub struct Stuck<'a> {
     /// The first successful operation that no order explains.
     pub operation: usize,
-    /// Up to [`MAX_ORDERS`] orders that explain all earlier completions, the longest first.
+    /// Up to [`MAX_ORDERS`] orders that explain every operation that completed before `operation`, the longest first.
     pub orders: Vec<Order<'a>>,
 }
 
@@ -98,7 +98,7 @@ pub fn search<'a>(operations: &'a [KeyOperation<'a>], max_steps: u64) -> SearchO
     let in_doubt = (0..operations.len()).filter(is_in_doubt).collect();
     let mut search = OrderSearch { operations, in_doubt, effects: vec![] };
     let moments = moments(operations);
-    // For each completion event: the configurations that got there while the completing operation was still pending.
+    // For each completion event, the configurations that reached the event before its operation had taken effect.
     let mut seen: BTreeMap<usize, Vec<Configuration>> = BTreeMap::new();
     let mut open = vec![(0, Configuration::default())];
     let mut steps = 0;
@@ -168,7 +168,7 @@ impl<'a> OrderSearch<'a> {
             self.in_doubt.partition_point(|index| operations[*index].invocation.index < event);
         let unspent =
             self.in_doubt[..started].iter().filter(|index| !configuration.spent.contains(index));
-        // Identical writes are interchangeable, so try only the first.
+        // Identical indeterminate writes are interchangeable, so try only the first.
         let unspent: BTreeMap<&KeyAction, usize> =
             unspent.rev().map(|index| (&operations[*index].action, *index)).collect_compact();
         let writes = unspent.into_values().chain(configuration.writes.iter().rev().copied());
@@ -190,8 +190,7 @@ impl<'a> OrderSearch<'a> {
         Some(after)
     }
 
-    /// Applies every pending read that matches the current value. A read changes nothing, so there
-    /// is no reason to postpone it.
+    /// Applies each pending read that matches the key's value. A read changes nothing, so postponing it never helps.
     fn settle_reads(&mut self, configuration: &mut Configuration<'a>) {
         let fits = |read: &usize| self.operations[*read].action.apply(configuration.held).is_some();
         let (fitting, others): (BTreeSet<usize>, _) =

@@ -11,7 +11,7 @@ use crate::time::Time;
 use crate::workload::explanation::{Bar, Bars, Focus, FocusMessages, Paragraph, Reason};
 use crate::workload::lin_kv::check::key_history::KeyAction;
 
-/// An explanation describes at most this many indeterminate operations, and at most this many rejected operations.
+/// How many indeterminate operations an explanation describes. The same limit applies to rejected operations.
 const MAX_DOUBTS: usize = 3;
 
 impl ShownOperation {
@@ -89,8 +89,8 @@ impl Reason for ImpossibleAnswers {
         Focus { words, messages: FocusMessages::Answers(answers.collect()) }
     }
 
-    /// The nodes whose outages may explain the contradiction. Any outage before the operation that can't be linearized
-    /// (`failing`) is relevant, because a node can lose a write at any time until then.
+    /// The nodes whose outages may explain the contradiction. A node can lose a write at any time, so every outage is
+    /// relevant up to `failing`, the operation that can't be linearized.
     fn suspects(&self) -> Vec<(String, Time)> {
         let spans =
             self.shown().map(|operation| (&operation.node, [operation.asked, self.failing.asked]));
@@ -99,13 +99,11 @@ impl Reason for ImpossibleAnswers {
     }
 }
 
-/// Lists operations: `write 1 at n0 (0.100 s) and read 2 at n1 (0.200 s)`.
 fn list<'a>(operations: impl Iterator<Item = &'a ShownOperation>) -> String {
     joined(operations.map(ShownOperation::with_times), "and")
 }
 
 impl ImpossibleAnswers {
-    /// The operations that the paragraph mentions.
     fn shown(&self) -> impl Iterator<Item = &ShownOperation> {
         let (answers, failing) = match &self.excerpt {
             None => (&self.answers[..], None),

@@ -1,9 +1,8 @@
 //! Chooses a few operations to show when a contradiction (a set of results that can't all be true) is too long to read.
 //!
 //! Contradictions get long because clients write only five different values, so each value is written many times. To
-//! prove that a read is stale, a contradiction must rule out every earlier write of the value that was read, and so
-//! must include all of those writes. A contradiction is even longer if the search that shrinks it reached its step
-//! limit.
+//! prove that a read is stale, a contradiction must include every earlier write of the value that was read, to rule
+//! each one out. A contradiction is even longer if the search that shrinks it reached its step limit.
 
 use crate::compact::SortCompact;
 use crate::record::history::Kind;

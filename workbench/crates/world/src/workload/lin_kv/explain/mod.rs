@@ -19,8 +19,8 @@ use crate::workload::explanation::{MAX_EXPLAINED, got};
 /// An explanation shows only the end of a linearization order: at most this many operations.
 const MAX_SHOWN: usize = 10;
 
-/// A contradiction may omit some writes of the values that its operations observed. If there are at most this many such
-/// writes, the explanation adds them as context.
+/// A contradiction (a set of results that can't all be true) may omit some writes of the values that its operations
+/// observed. If there are at most this many such writes, the explanation adds them as context.
 const MAX_SOURCES: usize = 2;
 
 /// Results for a key that can't all be true, whatever the other operations did.
@@ -32,8 +32,7 @@ pub struct ImpossibleAnswers {
     pub answers: Vec<ShownOperation>,
     /// Whether each operation started after the previous one had completed.
     pub one_by_one: bool,
-    /// A value that an operation in `answers` observed, and that no operation outside `answers` can have written.
-    /// `None` if there is no such value.
+    /// A value that was observed in `answers`, and that only operations in `answers` can have written, if there is one.
     pub only_source: Option<JsonValue>,
     /// Indeterminate writes of an observed value. They may have taken effect at any time, or never.
     pub in_doubt: Vec<ShownOperation>,

@@ -9,7 +9,6 @@ use crate::workload::kafka::check::anomaly::noun;
 use crate::workload::kafka::explain::commit::BrokenCommit;
 
 impl BrokenCommit {
-    /// A table that marks the committed offset and the listed offset.
     fn grid(&self) -> Grid {
         let committed = self.committed.as_ref().map(|(offset, ..)| *offset);
         let row = |label: String, position: Option<i64>, odd: Option<i64>| {

@@ -218,7 +218,6 @@ impl LogAnswer {
             .map_or_else(|| "an unknown offset".to_owned(), |offset| format!("offset {offset}"))
     }
 
-    /// Describes the reply: `n0 acknowledged message 3 at offset 7, at 0.512 s`.
     fn in_words(&self) -> String {
         let LogAnswer { node, asked, at, message, answer, .. } = self;
         let message = cut(message, ID);
@@ -241,7 +240,6 @@ impl LogAnswer {
         }
     }
 
-    /// Describes a message that `poll` skipped.
     fn as_skipped(&self, poll: &LogAnswer) -> String {
         let LogAnswer { node, at, message, answer, .. } = self;
         let (position, message) = (self.position(), cut(message, ID));
