@@ -36,7 +36,7 @@ pub struct Status {
 /// A part of a run.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Phase {
-    /// Each node receives `init`, and its topology.
+    /// Each node receives `init`, and then `topology` if the workload has one.
     #[default]
     SetUp,
     /// Clients send requests while faults are injected.
@@ -82,9 +82,7 @@ pub struct Console {
 impl Console {
     /// How often the live line is updated.
     pub const LIVE: Duration = Duration::from_millis(100);
-    /// How long `patiently` waits before it prints its first message.
     const PATIENCE: Duration = Duration::from_secs(1);
-    /// How often a plain line is added.
     const PLAIN: Duration = Duration::from_secs(5);
 
     /// A console that shows progress on stderr, for a run in real time.
@@ -111,7 +109,7 @@ impl Console {
         self.interval
     }
 
-    /// Shows the progress: updates the live line, or adds a plain one.
+    /// Shows the progress by updating the live line, or by printing a new line if there is no live line.
     pub fn status(&self, status: &Status) {
         match &self.live {
             Some(bar) => bar.set_message(status.to_string()),

@@ -41,11 +41,11 @@ pub struct Watchdog {
 pub struct Delay {
     /// How long the delay was.
     pub time: Duration,
-    /// The cause of the delay. True means a backlog: the nodes sent messages faster than the workbench could handle
-    /// them. The run's clock keeps running during a backlog, because otherwise a node that never stops sending would
-    /// keep the run from ending.
+    /// True if the cause was a backlog: the nodes sent messages faster than the workbench could handle them. The run's
+    /// clock keeps running during a backlog, because otherwise a node that never stops sending would keep the run from
+    /// ending.
     ///
-    /// False means that the workbench or a node was stopped or starved of CPU. The run's clock skips such a delay.
+    /// False if the workbench or a node was stopped or starved of CPU. The run's clock skips such a delay.
     pub is_backlog: bool,
 }
 
@@ -98,7 +98,7 @@ impl Watchdog {
         });
     }
 
-    /// Calls `work`, and records that `node` is running meanwhile.
+    /// Calls `work`. Until it returns, the watchdog reports that `node` is running.
     pub fn working<T>(&self, node: usize, work: impl FnOnce() -> T) -> T {
         self.current_node.store(node + 1, Ordering::Relaxed);
         let done = work();
@@ -111,7 +111,7 @@ impl Watchdog {
         self.current_node.load(Ordering::Relaxed).checked_sub(1)
     }
 
-    /// Calls `wait`, and records meanwhile that the simulation is waiting for `process`.
+    /// Calls `wait`. Until it returns, the watchdog reports that the simulation is waiting for `process`.
     pub(crate) fn waiting_for<T>(&self, process: u32, wait: impl FnOnce() -> T) -> T {
         self.turns.fetch_add(1, Ordering::SeqCst);
         self.current_process.store(process, Ordering::SeqCst);
@@ -173,7 +173,6 @@ impl Watchdog {
         self.has_called_service.store(true, Ordering::Relaxed);
     }
 
-    /// Records why the workbench failed to start a node.
     pub(crate) fn set_failed_start(&self, error: Error) {
         self.failed_start.lock().get_or_insert(error);
     }

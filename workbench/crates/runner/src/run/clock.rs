@@ -17,7 +17,8 @@
 //! - The event loop reads the clock at least once per [`HEARTBEAT`]. A much longer gap between two readings means
 //!   that the workbench was stopped, starved or blocked, and counts only as [`MAX_STEP`].
 //! - Once per [`WINDOW`], the event loop reports how long the most starved thread (in the workbench or a node) had no
-//!   CPU. The window then counts for at most twice the time in which that thread was not starved.
+//!   CPU. The window then counts for at most twice the time that remains. For example, if that thread was starved for
+//!   450 ms of a 500 ms window, the window counts as 100 ms.
 //!
 //! The nodes' own clocks don't stop, so a long delay can still trigger their timeouts and retries. The total discounted
 //! time is therefore reported, and considered when the run is judged.
@@ -26,13 +27,12 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// The longest time for which the event loop sleeps.
+/// The event loop never sleeps for longer than this.
 const HEARTBEAT: Duration = Duration::from_millis(20);
 
 /// The most that the clock advances between two readings.
 const MAX_STEP: Duration = Duration::from_millis(50);
 
-/// How often starvation is measured.
 const WINDOW: Duration = Duration::from_millis(500);
 
 /// Starvation slows the clock down by at most this factor, so that a run ends even if a node stays stopped.

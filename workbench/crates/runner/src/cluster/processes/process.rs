@@ -37,15 +37,14 @@ pub struct NodeProcess {
     pub stdout: RecentLines,
     pub stderr: RecentLines,
     supervisor: JoinHandle<()>,
-    /// The task that reads stdout.
     reader: AbortHandle,
     is_killed: Arc<AtomicBool>,
     pub starvation: StarvationMeter,
 }
 
 impl NodeProcess {
-    /// Spawns the tasks that handle a child's streams and wait for it to exit. `note` is appended
-    /// to the description of its exit.
+    /// Spawns the tasks that handle a child's streams and wait for it to exit. When the child exits, `note` is appended
+    /// to the description of the exit.
     pub fn watch(
         index: usize,
         mut child: Child,
@@ -82,15 +81,16 @@ impl NodeProcess {
                     }
                 },
             };
-            // Report the last output before the exit. The wait has a timeout, because a child of
-            // the node may keep the streams open.
+            // Finish reading both streams first, so that the node's last output is reported before its exit. The wait
+            // has a timeout, because a child of the node may keep the streams open.
             for stream in [&mut read, &mut logged] {
                 if !stream.is_finished() && within(LAST_OUTPUT_LIMIT, &mut *stream).await.is_none()
                 {
                     stream.abort();
                 }
             }
-            // Ignore only our own `SIGKILL`. A node that crashed just before the kill is reported.
+            // Don't report an exit that our own `SIGKILL` caused. If the node crashed just before we killed it, it has
+            // a different exit status, so the crash is still reported.
             let signal = status.as_ref().ok().and_then(ExitStatus::signal);
             if was_killed.load(Ordering::Relaxed) && signal == Some(Signal::KILL.as_raw()) {
                 return;

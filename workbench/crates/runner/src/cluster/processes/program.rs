@@ -1,4 +1,4 @@
-//! Finds and starts the nodes' program, and explains why it failed to start.
+//! Finds and starts the executable that the nodes run. If it fails to start, explains why.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -14,17 +14,16 @@ use world::error::Error;
 pub struct NodeCommand {
     /// The file to run. A bare name is looked up in the current directory, then on the PATH.
     pub file: PathBuf,
-    /// Its arguments.
+    /// The arguments to pass to the program.
     pub arguments: Vec<String>,
 }
 
 impl NodeCommand {
     /// Finds the file.
     ///
-    /// Nodes run in another folder, so a path is made absolute first. A symlink to a script is
-    /// resolved, as under Maelstrom, because the script may look for files next to it. Other
-    /// symlinks are kept, because a program may depend on the path it was called by, as Python does
-    /// in a virtual environment.
+    /// Nodes run in another folder, so a path is made absolute first. A symlink to a script is resolved, as under
+    /// Maelstrom, because the script may look for files next to it. Other symlinks are kept, because a program may
+    /// depend on the path it was called by, as Python does in a virtual environment.
     pub fn find(&self) -> Result<Executable<'_>, Error> {
         let is_name = self.file.components().count() == 1;
         if is_name && !self.file.exists() {
@@ -70,7 +69,8 @@ impl Executable<'_> {
         }
     }
 
-    /// Text to append to the description of an exit: the file's path if it was found on the PATH, or else nothing.
+    /// Text to append to the message that reports a node's exit. If the file was found on the PATH, the text gives its
+    /// location. Otherwise the text is empty.
     pub fn note(&self) -> String {
         match self.is_on_the_path {
             true => format!(" (it ran {}, found on the PATH)", self.file.display()),
@@ -85,7 +85,7 @@ impl Executable<'_> {
         format!("{}{hint}", self.file.display())
     }
 
-    /// A hint for users who passed both a program and its arguments to `--bin`.
+    /// A hint for users who passed a whole command line to `--bin`, as in `--bin "python node.py"`.
     fn without_arguments(&self, failure: &io::Error) -> Option<String> {
         let text = self.command.file.to_string_lossy();
         let mut words = text.split_whitespace();
@@ -107,7 +107,6 @@ impl Executable<'_> {
     }
 }
 
-/// The first executable called `name` on the PATH.
 fn on_the_path(name: &Path) -> Option<PathBuf> {
     let is_program = |path: &PathBuf| {
         path.metadata().is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)

@@ -14,11 +14,12 @@ use world::error::Error;
 
 use super::marks::{Marks, limits_of_run, without_limit};
 
-/// The argument that makes this program a reaper. The next argument is the run's mark.
+/// The command-line argument that makes this executable run as a reaper. The next argument is the run's *mark*: a
+/// unique ID by which the reaper recognises the run's processes.
 pub const ARGUMENT: &str = "reap";
 
-/// The environment variable that holds the mark (a unique ID) of a node's run. A node's children
-/// inherit the variable, even if they leave its process group.
+/// The environment variable that holds the mark of a node's run. A node's children inherit the variable, even if they
+/// leave its process group.
 pub const VARIABLE: &str = "WORKBENCH_RUN";
 
 /// The workbench's handle on a reaper.
@@ -53,7 +54,7 @@ impl Reaper {
         Ok(folder)
     }
 
-    /// Adds a node's process group.
+    /// Adds a node's process group to the groups that the reaper will kill.
     pub fn watch(&mut self, group: i32) -> io::Result<()> {
         writeln!(self.groups, "{group}")
     }
@@ -76,16 +77,16 @@ fn temporary_folder(mark: &str) -> PathBuf {
     std::env::temp_dir().join(format!("workbench-run-{mark}"))
 }
 
-/// The path of this executable. `/proc/self/exe` is preferred, because it keeps working if a
-/// rebuild replaces the file during a sweep.
+/// The path of this executable. `/proc/self/exe` is preferred, because it keeps working if a rebuild replaces the file
+/// during a sweep (a series of runs with different seeds).
 pub(crate) fn this_program() -> io::Result<PathBuf> {
     let running = PathBuf::from("/proc/self/exe");
     if running.exists() { Ok(running) } else { std::env::current_exe() }
 }
 
-/// The reaper's main function. Reads one process group ID per line from stdin; a negative ID
-/// removes the group. Stdin closes when the workbench finishes or dies, and the reaper then kills
-/// the groups and every process that has the run's mark.
+/// The reaper's main function. Reads one process group ID per line from stdin; a negative ID means that the group
+/// should be forgotten. Stdin closes when the workbench finishes or dies, and the reaper then kills the groups and
+/// every process that has the run's mark.
 pub fn main(mark: &str) {
     let lines = io::stdin().lock().lines().map_while(Result::ok);
     let mut groups = BTreeSet::new();

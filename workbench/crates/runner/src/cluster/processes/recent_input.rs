@@ -7,7 +7,6 @@ use world::text::truncate;
 /// The longest line that Go's `bufio.Scanner` and Python's `asyncio.StreamReader` accept by default.
 const COMMON_LINE_LIMIT: usize = 64 * 1024;
 
-/// The last lines on a process's stdin.
 #[derive(Debug, Default)]
 pub struct RecentInput {
     /// Oldest first.
@@ -35,7 +34,8 @@ impl RecentInput {
     /// How many lines are kept. One isn't enough, because more lines may be sent before an exit is noticed.
     const MAX_LINES: usize = 3;
 
-    /// A long line isn't blamed for an exit once this many further lines have been sent.
+    /// If a process is still running this many lines after a long line, we assume that the long line didn't cause its
+    /// exit.
     const LINES_UNTIL_SURVIVED: usize = 32;
 
     /// Adds a line, without its newline.

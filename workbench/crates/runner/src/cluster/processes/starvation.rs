@@ -57,7 +57,7 @@ impl StarvationMeter {
         self.of_threads(threads)
     }
 
-    /// How many threads the previous sample found.
+    /// How many threads the latest sample found.
     pub fn threads(&self) -> usize {
         self.threads.len()
     }

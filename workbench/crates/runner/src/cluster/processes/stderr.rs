@@ -1,4 +1,5 @@
-//! The stderr of a process: its log, its activity and its claims.
+//! Reads the stderr of a node's process, and copies it to the node's log. Each line is also recorded as *activity*
+//! (what the node did, for the replay). A line may be a *claim*: a fact that the node logs for the workbench to check.
 
 use std::fs::File;
 use std::io::Write;

@@ -14,9 +14,9 @@ use crate::cluster::recent_lines::RecentLines;
 /// Some languages write this UTF-8 byte order mark before their first output.
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
-/// Reads a node's stdout line by line, until it ends or the receiver of `events` is closed. Each
-/// line produces a message, an invalid line event, or both. `recent_lines` keeps the last lines,
-/// including an unfinished one.
+/// Reads a node's stdout line by line, until it ends or the receiver of `events` is closed. Each line produces a
+/// `Message` event or an `InvalidLine` event. It produces both if it has a flaw but still contains a usable message.
+/// `recent_lines` keeps the last lines, including an unfinished one.
 pub async fn read_stdout(
     node: usize,
     stdout: impl AsyncRead + Unpin,

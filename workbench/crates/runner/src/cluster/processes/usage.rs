@@ -1,6 +1,7 @@
 //! The resources that a run with real processes uses, and the machine's limits.
 //!
-//! Both come from Linux's `/proc` and `/sys`. Elsewhere, usage is never measured, and the limits are estimates.
+//! The figures come from Linux's `/proc` and `/sys`. On other systems, usage isn't measured, and the limits are
+//! estimates.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

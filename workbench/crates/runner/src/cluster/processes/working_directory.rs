@@ -1,4 +1,4 @@
-//! The nodes' working directory, and hints for programs that expect the user's directory.
+//! The nodes' working directory, and hints for users whose program expects to run in the user's current directory.
 
 use std::path::{Component, Path, PathBuf};
 use std::{env, fs};
@@ -7,7 +7,8 @@ use world::text::quoted;
 
 use super::program::NodeCommand;
 
-/// The nodes' shared working directory. It can't clash with a node's disk: no node name starts with `_`.
+/// The nodes' shared working directory. Each node's disk is a folder in `disks` that is named after the node. No node
+/// name starts with `_`, so the names can't clash.
 pub fn shared_folder(disks: &Path) -> PathBuf {
     disks.join("_shared")
 }

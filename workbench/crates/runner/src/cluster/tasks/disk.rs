@@ -10,7 +10,6 @@ use world::record::states::UNKNOWN;
 
 use crate::cluster::disk_usage::DiskUsage;
 
-/// How long a sync takes.
 const SYNC: Duration = Duration::from_millis(5);
 
 /// How long the simulated operating system takes to sync a write if the node doesn't ask for a sync.
@@ -23,7 +22,7 @@ const MAX_SEPARATE_WRITES: usize = 16;
 /// How many bytes a detailed replay shows from each end of a long value.
 const DETAILED_BYTES: usize = 2_000;
 
-/// How many bytes any other replay shows from each end of a long value.
+/// How many bytes a replay that isn't detailed shows from each end of a long value.
 const EXCERPT_BYTES: usize = 20;
 
 /// A disk's durable contents, and the writes that have not been synced yet.
@@ -38,7 +37,7 @@ pub struct SimulatedDisk {
     has_served_torn_write: bool,
     /// How many saves and writes there have been.
     writes: u64,
-    /// Whether a crash can fall between writes that a node makes at the same instant.
+    /// Whether a crash can keep one write but lose the next, even though the node made both at the same instant.
     separates_writes: bool,
 }
 
@@ -57,7 +56,7 @@ impl Unsynced {
 }
 
 impl SimulatedDisk {
-    /// From now on, a crash can fall between writes that a node makes at the same instant.
+    /// From now on, writes that a node makes at the same instant aren't atomic: a crash may keep only the earlier ones.
     pub(crate) fn separate_writes(&mut self) {
         self.separates_writes = true;
     }
@@ -91,7 +90,7 @@ impl SimulatedDisk {
         now + SYNC
     }
 
-    /// Overwrites the bytes in place.
+    /// Overwrites the bytes in place, without a sync. A crash may lose or tear the write.
     pub fn write(&mut self, bytes: Vec<u8>, now: Instant) {
         self.add(Unsynced { bytes, synced_at: now + WRITE_BACK, may_tear: true }, now);
     }
@@ -140,7 +139,8 @@ impl SimulatedDisk {
     fn add(&mut self, write: Unsynced, now: Instant) {
         self.settle(now);
         self.writes += 1;
-        // By default, a write replaces an earlier write of the same instant, so the two are atomic.
+        // By default, a write replaces any write of the same kind at the same instant, so a crash can't separate the
+        // two.
         let simultaneous =
             self.unsynced.iter().rev().take_while(|last| last.is_simultaneous_with(&write));
         if simultaneous.count() >= if self.separates_writes { MAX_SEPARATE_WRITES } else { 1 } {

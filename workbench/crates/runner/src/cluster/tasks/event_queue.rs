@@ -17,7 +17,6 @@ pub struct NodeEventQueue<T> {
 }
 
 impl<T> NodeEventQueue<T> {
-    /// Sets the queue's capacity.
     pub fn allow(&mut self, capacity: usize) {
         self.capacity = capacity;
     }
@@ -53,7 +52,6 @@ impl<T> Reader<T> {
         self.taken.len()
     }
 
-    /// Takes the oldest event, if there is one.
     pub fn pop(&mut self) -> Option<T> {
         if self.taken.is_empty() {
             swap(&mut self.taken, &mut self.unread.lock().events);

@@ -32,7 +32,8 @@ pub fn channel() -> (Deliver, Inbox) {
     (Box::new(deliver), inbox)
 }
 
-/// Like `channel`, but for [`common::serve_polling`]: the inbox is a poll function over a cheaper queue.
+/// Like `channel`, but uses a cheaper queue. The inbox is returned as a poll function, which is the form that
+/// [`common::serve_polling`] takes.
 pub fn queue() -> (Deliver, impl FnMut(&mut Context) -> Poll<Option<Message>>) {
     let mut reader = Reader::new(MAX_INBOX_MESSAGES);
     let (unread, in_hand) = (reader.unread.clone(), Arc::new(AtomicUsize::new(0)));

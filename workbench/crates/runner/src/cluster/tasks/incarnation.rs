@@ -94,7 +94,8 @@ struct Ports {
     is_killed: AtomicBool,
     /// Whether the node has run since it was last inspected.
     has_run: Arc<AtomicBool>,
-    /// Set by the node's first pause or save. Until then, sending skips the lock on `held`.
+    /// Set when the node is first paused or first saves to disk. Until then, nothing can be held back, so `send`
+    /// doesn't need to lock `held`.
     may_hold: AtomicBool,
     held: Mutex<Held>,
 }
@@ -154,7 +155,6 @@ impl Incarnation {
         Subject { name: name.into(), host, has_run, unread: VecDeque::new() }
     }
 
-    /// Adds a message to the inbox. Fails if the inbox is full.
     pub fn deliver(&self, message: Message) -> Result<(), Backlogged> {
         (self.deliver)(message)
     }
@@ -169,7 +169,7 @@ impl Incarnation {
         }
     }
 
-    /// Ends the node at once: not even its destructors can send or save anything.
+    /// Ends the node at once. From then on, it can't send or save anything, even from a destructor.
     pub fn kill(&self) {
         self.ports.is_killed.store(true, Ordering::Relaxed);
         self.ports.held.lock().messages.clear();
@@ -255,7 +255,7 @@ impl Ports {
         });
     }
 
-    /// Sends a message, or holds it back. Drops it if the queue is full.
+    /// Sends a message, or holds it back during a pause or a disk sync. Drops the message if the event queue is full.
     fn send(&self, message: Message) {
         let Wiring { node, unread, .. } = &self.wiring;
         let held = self.may_hold.load(Ordering::Relaxed).then(|| self.held.lock());

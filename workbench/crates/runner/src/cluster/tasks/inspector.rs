@@ -1,13 +1,12 @@
 //! Records the state of simulated servers, each time that virtual time is about to advance.
 //!
-//! At that moment all tasks are waiting, so no lock is held and the inspector can't affect
-//! scheduling. It visits only the nodes that have run since its last visit, and has two ways to
-//! learn a server's state:
+//! At that moment all tasks are waiting, so no lock is held and the inspector can't affect scheduling. The inspector
+//! visits only the nodes that have run since its last visit, and has two ways to learn a server's state:
 //!
 //! - It asks the server to *show* its state. That has no effect on the run.
 //! - It *probes* the server, by passing a client's read straight to the handler. That works for any server, but a read
-//!   may have side effects. So probes are made only in a second simulation of the seed, and their replies are used only
-//!   if both simulations have the same journal (the record of all messages).
+//!   may have side effects. So the workbench simulates the same seed a second time, and probes only in that second
+//!   simulation. It uses the replies only if both simulations sent the same messages.
 //!
 //! A server also shows its state just before it reads each message. This separates the effects of
 //! messages that arrive at the same instant.
@@ -60,7 +59,7 @@ pub struct Subject {
     pub host: Host,
     /// Set whenever the node runs.
     pub has_run: Arc<AtomicBool>,
-    /// The messages in its inbox.
+    /// The messages in the node's inbox.
     pub unread: VecDeque<MessageCopy>,
 }
 
@@ -160,7 +159,8 @@ impl Inspector {
             replies.map_or(UNKNOWN.to_owned(), |replies| format!("[{}]", replies.join(",")))
         };
         let replies = probe_all();
-        // Probe twice. If the replies differ, reads have side effects, so discard the states.
+        // If the replies have changed, probe again. A different result means that reads have side effects, so discard
+        // the recorded states.
         let is_new = self.record(node, StateKind::Replies, &replies);
         if is_new && self.spent < CONFIRMED_BYTES && probe_all() != replies {
             self.log.with(StateLog::discard);

@@ -1,4 +1,5 @@
-//! Nodes as tasks in this process: the same servers, without pipes, in virtual time.
+//! Runs simulated nodes. They use the same server code as real nodes, but run as tokio tasks in virtual time, and
+//! exchange messages through queues instead of pipes.
 
 mod disk;
 mod event_queue;
@@ -47,8 +48,7 @@ use crate::cluster::watchdog::Watchdog;
 use crate::console::Console;
 use crate::system;
 
-/// Nodes as tasks of the current tokio runtime, which must have a single thread for runs to be
-/// reproducible.
+/// Nodes that run as tasks on the current tokio runtime. Runs are reproducible only if the runtime is single-threaded.
 pub struct Tasks {
     program: Program,
     names: NodeNames,
@@ -78,8 +78,9 @@ struct NodeTask {
 }
 
 impl Tasks {
-    /// Starts a node for each name, with random numbers from `seed`. `watchdog` tracks which node
-    /// is running. Logs go to `<name>.log` in `logs`, and to the console, if these are given.
+    /// Starts a node for each name, with random numbers from `seed`. `watchdog` tracks which node is running. If `logs`
+    /// is given, each node logs to `<name>.log` in that folder. If `console` is given, log lines are also printed
+    /// there.
     ///
     /// Fails if a log cannot be created.
     pub fn start(
@@ -176,7 +177,7 @@ impl Tasks {
         let subjects = nodes.map(|(node, name)| node.incarnation.subject(name));
         let inspector =
             Inspector::new(self.program.inspection.clone(), subjects, self.states.clone());
-        // Use a weak reference: the thread's callbacks outlive the run, and would leak its nodes.
+        // Use a weak reference: the callbacks below outlive the run, so a strong reference would leak the nodes.
         let inspector = Arc::downgrade(self.inspector.get_or_init(|| Mutex::new(inspector).into()));
         let when_idle = inspector.clone();
         system::on_idle(move || {

@@ -20,7 +20,7 @@ pub struct NodeLog {
 }
 
 impl NodeLog {
-    /// A log that goes to `<node>.log` in `folder`, and to the console, if they are given.
+    /// Creates a log. Lines are written to `<node>.log` if `folder` is given, and printed if `console` is given.
     pub fn create(
         node: &str,
         folder: Option<&Path>,

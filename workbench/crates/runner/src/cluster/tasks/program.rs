@@ -18,7 +18,8 @@ use crate::system::{self, Use, Uses};
 #[derive(Clone)]
 pub struct Program {
     start: Arc<StartNode>,
-    /// The server's type, which is checked for state leaks. `None` for a closure, whose nodes may share state.
+    /// The server's type, used to check whether state leaks between nodes or runs. `None` if the node is a closure,
+    /// because closures are allowed to share state.
     pub(crate) server: Option<Arc<ServerType>>,
     /// Whether this executable can be started again to run a single node. A test binary can't.
     is_main: bool,
@@ -65,8 +66,8 @@ impl Program {
         }
     }
 
-    /// Implements a `main` function. Normally, this calls `simulate` with a program whose nodes can
-    /// run in separate processes. If this process is such a node, it runs the node instead.
+    /// Implements a `main` function. Normally, this calls `simulate` with a program whose nodes can run in separate
+    /// processes. If a simulation has started the current process as one of those nodes, this runs the node instead.
     pub fn main(self, simulate: fn(Program) -> ExitCode) -> ExitCode {
         if !own_process::is_a_node() {
             let status = simulate(Program { is_main: true, ..self });
@@ -107,9 +108,9 @@ impl Program {
         self.server.as_ref()?.own_static()
     }
 
-    /// A copy that counts in `turns` the cost of running nodes in separate processes. Each time that the simulation
-    /// lets a node's process run (a *turn*), the count grows by one. Starting a process counts as a fixed number of
-    /// turns.
+    /// A copy that adds the cost of running nodes in separate processes to the counter `turns`. The cost is measured in
+    /// *turns*: in one turn, the simulation lets a node's process run once. Starting a process counts as a fixed number
+    /// of turns.
     pub fn counting_turns(&self, turns: Arc<AtomicU64>) -> Program {
         Program { turns, ..self.clone() }
     }
@@ -139,7 +140,7 @@ impl Program {
     }
 }
 
-/// Wraps a process's proxy to count its turns: one for each poll.
+/// Wraps the future that drives a node's process, and counts each poll of that future as one turn.
 fn counted(mut node: NodeFuture, turns: Arc<AtomicU64>) -> NodeFuture {
     const TURNS_PER_START: u64 = 30;
     turns.fetch_add(TURNS_PER_START, Ordering::Relaxed);

@@ -14,7 +14,7 @@ use crate::system::Uses;
 pub struct ServerType {
     /// The crate that declares the server type.
     of_crate: &'static str,
-    /// The system features that its nodes have used in any run.
+    /// The operating system features that nodes of this type have used in any run.
     pub uses: Uses,
     own_static: OnceLock<Option<String>>,
     /// Runs take the read lock. The test for state leaks takes the write lock, so that no run disturbs it.
@@ -24,7 +24,7 @@ pub struct ServerType {
 }
 
 impl ServerType {
-    /// The shared state for the server type `H`.
+    /// The shared data for the server type `H`.
     pub fn of<H: 'static>() -> Arc<ServerType> {
         ServerType::named(TypeId::of::<H>(), type_name::<H>())
     }
@@ -46,7 +46,8 @@ impl ServerType {
         self.in_use.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Calls `examine` while no simulation of this server runs. The result is cached by `kind`.
+    /// Runs the state leak test `examine` while no simulation of this server is running. Caches the result under
+    /// `kind`.
     pub fn examined(
         &self,
         kind: (&'static str, bool),

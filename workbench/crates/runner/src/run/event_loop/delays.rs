@@ -35,7 +35,8 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Discounts the time in which a node or the workbench was starved, and reports a significant delay.
+    /// Leaves out of the run time any time in which a node or the workbench was starved of CPU. Reports the delay if it
+    /// is significant.
     pub(super) fn measure_delay(&mut self) {
         let (Some(clock), Cluster::Processes(processes)) = (&mut self.clock, &mut self.cluster)
         else {

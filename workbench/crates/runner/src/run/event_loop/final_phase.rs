@@ -11,7 +11,7 @@ use crate::console::Phase;
 pub(super) struct FinalPhase {
     operations: Box<dyn FinalOperations>,
     rng: StdRng,
-    /// The workers, in starting order.
+    /// The workers, in the order in which they start their final operations.
     order: Vec<usize>,
     /// How many workers have yet to finish this round.
     unfinished: usize,

@@ -1,6 +1,6 @@
-//! The liveness check. It ends the faults, picks a smallest possible majority, and isolates all other nodes. It then
-//! sends operations, called probes, to that majority. A variant of the check sends its probes to a single node, and
-//! isolates no node.
+//! The liveness check, which tests whether a bare majority of the nodes can still make progress. It ends the faults,
+//! picks the majority, and isolates all other nodes. It then sends operations, called probes, to the majority. A
+//! variant of the check sends its probes to a single node, and doesn't isolate any nodes.
 
 use world::plan::nemesis::NemesisAction;
 use world::record::liveness::{record, record_one_node};

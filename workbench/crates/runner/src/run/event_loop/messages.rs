@@ -178,7 +178,6 @@ impl EventLoop<'_> {
         self.unexpected_replies.add(envelope.src, self.moment, reason.into(), line);
     }
 
-    /// Sends a client's request, and schedules its timeout.
     pub(super) fn request(
         &mut self,
         client: u64,

@@ -83,7 +83,7 @@ use crate::run::workers::Workers;
 
 /// What a run needs besides its settings.
 pub struct RunInputs<'a> {
-    /// The random seed for latencies and services.
+    /// The random seed for the network and the services.
     pub seed: u64,
     /// The planned operations and faults.
     pub plan: Plan,
@@ -103,7 +103,6 @@ pub struct RunInputs<'a> {
 enum Scheduled {
     /// A message arrives, or is dropped.
     Arrival(Envelope),
-    /// Invoke an operation.
     Operation(ScheduledOperation),
     /// Invoke this worker's next final operation.
     FinalOperation(usize, Request),
@@ -115,7 +114,7 @@ enum Scheduled {
     NodeFaults(Time),
     /// Apply the clock steps that are planned up to this time.
     ClockSteps(Time),
-    /// Start the holds that are planned up to this time.
+    /// Start the holds that are planned up to this time. A hold delays the messages on one link.
     Holds(Time),
     /// Send `init` to this restarted node.
     Init(usize),
@@ -123,9 +122,7 @@ enum Scheduled {
     CatchUp(usize),
     /// The request with this client number and message ID times out.
     Timeout(u64, u64),
-    /// The phase is over.
     PhaseEnd(Time),
-    /// Update the progress display.
     Status,
 }
 
@@ -134,7 +131,6 @@ enum Scheduled {
 enum PendingRequest {
     /// A set-up request, with the node's index and the type of the expected reply.
     SetUp(usize, &'static str),
-    /// An operation of a worker.
     Operation(OpenOperation),
 }
 
@@ -156,7 +152,6 @@ pub(crate) struct EventLoop<'a> {
     clients: Clients<PendingRequest>,
     workers: Workers,
     session: Box<dyn Session>,
-    /// The final phase, once it has started.
     final_phase: Option<FinalPhase>,
     plan: Plan,
     /// Whether the next operation still has to be scheduled.
@@ -182,8 +177,8 @@ pub(crate) struct EventLoop<'a> {
     origin: Instant,
     /// How many nodes have yet to answer during set-up, or after a restart.
     unready: usize,
-    /// When the current phase ended, or `None` if it hasn't. If an operation completes after that, this field is set to
-    /// the time of the completion.
+    /// When the current phase ended, or `None` if it hasn't. An operation that completes later moves this time forward
+    /// to its completion.
     phase_end: Option<Time>,
     /// Why the run cannot continue.
     failure: Option<Error>,
@@ -192,8 +187,8 @@ pub(crate) struct EventLoop<'a> {
 impl<'a> EventLoop<'a> {
     pub fn new(settings: &'a RunSettings, inputs: RunInputs<'a>) -> EventLoop<'a> {
         let RunInputs { seed, mut plan, cluster, journal, console, ctrl_c, watchdog } = inputs;
-        // A scenario may list only a few operations, but nodes also send messages while they are idle. So base the
-        // message limits on at least as many operations as a normal run has.
+        // The message limits grow with the number of operations. A scenario may list only a few operations, but nodes
+        // also send messages while they are idle. So count at least as many operations as a normal run has.
         let operations = settings.operations.max(plan.written_operations() as u64);
         let plan_size = Some(plan.written_operations())
             .filter(|written| *written > 0)

@@ -35,7 +35,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Ends the run because a node has exited, and shows its last input.
+    /// Ends the run because a node has exited, and adds the node's last input to the error.
     pub(super) fn exited(&mut self, node: usize, what: String) {
         let input = match &self.cluster {
             Cluster::Processes(processes) => processes.describe_exit(node),
@@ -129,7 +129,7 @@ impl EventLoop<'_> {
             return;
         }
         if self.cluster.has_loaded_torn_write(node) {
-            // Mention the torn write on the error's first line, because a sweep shows only that line.
+            // Mention the torn write on the error's first line, because a sweep over many seeds shows only that line.
             what = format!("loaded a write that a kill tore before it was synced, and then {what}");
         }
         if let Some(note) = self.note_on_failure(node) {

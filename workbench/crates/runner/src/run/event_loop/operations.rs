@@ -15,7 +15,7 @@ pub(super) struct OpenOperation {
     worker: usize,
     id: OperationId,
     request: Request,
-    /// When the node restarted. Set only if the operation's latest request was sent between that restart and `init`.
+    /// If the operation's latest request was sent to a restarted node before `init`, the time of that restart.
     before_init: Option<Time>,
 }
 
@@ -59,7 +59,6 @@ impl EventLoop<'_> {
         self.take_step(OpenOperation { worker, id, request, before_init: None }, Ok(next));
     }
 
-    /// Handles the reply that an operation was waiting for.
     pub(super) fn take_reply(&mut self, operation: OpenOperation, reply: Fields, written: &str) {
         let (client, _) = self.workers.client(operation.worker);
         let next = after_reply(client, &operation.request, reply, written);

@@ -33,8 +33,8 @@ pub(super) struct NodeState {
     init_client: Option<u64>,
     /// Whether this incarnation has answered `init`.
     pub has_answered_init: bool,
-    /// The first unexpected reply since the node started or last answered a set-up request. The reply is shown if a
-    /// set-up request times out, because it may be the cause.
+    /// The first unexpected reply since the node started or last answered a set-up request. It is shown if a set-up
+    /// request times out, because it may explain the timeout.
     pub unexpected_reply: Option<String>,
     /// The first invalid line since the node started or last answered a set-up request.
     pub invalid_line: Option<String>,

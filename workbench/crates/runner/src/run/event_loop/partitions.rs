@@ -1,4 +1,4 @@
-//! Partitions: applies the nemesis's actions to the network.
+//! Partitions: applies the actions of the nemesis (Jepsen's term for the fault injector) to the network.
 
 use serde_json::json;
 use world::plan::nemesis::NemesisAction;

@@ -29,7 +29,6 @@ pub(super) const SET_UP_LIMIT: Duration = Duration::from_secs(10);
 /// How long to watch for crashes after the last reply. Maelstrom takes about as long to stop nodes.
 const LAST_WATCH: Duration = Duration::from_millis(250);
 
-/// The body of `init` for node number `node`.
 pub fn init(nodes: &NodeNames, node: usize) -> Json {
     json!({"type": "init", "node_id": &nodes[node], "node_ids": nodes})
 }
@@ -73,7 +72,7 @@ impl EventLoop<'_> {
         self.show_status();
     }
 
-    /// Starts the main phase, with its operations and partitions. Time is measured from here.
+    /// Starts the main phase, with its operations and faults. Time is measured from here.
     pub fn begin_main_phase(&mut self) {
         self.workers = Workers::new(self.settings, self.session.as_ref(), &mut self.clients);
         self.forget_set_up_delay();
@@ -124,7 +123,8 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Records the hottest key in the services so far, if the plan limits one key's share of the bytes written.
+    /// Records which key in the services has had the most bytes written to it so far. Does nothing unless the plan
+    /// limits a single key's share of those bytes.
     pub fn record_hottest_key(&mut self) {
         if let Some(limit) = self.plan.max_key_share
             && let Some(hottest) = HottestKey::of(&self.services, limit)
@@ -165,7 +165,7 @@ impl EventLoop<'_> {
         self.failure.take().map_or(Ok(()), Err)
     }
 
-    /// Reports scenario faults that had no effect, because their message was never sent.
+    /// Reports scenario faults that had no effect, because the message that they target was never sent.
     fn report_faults_left(&self) {
         for MessagePlace { src, dest, nth } in self.network.faults_left() {
             let sent = counted(self.network.sent(src, dest), "message");

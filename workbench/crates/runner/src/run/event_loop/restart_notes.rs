@@ -14,7 +14,8 @@ use world::time::Time;
 
 use super::EventLoop;
 
-/// How long a node may take to recover after a restart. `--excuse-outages` excuses operations that fail in this time.
+/// How long a node may take to recover after a restart. With `--excuse-outages`, operations that fail during this time
+/// don't count against availability.
 const GRACE: Duration = Duration::from_secs(1);
 
 /// The latest restart of a process.
@@ -33,7 +34,6 @@ impl Restart {
     }
 }
 
-/// Which notes have already been printed.
 #[derive(Debug, Default)]
 pub(super) struct RestartNotes {
     early_message: bool,
@@ -49,7 +49,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Call this for each message from a node. Records whether the node has sent a peer anything but a reply.
+    /// Call this for each message from a node. Records whether it has sent anything other than a reply to a peer.
     pub(super) fn note_departure(&mut self, node: usize, dest: Endpoint, body: &RawValue) {
         if !self.nodes[node].has_contacted_peer && self.has_topology() {
             self.nodes[node].has_contacted_peer =
@@ -87,7 +87,8 @@ impl EventLoop<'_> {
     }
 
     /// If the node got a message between its restart and `init`, and may still be handling that message, returns the
-    /// time of the restart. We assume that the node has finished with the message `GRACE` after it has answered `init`.
+    /// time of the restart. Once `GRACE` has passed since the node answered `init`, we assume that it has handled the
+    /// message.
     pub(super) fn reacts_to_early_message_since(&self, node: usize) -> Option<Time> {
         let Restart { at, has_early_message, answered } = self.nodes[node].restart?;
         let is_recent = answered.is_none_or(|answered| self.now() < answered + GRACE);

@@ -33,8 +33,9 @@ pub fn live(start: &StartNode) -> io::Result<()> {
     system::set_current_node(Some(0));
     set_clocks(clocks);
 
-    // When all tasks are idle, tokio would advance the clock to the next timer, but only the parent may advance it. So
-    // `on_thread_park` wakes the loop below, which then blocks until the next turn.
+    // When all tasks are idle, tokio would normally advance the clock to the next timer, but only the parent may
+    // advance the clock. To prevent that, `on_thread_park` wakes the loop below. The loop then blocks the thread until
+    // the parent lets the node run again.
     let all_wait = Arc::new(Notify::new());
     let on_park = all_wait.clone();
     let runtime = Builder::new_current_thread()
@@ -96,7 +97,7 @@ fn end_with_the_simulation() -> io::Result<()> {
     thread::Builder::new().spawn(watch).map(drop)
 }
 
-/// The node's connection to the network, its log and its disk.
+/// Forwards the node's messages, log lines and disk operations to the simulation.
 struct Port {
     actions: Mutex<BufWriter<UnixStream>>,
     /// The most recently written bytes.

@@ -1,8 +1,8 @@
-//! Runs a simulated node in a separate process, still in virtual time, so that its statics are
-//! private and a kill clears them.
+//! Runs a simulated node in a separate process, still in virtual time. The node then has its own copy of each `static`
+//! variable, and loses those variables when it is killed.
 //!
-//! The process is another instance of this program. It runs only when a proxy task in the simulation gives it a *turn*,
-//! which lasts until the node is idle again.
+//! The process is another instance of this executable. It runs only when a proxy task in the simulation gives it a
+//! *turn*, which lasts until the node is idle again.
 
 mod inside;
 mod turns;
@@ -37,7 +37,8 @@ use crate::system;
 /// command-line argument, because `main` may use the arguments to choose its server.
 const VARIABLE: &str = "WORKBENCH_SIMULATED_NODE";
 
-/// How often a node with tasks gets a turn. Tokio doesn't expose the node's next timer deadline, so we have to poll.
+/// How often a node gets a turn while it has background tasks. Tokio doesn't expose the node's next timer deadline, so
+/// we have to poll.
 const TICK: Duration = Duration::from_millis(1);
 
 /// Whether this process has been started as a node of a simulation.

@@ -41,16 +41,17 @@ pub enum NodeAction {
     Loaded,
     Saved(Vec<u8>),
     Wrote(Vec<u8>),
-    /// The server's shown state changed to this JSON.
+    /// The state that the server shows for the replay has changed to this JSON.
     Showed(String),
-    /// The turn is over. If `has_tasks` is false, the node has no timers, so it needs no turn until a message arrives.
+    /// The turn is over. `has_tasks` is false if the node has no background tasks. Such a node has no timers, so it
+    /// needs no turn until a message arrives.
     Waits {
         has_tasks: bool,
         effects: Option<SystemEffects>,
     },
 }
 
-/// The changes that a node in a separate process has made to its simulated system.
+/// The changes that a node in a separate process has made to its simulated operating system.
 #[derive(Serialize, Deserialize)]
 pub struct SystemEffects {
     pub clocks: ClockState,
@@ -65,7 +66,6 @@ pub fn packed(Message { src, dest, body }: Message) -> Message<String> {
     Message { src, dest, body: Box::<str>::from(body).into() }
 }
 
-/// Reverses [`packed`].
 pub fn unpacked(Message { src, dest, body }: Message<String>) -> io::Result<Message> {
     Ok(Message { src, dest, body: RawValue::from_string(body)? })
 }
