@@ -40,7 +40,6 @@ pub fn give(numbers: &str, text: &str) -> String {
     format!("expected {numbers}{alone}")
 }
 
-/// Parses a number that passes `is_valid`. `numbers` describes the valid values, for the error.
 fn float(text: &str, is_valid: impl Fn(f64) -> bool, numbers: String) -> Result<f64, String> {
     let number = text.parse().ok().filter(|number| is_valid(*number));
     number.ok_or_else(|| give(&numbers, text))

@@ -142,7 +142,7 @@ fn latencies_do_not_depend_on_other_links_or_on_loss() {
     assert_eq!(alone, dues(Conditions { loss: 0.5, duplicate: 0.5, ..late }, false));
 }
 
-/// The shrinker relies on this property when it replaces random faults with an explicit list, which it can minimise.
+/// The shrinker relies on this property: it replaces random faults with an explicit list, and then minimises the list.
 #[test]
 fn recorded_faults_reproduce_random_ones() {
     let now = Instant::now();

@@ -12,8 +12,9 @@
 //! 0.55 s  kill n2                a restart takes 1 ms, so it costs only the node's memory
 //! ```
 //!
-//! Besides the requests to nodes that were just cut off, requests go to random nodes at the run's rate. No request
-//! waits for a free client. The plan is a scenario, so it is stored, reproduced and shrunk like any other scenario.
+//! Besides the requests to nodes that were just cut off, requests go to random nodes at the run's rate. If all of a
+//! node's clients are busy, a new client sends the request. The plan is a scenario, so it is stored, reproduced and
+//! shrunk like any other scenario.
 
 use std::time::Duration;
 
@@ -76,8 +77,7 @@ pub fn churn(
     Scenario { steps, time_limit: Some(end), ..Scenario::default() }
 }
 
-/// Returns the fault steps before `end`, and one request per partition. Each request is given as the partition's start
-/// time and the node that was cut off.
+/// Returns the fault steps before `end`, and a list with the start time and the cut-off node of each partition.
 fn faults(
     nodes: &NodeNames,
     strikes: &[Strike],

@@ -11,8 +11,7 @@ use crate::clock::{ClockError, ClockStep};
 use crate::random;
 use crate::time::Time;
 
-/// Returns one step per node, which sets the node's clock to a random offset at the start of the run. The clocks don't
-/// drift or jump afterwards.
+/// Returns one step per node, at time zero, that gives the node's clock a random offset and no drift.
 pub(super) fn skew(nodes: usize, max_millis: u64, seed: u64) -> VecDeque<ClockStep> {
     let (mut rng, max) = (random::generator(seed, "clock skew"), max_millis as i64);
     let step = |node| {

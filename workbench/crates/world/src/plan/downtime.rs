@@ -1,4 +1,4 @@
-//! The plan of a downtime check: a minority with faulty links must not disturb a connected majority.
+//! Plans a downtime check, which tests that a minority with faulty links can't disturb a connected majority.
 //!
 //! An isolated node is harmless, because its messages reach nobody. But a node with only some working links can do
 //! harm. If it is the leader, its heartbeats may stop the followers from electing a new leader, even though it can't
@@ -106,9 +106,9 @@ impl DowntimeCheck {
 
     /// Schedules the check's requests (probes), given that the minority's links failed at the time `failed`.
     ///
-    /// While the majority recovers, the possible leaders get probes in turn, because some servers elect a leader only
-    /// when a request arrives. During the measurement, every possible leader gets a probe in each `PROBE_INTERVAL`,
-    /// because some servers accept requests only at the leader.
+    /// While the majority recovers, one probe is sent per `PROBE_INTERVAL`, to each possible leader in turn. These
+    /// probes are needed because some servers elect a leader only when a request arrives. During the measurement, every
+    /// possible leader gets a probe in each interval, because some servers accept requests only at the leader.
     pub fn probes(
         &self,
         failed: Time,
@@ -136,8 +136,7 @@ impl DowntimeCheck {
     }
 
     /// The nodes that are connected to a quorum. Usually these are just the majority's nodes. But in a partial
-    /// partition of three nodes, the single node of the minority also counts, because it forms a quorum with the
-    /// bridge.
+    /// partition of three nodes, the minority's only node counts too, because it forms a quorum with the bridge.
     fn possible_leaders(&self) -> Vec<usize> {
         let has_quorum = self.links == MinorityLinks::Partial && self.majority.len() == 2;
         self.majority.iter().chain(self.minority.iter().filter(|_| has_quorum)).copied().collect()

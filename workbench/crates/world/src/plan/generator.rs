@@ -58,7 +58,7 @@ impl Generator {
         ScheduledOperation { time, assignment, request: session.next(time, &mut self.rng) }
     }
 
-    /// Returns all workers in random order.
+    /// Returns the indices of all workers, in random order.
     pub fn round(&mut self) -> Vec<usize> {
         let mut round: Vec<usize> = (0..self.workers).collect();
         round.shuffle(&mut self.rng);

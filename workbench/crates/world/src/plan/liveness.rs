@@ -24,13 +24,11 @@ use crate::workload::Session;
 /// The time between two probes.
 pub const PROBE_INTERVAL: Duration = Duration::from_millis(200);
 
-/// How many requests a node gets when it is probed alone.
 const SOLO_PROBES: u32 = 20;
 
-/// How many requests each of the other nodes gets after the solo probes. Three requests cover every kind of operation.
+/// How many requests each other node gets after one node was probed alone. Three cover every kind of operation.
 const PEER_PROBES: usize = 3;
 
-/// Chooses the node that is probed alone, in a cluster of `nodes` nodes.
 pub(super) fn probed_node(nodes: usize, seed: u64) -> usize {
     random::generator(seed, "probed node").random_range(0..nodes)
 }
@@ -71,7 +69,7 @@ impl LivenessCheck {
         self.limit + PROBE_INTERVAL * (peers * PEER_PROBES) as u32
     }
 
-    /// The nodes that can reach each other, in order.
+    /// The indices of the nodes that can reach each other, in ascending order.
     pub fn majority(&self) -> &[usize] {
         &self.majority
     }

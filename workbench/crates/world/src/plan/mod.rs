@@ -35,7 +35,7 @@ use crate::record::outages::Verb;
 use crate::time::Time;
 use crate::workload::Session;
 
-/// How long nodes have to recover between the last heal and the final operations, as under Maelstrom.
+/// How long nodes have to recover between the last heal and the final operations. Maelstrom waits equally long.
 const RECOVERY: Duration = Duration::from_secs(10);
 
 /// The parameters of a random plan, apart from the seed.
@@ -43,7 +43,7 @@ const RECOVERY: Duration = Duration::from_secs(10);
 pub struct Draw {
     /// The nodes.
     pub nodes: NodeNames,
-    /// How many workers there are.
+    /// The number of workers. A worker is a client that runs one operation at a time.
     pub workers: usize,
     /// Operations per second, on average.
     pub rate: f64,
@@ -57,7 +57,7 @@ pub struct Draw {
 /// The plan of a run.
 #[derive(Debug)]
 pub struct Plan {
-    /// Latencies that the shrinker sets for single messages. If `Some`, the run records latencies.
+    /// Latencies that the shrinker sets for individual messages. If `Some`, the run also records latencies.
     pub delays: Option<Vec<Delay>>,
     /// The liveness check that follows the main phase (`--liveness`).
     pub liveness: Option<LivenessCheck>,
@@ -75,11 +75,11 @@ pub struct Plan {
     pub read_fraction: Option<f64>,
     /// How many bytes servers may receive from each other per operation (`--max-bytes-per-op`).
     pub max_bytes_per_op: Option<u64>,
-    /// The largest share that one key may have of all bytes written to the services, in per cent (`--max-key-share`).
+    /// The maximum percentage of the bytes written to the services that may go to one key (`--max-key-share`).
     pub max_key_share: Option<u64>,
     /// How long nodes have to recover before the final operations, if not the default (`--recovery-time`).
     pub recovery_time: Option<Duration>,
-    /// Whether only the first node gets final reads (`--one-final-reader`).
+    /// Whether only node 0 gets final reads (`--one-final-reader`).
     pub has_one_final_reader: bool,
     /// Whether the clients of `lin-kv` only read and write (`--no-cas`).
     pub is_without_cas: bool,
@@ -91,10 +91,10 @@ pub struct Plan {
     end: Time,
     final_time: Option<Time>,
     has_partitions: bool,
-    /// The upcoming node faults. A scenario's plan stores all of them here, and a random plan only the next fault.
+    /// The upcoming node faults: all of them in a scenario's plan, but only the next one in a random plan.
     node_faults: VecDeque<(Time, NodeFault)>,
     node_nemesis: Option<Box<NodeNemesis>>,
-    /// The upcoming clock steps. A scenario's plan stores all of them here, and a random plan only the next step.
+    /// The upcoming clock steps: all of them in a scenario's plan, but only the next one in a random plan.
     clock_steps: VecDeque<ClockStep>,
     clock_nemesis: Option<Box<ClockNemesis>>,
     holds: VecDeque<Hold>,
@@ -260,7 +260,7 @@ impl Plan {
         self.clock_steps.pop_front()
     }
 
-    /// When the next hold starts, if there is one.
+    /// When the next hold starts, if there is one. A hold is a fault that delays the messages on one link.
     pub fn next_hold_time(&self) -> Option<Time> {
         self.holds.front().map(|hold| hold.at).filter(|time| *time < self.end)
     }
@@ -271,7 +271,7 @@ impl Plan {
         self.holds.pop_front().map(|hold| Hold { until: hold.until.min(self.end), ..hold })
     }
 
-    /// Takes the faults of single messages.
+    /// Takes the faults that a scenario specifies for individual messages.
     pub fn take_faults(&mut self) -> MessageFaults {
         match &mut self.source {
             Source::Drawn { .. } => MessageFaults::default(),
@@ -316,7 +316,7 @@ impl Plan {
         }
     }
 
-    /// The random generator for the final operations. Its numbers don't depend on how many the main phase has used.
+    /// The random generator for the final operations. It is independent of the generators of the main phase.
     pub fn final_randomness(&self) -> StdRng {
         random::generator(self.seed, "final gaps")
     }

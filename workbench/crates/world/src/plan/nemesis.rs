@@ -1,4 +1,4 @@
-//! Generates random partitions and their times. They depend only on the seed.
+//! The nemesis (Jepsen's term for a fault injector) that generates random partitions. It depends only on the seed.
 
 use std::time::Duration;
 

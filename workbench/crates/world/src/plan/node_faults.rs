@@ -22,9 +22,9 @@ pub struct NodeFault {
     pub nodes: Vec<usize>,
 }
 
-/// Generates node faults by Jepsen's rules. There are two series of steps. One alternately kills some nodes and starts
-/// all nodes. The other alternately pauses some nodes and resumes all nodes. Each step comes from a random series, and
-/// the first step is due at once.
+/// Generates node faults by Jepsen's rules. Each kind of outage has a series of steps. The kill series alternately
+/// kills some nodes and starts all nodes. The pause series alternately pauses some nodes and resumes all nodes. For
+/// each step, the nemesis picks a series at random. By default, the first step is due at once.
 #[derive(Debug)]
 pub struct NodeNemesis {
     rng: StdRng,

@@ -9,10 +9,9 @@
 //! 0.110 s  n0    1            LoadedTorn("[1")
 //! ```
 //!
-//! Activity is recorded only in runs that write a journal. Simulated runs over many seeds don't write one, so they
-//! aren't slowed down. The activity stays in memory, and is not saved with a stored run. If a node is a real process,
-//! the only visible activity is what the process writes to stderr. To record something new, add a variant to
-//! [`ActivityKind`].
+//! Activity is recorded only in runs that write a journal. Simulated runs over many seeds don't write a journal, so
+//! recording doesn't slow them down. The activity stays in memory, and is not saved with a stored run. For a node that
+//! is a real process, only its stderr is visible. To record something new, add a variant to [`ActivityKind`].
 
 use std::borrow::Cow;
 
@@ -27,8 +26,7 @@ use crate::time::Time;
 pub const TORN_LOAD: &str =
     "--- load() found a torn write: a kill tore a write that was not synced ---";
 
-/// The line that marks the end of the run in a process's log. Any later lines were logged while the process was
-/// exiting.
+/// Marks the end of the run in a process's log. Any later lines were logged while the process was exiting.
 pub const END_OF_RUN: &str = "--- the run is over: the workbench closed this node's stdin ---";
 
 /// One thing that a node did.
@@ -39,7 +37,7 @@ pub struct Activity<T = Time> {
     pub time: T,
     /// The node's index.
     pub node: usize,
-    /// How often the node had been restarted.
+    /// How many times the node had been restarted.
     pub incarnation: usize,
     /// The ID of the last message delivered to this incarnation. If several messages arrive at the same instant, the ID
     /// shows which of them this entry follows.
@@ -64,8 +62,7 @@ pub enum ActivityKind {
     Wrote(String),
     /// The node logged this line.
     Logged(String),
-    /// The node claimed that a key has a value (see the `claims` module). The entry's time is when the claim left the
-    /// node.
+    /// The node reported an invariant (see the `claims` module). The entry's time is when this claim left the node.
     Claimed {
         /// The claim's key.
         key: String,
@@ -144,7 +141,7 @@ impl Detail {
 pub struct ActivityLog {
     entries: Vec<Activity<Instant>>,
     nodes: Vec<Position>,
-    /// How many entries [`ActivityLog::convert_times`] has seen.
+    /// How many entries [`ActivityLog::convert_times`] has already converted.
     converted: usize,
 }
 
@@ -163,7 +160,7 @@ impl ActivityLog {
         ActivityLog { entries: vec![], nodes: vec![Position::default(); nodes], converted: 0 }
     }
 
-    /// How much of a text the next entry can keep.
+    /// How much text the next entry may keep.
     pub fn detail(&self) -> Detail {
         Detail { is_high: self.entries.len() < 3_000 }
     }
@@ -173,7 +170,7 @@ impl ActivityLog {
         self.nodes[node].last_message = Some(message);
     }
 
-    /// Notes that a node's next incarnation starts.
+    /// Records that `node` restarted, and so has a new incarnation.
     pub fn restarted(&mut self, node: usize) {
         let incarnation = self.nodes[node].incarnation + 1;
         self.nodes[node] = Position { incarnation, last_message: None };

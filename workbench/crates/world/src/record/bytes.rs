@@ -1,4 +1,4 @@
-//! Records how many bytes servers received from each other. If the run limits these bytes (`--max-bytes-per-op`), the
+//! Records how many bytes servers received from each other. If the run has a limit (`--max-bytes-per-op`), the
 //! history's last event stores the count and the limit, so that a stored run can be checked again.
 
 use serde_json::json;

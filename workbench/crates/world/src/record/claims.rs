@@ -1,7 +1,7 @@
 //! Claims: invariants that nodes report. All claims about the same key must have the same value.
 //!
-//! A claim is a line in a node's log. So a node in any language can make claims, and the node still runs under
-//! Maelstrom, which ignores such lines:
+//! A claim is a line in a node's log, so a node in any language can make claims. The node still runs under Maelstrom,
+//! which ignores such lines:
 //!
 //! ```text
 //! claim: {"key":"leader of term 3","value":"n0"}
@@ -99,7 +99,6 @@ impl Conflict {
 /// Compares the claims of all nodes during a run.
 #[derive(Debug, Default)]
 pub struct ClaimLog {
-    /// The first claim of each key.
     first: BTreeMap<String, Entry>,
     /// The keys of `first`, oldest first, each with the size of its claim.
     keys: VecDeque<(String, usize)>,
@@ -134,7 +133,6 @@ impl ClaimLog {
         }
     }
 
-    /// Evicts the oldest keys until there is room for `claim`, whose key is new.
     fn reserve(&mut self, claim: &Claim) {
         let bytes = claim.bytes();
         self.bytes += bytes;

@@ -35,7 +35,6 @@ pub fn record_unread(history: &mut History) {
     history.nemesis(end, CLOCK, Value::Json(json!(UNREAD)));
 }
 
-/// Whether the history says that no node read its wall clock.
 pub(crate) fn were_unread(history: &History) -> bool {
     let mut events = history.events().iter().rev();
     let last = events.find(|event| event.f == CLOCK);
@@ -72,7 +71,7 @@ impl ClockChange {
         &self.node
     }
 
-    /// The clock's error at a later time, if nothing else changes it.
+    /// The clock's error at a later `time`, assuming that there is no other change before then.
     pub fn error_at(&self, time: Time) -> ClockError {
         self.after.after(time.since(self.at))
     }

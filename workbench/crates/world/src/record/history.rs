@@ -34,7 +34,7 @@ impl fmt::Display for Process {
     }
 }
 
-/// Whether an event starts an operation or ends it, and if it ends it, with what outcome.
+/// Whether an event starts an operation, or else how the operation ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     /// The operation starts.
@@ -249,7 +249,8 @@ impl History {
         History { activity, ..self }
     }
 
-    /// What the nodes did, in order. `None` if the run wrote no message journal, or was loaded from a stored run.
+    /// What the nodes logged and did with their disks, in order. `None` if the run didn't log its messages to a
+    /// journal, or if the history was loaded from a stored run.
     pub fn activity(&self) -> Option<&[Activity]> {
         self.activity.as_deref()
     }
@@ -259,13 +260,12 @@ impl History {
         History { states, ..self }
     }
 
-    /// The state of simulated nodes over time. Empty if the nodes are real processes, or if the run wrote no message
-    /// journal.
+    /// The state of simulated nodes over time. Empty for real processes, and for runs that wrote no message journal.
     pub fn states(&self) -> &[NodeTrack] {
         &self.states
     }
 
-    /// Adds the first conflict between the nodes' claims.
+    /// Adds the first conflict between the nodes' claims (the invariants that nodes report in their logs).
     pub fn with_conflict(self, conflict: Option<Conflict>) -> History {
         History { conflict: conflict.map(Box::new), ..self }
     }
@@ -365,8 +365,7 @@ impl History {
     }
 
     fn push(&mut self, event: Event) {
-        // In a real-time run, a timer may fire late, so an event's time can precede that of the last event. Clamp it,
-        // so that times in the history never decrease.
+        // In a real-time run, a late timer can produce an event with an earlier time. Keep the history monotonic.
         let time = self.events.last().map_or(event.time, |last| event.time.max(last.time));
         self.events.push(Event { time, ..event });
     }

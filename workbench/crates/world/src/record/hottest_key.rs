@@ -7,24 +7,22 @@ use super::steady_state::Measurement;
 use crate::service::Services;
 use crate::text::cut;
 
-/// How many characters of the key are kept.
 const MAX_KEY_CHARS: usize = 60;
 
-/// The key to which the most bytes were written. The counts include only the values of successful writes, and stop when
-/// the final phase starts.
+/// The key to which the most bytes were written. Only the values of successful writes before the final phase count.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct HottestKey {
     pub(crate) service: String,
     /// The key as JSON, truncated.
     pub(crate) key: String,
-    /// How often this key was written. `bytes` is the total size of those writes.
+    /// How many times this key was written. `bytes` is the total size of those writes.
     pub(crate) writes: u64,
     pub(crate) bytes: u64,
     /// How many keys were written. `all_bytes` is the total size of the writes to all keys.
     pub(crate) all_keys: u64,
     pub(crate) all_bytes: u64,
-    /// The largest percentage of `all_bytes` that one key may have.
+    /// The limit: the maximum percentage of `all_bytes` that may be written to one key.
     pub(crate) max_percent: u64,
 }
 

@@ -1,4 +1,4 @@
-//! The invalid lines and the unexpected replies of each node.
+//! Collects each node's invalid output: lines that aren't valid messages, and replies that match no request.
 
 use std::collections::BTreeMap;
 

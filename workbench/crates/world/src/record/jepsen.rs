@@ -23,7 +23,7 @@ pub fn operation(event: &Event, value: Edn) -> Edn {
     Edn::Tagged("jepsen.history.Op", Box::new(fields))
 }
 
-/// An event's value in EDN. As in Jepsen, a nemesis event uses keywords instead of plain words, and a partition lists
+/// An event's value in EDN. As in Jepsen, single-word strings in a nemesis event become keywords, and a partition lists
 /// each node's blocked senders as a set: `[:isolated {"n1" #{"n2"}}]`.
 pub fn value(event: &Event) -> Edn {
     match &event.value {
@@ -60,7 +60,6 @@ pub fn steps(event: &Event) -> Edn {
     }
 }
 
-/// Converts the vectors in a map to sets.
 fn sets(edn: Edn) -> Edn {
     let set = |value| if let Edn::Vector(items) = value { Edn::Set(items) } else { value };
     match edn {

@@ -69,8 +69,7 @@ pub struct TrafficByKind {
 pub struct Journal {
     /// The output and the nodes' names, or `None` if messages are only counted.
     out: Option<(Box<dyn Write + Send>, NodeNames)>,
-    /// When the main phase started. The times in the journal are relative to this instant, so earlier messages are
-    /// buffered in `held` until the instant is known.
+    /// When the main phase started. The journal's times are relative to it, so earlier messages wait in `held`.
     origin: Option<Instant>,
     held: Vec<(Envelope, Fate<Instant>)>,
     held_bytes: usize,

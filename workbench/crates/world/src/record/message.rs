@@ -1,5 +1,4 @@
-//! The messages of a finished run. They are read back from the journal (the log of all messages) to explain failures
-//! and to draw diagrams.
+//! The messages of a finished run, read from the journal (the message log) to explain failures and draw diagrams.
 
 use std::io::{self, BufRead};
 

@@ -170,8 +170,8 @@ pub fn kill_between<'a>(
     kills.find(|kill| kill.node == node && (from..=to).contains(&kill.from))
 }
 
-/// Groups adjacent outages that have the same kind, start and end. Yields the first outage of each group, and the names
-/// of the group's nodes: `n0 and n2`.
+/// Groups consecutive outages in the list that have the same kind, start and end. Yields the first outage of each
+/// group, and the names of the group's nodes: `n0 and n2`.
 pub fn grouped(outages: &[Outage]) -> impl Iterator<Item = (&Outage, String)> {
     let span = |outage: &Outage| (outage.kind, outage.from, outage.until);
     let groups = outages.chunk_by(move |one, other| span(one) == span(other));
@@ -181,7 +181,6 @@ pub fn grouped(outages: &[Outage]) -> impl Iterator<Item = (&Outage, String)> {
     })
 }
 
-/// Sorts the names in natural order, and removes duplicates.
 fn distinct<'a>(nodes: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
     let mut nodes: Vec<&str> = nodes.collect();
     nodes.sort_compact_by_key(|node| natural_order(node));

@@ -22,12 +22,10 @@ pub struct Propagation {
     carried: Vec<usize>,
 }
 
-/// The nodes that a value has reached.
 #[derive(Debug, Clone)]
 struct Coverage {
     started: Time,
     nodes: FixedBitSet,
-    /// When the value reached the last node.
     complete: Option<Time>,
 }
 
@@ -60,7 +58,8 @@ impl Propagation {
         }
     }
 
-    /// Whether `node` is missing a value. If it isn't, the caller needn't search the messages that `node` receives.
+    /// Whether `node` is missing a value. If it has them all, the caller needn't search its incoming messages for
+    /// values.
     pub fn lacks_any(&self, node: usize) -> bool {
         self.known[node] < self.values.len()
     }
@@ -123,9 +122,8 @@ impl Propagation {
         self.values.iter().filter_map(took).max().unwrap_or_default()
     }
 
-    /// Returns two counts. The first is the number of distinct values in the messages that `partition` dropped. The
-    /// second is how many of those values nevertheless reached every node before the time `healed` (or at any time, if
-    /// `healed` is `None`).
+    /// Returns how many distinct values were in the messages that `partition` dropped, and how many of those values
+    /// still reached every node before the time `healed`. If `healed` is `None`, there is no deadline.
     pub fn dropped_by(&self, partition: usize, healed: Option<Time>) -> (usize, usize) {
         let Some(dropped) = self.dropped.get(partition) else { return (0, 0) };
         let is_delivered_before_heal = |&value: &usize| {

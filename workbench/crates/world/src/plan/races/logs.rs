@@ -1,7 +1,9 @@
-//! The races that target a replicated log and its leader. Each function plans one round.
+//! Races that target a replicated log and its leader. A race is a plan that aims for one interleaving of requests and
+//! faults, and repeats it in rounds. Each public function plans one round.
 //!
 //! `Left`, `Middle` and `Right` are groups of nodes. Middle forms a majority with either of the other two. A race can't
-//! know which node leads. Most rounds assume that the leader is in Left, and find nothing if it isn't.
+//! know which node leads. Most rounds assume that the leader is in Left, and find no bug if the leader is elsewhere. A
+//! message that is *held* stays in the network until the race releases it.
 
 use std::time::Duration;
 
@@ -64,8 +66,8 @@ pub fn slow_link(plan: &mut Planner) {
 }
 
 /// Restarts all nodes, so that Left and Right start elections at about the same time. Middle keeps restarting, so it
-/// may vote for both if it doesn't save its vote. In half of the rounds, Middle's vote for Left is held, so that Left
-/// can't win early and change Middle's log.
+/// may vote for both if it doesn't save its vote. In half of the rounds, Middle's vote for Left is held. Otherwise,
+/// Left might win and append to Middle's log before Right asks for Middle's vote.
 pub fn restarted_voter(plan: &mut Planner) {
     plan.start_round();
     plan.restart(&[Left, Middle, Right]);
@@ -145,8 +147,7 @@ pub fn needless_snapshot(plan: &mut Planner) {
 /// followers retry, and their first attempts arrive only after many other writes. This race has a single round, which
 /// lasts for the whole run.
 pub fn late_duplicate(plan: &mut Planner) {
-    // How long to wait for the retries. A server must retry a forwarded request before its client times out, so every
-    // server has retried after this long.
+    // Long enough for any server to retry a forwarded request, which it must do before its client times out.
     const RETRY_TIME: Duration = Duration::from_millis(2_500);
     const WRITES: usize = 128;
 
@@ -192,12 +193,11 @@ pub fn interrupted_saves(plan: &mut Planner) {
     }
 }
 
-/// Makes a leader in Left get replies in its new term to requests from its old term. Left loses its majority and steps
-/// down. Only Left can win the next election, because it has the latest write. The last requests of its old term reach
-/// Middle after that election, so Middle's rejections carry Left's *current* term.
+/// Makes a leader in Left send requests in one term, and receive the replies in a later term. Left loses its majority
+/// and steps down. Only Left can win the next election, because it has the latest write. The last requests of Left's
+/// old term reach Middle after that election, so Middle's rejections carry Left's *current* term.
 ///
-/// The reads have two purposes. They make Left send requests to Middle in the old term. And if those requests carry a
-/// sequence number, the reads make that number high.
+/// The reads make Left send requests to Middle in the old term. They also raise any sequence number in those requests.
 pub fn reelection(plan: &mut Planner) {
     plan.start_round_with(plan.node(Right));
     for _ in 0..16 {
@@ -227,8 +227,8 @@ pub fn reelection(plan: &mut Planner) {
 fn read_from_deposed_leader(plan: &mut Planner) {
     const REPLIES: usize = 8;
 
-    // Note the periods whose replies will be held. Reads usually make the leader send heartbeats, which Middle answers.
-    // If they don't, the loop still lasts long enough for a few regular heartbeats.
+    // Record the periods in which Middle's replies will be held. A read usually makes the leader send heartbeats, which
+    // Middle answers. Even if reads trigger no heartbeats, the loop lasts long enough for a few periodic ones.
     let mut periods = vec![];
     for _ in 0..REPLIES {
         let start = plan.now();

@@ -4,8 +4,7 @@
 //! race knows nothing about the protocol, and never looks at a reply. It doesn't know the servers' timeouts either, so
 //! it relies on some of its many rounds having the right timing.
 //!
-//! A round divides the cluster into three groups, so that it works the same way with any number of nodes.
-//! With three nodes, each group is one node.
+//! A round divides the cluster into three groups, so that it works the same way with three or more nodes.
 
 mod logs;
 mod planner;

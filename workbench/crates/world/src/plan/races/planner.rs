@@ -1,4 +1,4 @@
-//! Builds the steps of a race in time order. A race refers to groups of nodes, and the planner maps them to nodes.
+//! Builds the steps of a race (a plan that aims for one interleaving), and maps its groups of nodes to actual nodes.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -22,17 +22,15 @@ use crate::record::outages::Verb;
 use crate::time::Time;
 use crate::workload::WorkloadKind;
 
-/// Time advances in whole milliseconds.
 const TICK: Duration = Duration::from_millis(1);
 
-/// How long a restarted node may take to get its `init`.
+/// How long a restarted node may take to receive its `init` message.
 const STARTUP: Duration = Duration::from_millis(20);
 
-/// How long an operation may take, as a multiple of the latency. This allows for two round trips, a third if the
-/// request is forwarded, and a margin.
+/// How long an operation may take, in latencies: two round trips, a third if the request is forwarded, and a margin.
 const LATENCIES_PER_OPERATION: u32 = 8;
 
-/// The first value written in a round in which the written values count down.
+/// The first value of a round whose writes count down.
 const HIGHEST_VALUE: i64 = 99;
 
 /// A part of the cluster. `Left` and `Right` each have as many nodes as a minority can have, and `Middle` has the rest.
@@ -47,7 +45,6 @@ pub(super) enum Group {
 impl Group {
     pub const ALL: [Group; 3] = [Group::Left, Group::Middle, Group::Right];
 
-    /// Every ordered pair of different groups.
     pub fn pairs() -> impl Iterator<Item = (Group, Group)> {
         let pairs = Group::ALL.into_iter().flat_map(|from| Group::ALL.map(|to| (from, to)));
         pairs.filter(|(from, to)| from != to)
@@ -56,7 +53,6 @@ impl Group {
 
 pub(super) struct Planner {
     pub rng: StdRng,
-    /// The network's mean latency.
     pub latency: Duration,
     /// An estimate of the servers' election timeout.
     pub timeout: Duration,
@@ -93,7 +89,7 @@ impl Planner {
         }
     }
 
-    /// Returns the scenario. Drops the steps that start, and the holds that end, at or after the time limit.
+    /// Returns the scenario. Keeps only the steps that start before the time limit, and the holds that end before it.
     pub fn finish(mut self) -> Scenario {
         self.steps.retain(|step| step.at < self.end);
         self.holds.retain(|hold| hold.until < self.end);
@@ -122,9 +118,8 @@ impl Planner {
         self.values = (1, 1);
     }
 
-    /// Makes the round's remaining writes use the same value, because many different writes with unknown outcomes would
-    /// make the history too expensive to check. This affects only `lin-kv`, because in `txn-list-append` the appended
-    /// elements must be unique.
+    /// Makes the round's remaining writes use the same value. Many different writes with unknown outcomes would make
+    /// the history too expensive to check. Only `lin-kv` is affected: `txn-list-append` requires unique elements.
     pub fn repeat_values(&mut self) {
         if self.setting.workload == WorkloadKind::LinKv {
             self.values.1 = 0;
@@ -140,7 +135,7 @@ impl Planner {
         }
     }
 
-    /// The node that gets a group's requests.
+    /// The node that receives the client requests for `group`.
     pub fn node(&self, group: Group) -> usize {
         self.members(group)[0]
     }
@@ -197,12 +192,12 @@ impl Planner {
         self.push(Action::Heal);
     }
 
-    /// Holds the messages that one group has sent to another since `start`, and releases them now.
+    /// Delays the messages that one group has sent to another since `start`, so that they are released now.
     pub fn hold_since(&mut self, start: Time, from: Group, to: Group) {
         self.hold(start..self.now, from, to, self.now);
     }
 
-    /// Holds the messages that one group sends to another in the period `sent`, until `release`.
+    /// Delays the messages that one group sends to another in the period `sent`, until the time `release`.
     pub fn hold(&mut self, sent: Range<Time>, from: Group, to: Group, release: Time) {
         let hold = |link| Hold::new(link, sent.start, release).only_sent_before(sent.end);
         let holds: Vec<Hold> =
@@ -258,9 +253,8 @@ impl Planner {
         value
     }
 
-    /// Sends a request that suits the workload. In `lin-kv`, the request is `register`, an operation's name and
-    /// argument. In `txn-list-append`, it is a transaction whose only micro-operation is `list`. Otherwise, it is
-    /// `generate`.
+    /// Sends a request that suits the workload. `lin-kv` uses `register`, which is an operation's name and argument.
+    /// `txn-list-append` uses `list` as a transaction's only micro-operation. Any other workload gets a `generate`.
     fn request(&mut self, group: Group, register: (&'static str, Json), list: Json) {
         let (f, value) = match self.setting.workload {
             WorkloadKind::LinKv => (register.0, Some(register.1)),

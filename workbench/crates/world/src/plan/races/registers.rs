@@ -1,4 +1,5 @@
-//! The races that need no leader: they combine writes, restarts and partitions. Each function plans one round.
+//! Races (plans that aim for one interleaving) that don't assume a leader. Each function plans one round of a race.
+//! `Left`, `Middle` and `Right` are groups of nodes, and Middle forms a majority with either of the other two.
 
 use rand::RngExt;
 use rand::seq::SliceRandom;

@@ -1,4 +1,4 @@
-//! Reads single values of a scenario: tables, lists, numbers and times.
+//! Reads individual values of a scenario: tables, lists, numbers and times.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -16,7 +16,7 @@ use crate::time::Time;
 /// The latest time that a scenario may contain. `--time-limit` has the same maximum.
 const MAX_SECONDS: i64 = 1_000_000;
 
-/// The entries of a TOML table. The parser removes each entry that it knows, so any remaining entry has an unknown key.
+/// The entries of a TOML table. The parser removes the entries that it recognises, so any others have unknown keys.
 pub struct Entries<'a> {
     item: &'a Item<'a>,
     what: &'static str,
@@ -24,7 +24,7 @@ pub struct Entries<'a> {
 }
 
 impl<'a> Entries<'a> {
-    /// The entries of `item`. Errors refer to it as `what`.
+    /// The entries of the table `item`. Error messages call the table `what`.
     pub fn of(item: &'a Item<'a>, what: &'static str) -> Result<Entries<'a>, Mistake> {
         match item.get_ref() {
             DeValue::Table(table) => {
@@ -47,7 +47,7 @@ impl<'a> Entries<'a> {
         self.left.remove(key)
     }
 
-    /// Takes a required entry. If the entry is missing, the error names `key` and describes it with `meaning`.
+    /// Takes a required entry. `meaning` describes the entry in the error if it is missing.
     pub fn need(&mut self, key: &str, meaning: &str) -> Result<&'a Item<'a>, Mistake> {
         self.take(key).ok_or_else(|| self.missing(key, meaning))
     }
@@ -99,7 +99,6 @@ pub fn whole(key: &str, item: &Item) -> Result<u64, Mistake> {
     number.ok_or_else(|| Mistake::new(item.span(), format!("`{key}` takes a non-negative integer")))
 }
 
-/// Parses the latency of a message, in milliseconds.
 pub fn millis(item: &Item) -> Result<Duration, Mistake> {
     match whole("latency", item) {
         Ok(millis @ 0..=1_000_000) => Ok(Duration::from_millis(millis)),
@@ -107,7 +106,6 @@ pub fn millis(item: &Item) -> Result<Duration, Mistake> {
     }
 }
 
-/// Parses a time in seconds.
 pub fn time(item: &Item) -> Result<Time, Mistake> {
     let text = match item.get_ref() {
         DeValue::Integer(number) if number.radix() == 10 => Some(number.as_str()),

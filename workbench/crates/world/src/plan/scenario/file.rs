@@ -31,16 +31,14 @@ impl ScenarioFile {
     /// The size of the largest file that [`open`](Self::open) accepts.
     pub const MAX_BYTES: u64 = 16_000_000;
 
-    /// Creates a scenario from `text`, minus any byte-order mark. Errors refer to it as `name`.
+    /// Creates a scenario from `text`, minus any byte-order mark. Error messages call the scenario `name`.
     pub fn new(name: impl Into<Arc<str>>, text: impl Into<Arc<str>>) -> ScenarioFile {
         let text = text.into();
         let text = text.strip_prefix(BYTE_ORDER_MARK).map(Arc::from).unwrap_or(text);
         ScenarioFile { name: name.into(), text }
     }
 
-    /// Opens a file.
-    ///
-    /// Fails if it cannot be read, is larger than 16 MB, or is not text in UTF-8.
+    /// Reads a scenario file. Fails if the file can't be read, is larger than 16 MB, or isn't UTF-8 text.
     pub fn open(path: &Path) -> Result<ScenarioFile, Error> {
         let failed = || Error::path("read the scenario", path);
         let mut bytes = vec![];

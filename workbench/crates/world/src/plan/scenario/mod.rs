@@ -39,8 +39,8 @@ use crate::workload::Request;
 pub struct Scenario {
     /// The operations, partitions and node faults. [`Scenario::timeline`] also includes the clock steps and holds.
     pub steps: Vec<Step>,
-    /// The faults of single messages. To replace them, use [`Scenario::with_message_faults`]. This field also stores
-    /// the clock steps and holds, so assigning to it directly would delete them.
+    /// The faults of individual messages. To replace them, use [`Scenario::with_message_faults`]. This field also
+    /// stores the clock steps and holds, which a direct assignment would delete.
     pub faults: MessageFaults,
     /// When the main phase ends. The default is the next whole second after the last step.
     pub time_limit: Option<Time>,

@@ -33,7 +33,6 @@ pub struct Setting<'a> {
     pub options: &'a SessionOptions,
 }
 
-/// Reads the keys of a scenario that are not flags.
 pub fn read(file: &DeTable, setting: Setting) -> Result<Scenario, Mistake> {
     let session = setting.workload.session(setting.options);
     let mut reader = Reader { setting, session, partitions: 0 };
@@ -193,7 +192,6 @@ impl Reader<'_> {
         Err(Mistake::new(item.span(), what))
     }
 
-    /// Parses `final-order`, which must list every worker exactly once.
     fn final_order(&self, item: &Item) -> Result<Vec<usize>, Mistake> {
         let order = array("final-order", item)?.iter().map(|worker| self.worker(worker));
         let order = order.collect::<Result<Vec<usize>, _>>()?;

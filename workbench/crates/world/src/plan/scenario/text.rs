@@ -24,7 +24,6 @@ impl Mistake {
         Mistake { place, what: what.into() }
     }
 
-    /// Formats the error with the file name, the line number and the line.
     pub fn in_words(&self, file: &str, text: &str) -> String {
         let start = self.place.start.min(text.len());
         let number = text[..start].matches('\n').count() + 1;
@@ -34,8 +33,7 @@ impl Mistake {
     }
 }
 
-/// Decodes UTF-8. If the bytes seem to be text in another encoding, the error names the likely encoding and says how to
-/// convert the file.
+/// Decodes UTF-8. If the bytes seem to be in another encoding, the error names it and says how to convert the file.
 pub fn decode(bytes: Vec<u8>) -> Result<String, String> {
     if let Some(what) = utf_16(&bytes) {
         return Err(what);
@@ -52,7 +50,6 @@ pub fn decode(bytes: Vec<u8>) -> Result<String, String> {
     })
 }
 
-/// Parses the TOML of a scenario.
 pub fn parse(text: &str) -> Result<DeTable<'_>, Mistake> {
     match DeTable::parse(text) {
         Ok(table) => Ok(table.into_inner()),
@@ -64,8 +61,7 @@ pub fn parse(text: &str) -> Result<DeTable<'_>, Mistake> {
     }
 }
 
-/// Characters that web pages and word processors substitute for ASCII characters. Each entry has the characters, a name
-/// for them, and what to type instead.
+/// Characters that web pages and word processors substitute for ASCII, as (characters, name, what to type instead).
 const TYPOGRAPHIC: [(&[char], &str, &str); 4] = [
     (&['\u{a0}', '\u{2007}', '\u{202f}', '\u{3000}'], "a no-break space", "a space"),
     (&['“', '”', '„', '″'], "a typographic quote", "\""),
@@ -89,7 +85,6 @@ fn typographic(text: &str, place: &Range<usize>) -> Option<String> {
     })
 }
 
-/// Names the type of a value for an error message: `a string`, `a number`, …
 pub fn kind(value: &DeValue) -> &'static str {
     match value {
         DeValue::String(_) => "a string",

@@ -33,7 +33,7 @@ pub enum TimedStep {
     Action(Step),
     /// Sets a node's wall clock.
     Clock(ClockStep),
-    /// Holds the messages on a link.
+    /// A hold: delays the messages on a link, and releases them together.
     Hold(Hold),
 }
 
@@ -108,7 +108,7 @@ impl TimedStep {
         )
     }
 
-    /// Applies the function `time` to the step's times. Returns `None` if the step is a hold that becomes empty.
+    /// Applies the function `time` to the step's times. Returns `None` if that leaves a hold with no duration.
     pub fn retimed(self, time: impl Fn(Time) -> Time) -> Option<TimedStep> {
         let at = time(self.at());
         match self {

@@ -18,8 +18,7 @@ use crate::time::Time;
 pub fn render(flags: &[(String, String)], scenario: &Scenario, nodes: &NodeNames) -> String {
     let mut file = String::new();
     for (name, value) in flags {
-        // A JSON number is also a TOML number, so it needs no quotes. A value such as `007` is neither, so it is
-        // quoted.
+        // A JSON number is also a TOML number, so it needs no quotes. `007` is neither, so it is quoted.
         let is_bare = value == "true" || value.parse::<Number>().is_ok();
         let value = if is_bare { value.clone() } else { quoted(value) };
         file += &format!("{name} = {value}\n");
