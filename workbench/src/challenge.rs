@@ -1,5 +1,5 @@
-//! Looks up challenges by name or by stage, and finds the next challenge of the tutorial. [`Workspace`] reads the
-//! challenges from a clone of the repository, or from the copy that is built into this program.
+//! Looks up challenges. A challenge is a named set of flags and performance targets that a stage must pass.
+//! [`Workspace`] reads them from a clone of the repository, or from the copy that is built into this program.
 
 use std::path::Path;
 
@@ -73,9 +73,8 @@ impl Catalogue {
     }
 }
 
-/// Advice to append to an error if the unknown name `typed` mentions a consensus algorithm. A user who types such a
-/// name probably has a `lin-kv` server. Suggesting similar names isn't enough, because those challenges may use a
-/// different workload.
+/// Advice to append to an error if the unknown name `typed` mentions a consensus algorithm. The user probably has a
+/// `lin-kv` server, but the challenges with similar names may use a different workload.
 pub(crate) fn consensus_advice(typed: &str) -> String {
     let typed = typed.to_lowercase();
     match ["raft", "paxos", "consensus"].iter().any(|word| typed.contains(word)) {
@@ -91,7 +90,7 @@ pub(crate) fn flags(name: &str, draws: bool) -> Result<Vec<String>, Error> {
     Catalogue::open()?.flags(name, FlagsFor::Workbench { draws })
 }
 
-/// Finds the challenge of the tutorial whose flags `flags` starts with. If several match, returns the longest match.
+/// Finds the tutorial's challenge whose flags are a prefix of `flags`. If several match, returns the longest match.
 pub fn challenge_of<'a>(challenges: &'a [Challenge], flags: &str) -> Option<&'a Challenge> {
     let is_met = |challenge: &&Challenge| {
         let more = flags.strip_prefix(&challenge.flags);
@@ -117,7 +116,7 @@ pub fn stages_for<'a>(
     own.filter(|stage| stage.workload() == challenge.workload())
 }
 
-/// The make command to start working on `challenge`: `make watch` for an existing `stage`, otherwise `make new`.
+/// The command to start working on `challenge`: `make watch` if a `stage` is given, and `make new` otherwise.
 pub fn watch_command(challenge: &Challenge, stage: Option<&Challenge>) -> String {
     let command = match stage {
         Some(stage) => Invocation::of(Goal::Watch).with(Variable::Stage, &stage.name),
@@ -126,7 +125,7 @@ pub fn watch_command(challenge: &Challenge, stage: Option<&Challenge>) -> String
     command.facing(&challenge.name).to_string()
 }
 
-/// Sets the challenge in the `Cargo.toml` of a user's stage. Returns false if the file refers to no challenge.
+/// Sets the challenge in the `Cargo.toml` of a user's stage. Returns false if the file doesn't mention a challenge.
 ///
 /// Fails if the file cannot be read or written.
 pub fn set_challenge(root: &Path, stage: &str, challenge: &str) -> Result<bool, Error> {

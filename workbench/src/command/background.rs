@@ -15,7 +15,7 @@ use world::error::Error;
 pub(super) const POLL: Duration = Duration::from_millis(50);
 
 pub(super) struct Background<T> {
-    /// This channel disconnects when the work ends. We wait on it because joining a thread can't time out.
+    /// Disconnects when the work ends. `poll` waits on this channel because `JoinHandle::join` has no timeout.
     running: Receiver<()>,
     thread: Option<JoinHandle<Result<T, Error>>>,
 }

@@ -51,7 +51,7 @@ fn list(catalogue: &Catalogue) -> String {
     )
 }
 
-/// A challenge's row in the list. If its flags are invalid, the row says so, and the other challenges are still listed.
+/// A challenge's row in the list. Invalid flags are noted in the row, so that they don't make the whole listing fail.
 fn row(catalogue: &Catalogue, name: &str) -> [String; HEADINGS.len()] {
     let flags = catalogue.flags(name, FlagsFor::Workbench { draws: false }).ok();
     let options = flags.and_then(|flags| Options::parse(flags.iter().map(String::as_str)).ok());
@@ -73,8 +73,8 @@ fn row(catalogue: &Catalogue, name: &str) -> [String; HEADINGS.len()] {
 fn details(catalogue: &Catalogue, name: &str) -> Result<String, Error> {
     let flags = catalogue.flags(name, FlagsFor::Maelstrom)?;
     let mut targets = catalogue.flags(name, FlagsFor::Workbench { draws: true })?;
-    // So far, `targets` holds all of the challenge's flags. To leave only the targets, remove `--draw` and the words in
-    // `flags`, which appear in the same order in both lists.
+    // `targets` starts as all of the challenge's flags. Remove `--draw` and the words in `flags`, which are a
+    // subsequence of `targets`, so that only the targets remain.
     let mut shared = flags.iter().peekable();
     targets.retain(|word| shared.next_if_eq(&word).is_none() && word != "--draw");
     Ok(format!(

@@ -55,7 +55,7 @@ impl DiagramArguments {
     }
 
     /// The time window to draw. If only one of `--from` and `--to` is given, the window is one second long. If neither
-    /// is given, the window is chosen automatically, along with the `Subject` that the diagram is about.
+    /// is given, this function chooses the window, and may also return a `Subject` for the diagram to focus on.
     fn window(&self, store: &Store) -> Result<(Window, Option<Subject>), Error> {
         let second = Duration::from_secs(1);
         let window = match (self.from, self.to) {

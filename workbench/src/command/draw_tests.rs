@@ -1,4 +1,4 @@
-//! Tests when `--draw` is implied, for every way to start a run.
+//! Tests which commands and make goals imply `--draw`, the flag that randomises a run's settings for each seed.
 
 use clap::Parser;
 use workbench_make::Invocation;
@@ -24,8 +24,8 @@ enum Command {
     Watch(Box<WatchArguments>),
 }
 
-/// Whether a command line randomises `--rate`. Returns `off` if `--draw` is neither typed nor implied. Otherwise,
-/// returns `varied` if the rate is randomised, and `fixed` if it isn't.
+/// What a command line does to `--rate`: `varied` if `--draw` randomises the rate, `fixed` if `--draw` is on but leaves
+/// the rate alone, and `off` if `--draw` is neither typed nor implied.
 fn rate(words: Vec<String>) -> &'static str {
     let words = ["workbench".into()].into_iter().chain(words.into_iter().map(Into::into));
     let options = match parse_from(words.collect()).expect("a valid command line") {
@@ -36,8 +36,7 @@ fn rate(words: Vec<String>) -> &'static str {
             let (subject, curriculum) = watch.subject().unwrap();
             let flags = curriculum.setup().unwrap().flags;
             let options = Options::parse(flags.iter().map(String::as_str)).unwrap();
-            // `watch` starts both sweeps and single runs. Its single runs get only `flags`, and its sweeps must end up
-            // with the same options.
+            // `watch` starts both single runs, which get only `flags`, and sweeps. Both must treat the rate alike.
             let sweep = subject.command("outcomes", &flags);
             let sweep: Vec<_> =
                 sweep.as_std().get_args().map(|a| a.display().to_string()).collect();
@@ -93,8 +92,7 @@ fn the_workbench_implies_draw_when_it_searches_for_a_failing_seed() {
             }
         }
     }
-    // When `watch` is given a stage, it doesn't imply `--draw`. In that case make starts `watch`, and make passes
-    // `--draw` itself.
+    // With a stage, `watch` doesn't imply `--draw`, because it is then started by make, which passes the flag itself.
     check("watch starter -- -w echo", "off");
     check("watch starter --challenge echo", "off");
     check("watch starter --challenge echo --draw", "varied");

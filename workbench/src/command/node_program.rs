@@ -52,8 +52,7 @@ impl DrawByDefault {
     /// If `goal` implies `--draw`, returns the options as if `--draw` had been the last flag.
     pub fn apply(&self, goal: Goal, mut options: Options) -> Options {
         let is_implied = goal.implies_draw(options.seed.is_some(), options.scenario.is_some());
-        // If make started this command, don't imply `--draw`. Make passes the flag itself, according to its `DRAW`
-        // variable.
+        // If make started this command, don't imply `--draw`: make passes the flag itself, based on `DRAW=`.
         if is_implied && options.drawing == Drawing::Off && !self.no_draw && !options.is_of_make() {
             options.drawing = Drawing::Except(vec![]);
         }

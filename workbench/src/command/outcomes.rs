@@ -31,11 +31,10 @@ impl OutcomesArguments {
     }
 }
 
-/// Judges `count` seeds, and prints each outcome as a line of JSON. Simulated runs are printed in seed order. A real
-/// run is printed as soon as it ends, so that a long run doesn't delay the report of a failure.
+/// Judges `count` seeds, and prints each outcome as a line of JSON. Simulated runs are printed in seed order. A run of
+/// real processes is printed as soon as it ends, so that a long run doesn't delay the report of a failure.
 ///
-/// A signal such as Ctrl-C ends this process at once. If the nodes are real processes, separate cleanup processes (the
-/// reapers) then kill them.
+/// A signal such as Ctrl-C ends this process at once. Separate cleanup processes then kill any nodes that still run.
 pub(super) fn print_outcomes(nodes: &Nodes, options: &Options, count: u64) -> Result<u8, Error> {
     let stdout = OwnStdout::take()?;
     if let Some(pool) = nodes.pool() {

@@ -39,7 +39,6 @@ impl OwnStdout {
     }
 }
 
-/// Restores stdout and stderr.
 impl Drop for OwnStdout {
     fn drop(&mut self) {
         // Flush while stdout is still `/dev/null`, to discard any unfinished line that a server printed.

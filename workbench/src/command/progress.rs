@@ -1,7 +1,7 @@
 //! `workbench progress`: lists the challenges that the user's own stages meet.
 //!
-//! No results are cached, so none can be stale. Each stage is built, and then run with many seeds under every challenge
-//! that has the stage's workload.
+//! Each stage is built, and then run with many seeds under every challenge that has the stage's workload. No results
+//! are cached, so they always reflect the current code.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -25,7 +25,7 @@ use crate::options::words::has;
 /// How many seeds a stage must pass.
 const SEEDS: u64 = 100;
 
-/// How many seeds a stage must pass under `--churn`. Those runs are short, and only a few seeds trigger a given bug.
+/// Replaces `SEEDS` under `--churn`. Those runs are short, and only a few seeds trigger a given bug.
 const CHURN_SEEDS: u64 = 1000;
 
 const MAX_REASON_CHARS: usize = 60;
@@ -116,7 +116,6 @@ impl ProgressArguments {
 
         let mut compiles = BTreeMap::new();
         for challenge in listed {
-            // Print the challenge's name only in its first row.
             let mut label = Some(challenge.name.as_str());
             for stage in own.iter().filter(|stage| stage.workload() == challenge.workload()) {
                 let stage = stage.name.as_str();
@@ -175,8 +174,7 @@ fn is_met(challenge: &str, attempts: &[StageAttempt]) -> bool {
     attempts.iter().any(|attempt| attempt.challenge == challenge && attempt.result.is_ok())
 }
 
-/// For each stage, a command that reproduces the stage's first failure. A failure is skipped if another stage meets
-/// that challenge.
+/// For each stage, a command that reproduces its first failure in a challenge that no stage meets.
 fn failures(attempts: &[StageAttempt], draw: bool) -> String {
     let simulate = Invocation::of(Goal::Simulate);
     let simulate = if draw { simulate.with(Variable::Draw, "yes") } else { simulate };
@@ -194,8 +192,8 @@ fn failures(attempts: &[StageAttempt], draw: bool) -> String {
     text
 }
 
-/// The make command for working on the first unmet challenge. Of the stages with that challenge's workload, the command
-/// uses the stage that meets the most challenges. If there is no such stage, the command creates one.
+/// The make command for working on the first unmet challenge. Among the stages with the right workload, it picks the
+/// one that meets the most challenges. If no stage has that workload, the command creates a stage.
 fn next(challenges: &[Challenge], attempts: &[StageAttempt]) -> String {
     let is_unmet =
         |challenge: &&Challenge| challenge.is_listed() && !is_met(&challenge.name, attempts);

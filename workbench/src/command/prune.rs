@@ -112,7 +112,7 @@ mod tests {
         sweep.write("runs.jsonl", |_| Ok(())).unwrap();
         paths.push(sweep.path().to_owned());
         paths.push(run("broadcast"));
-        // Runs may start in the same millisecond, so give them distinct times.
+        // Folders are named after their start times, which may be equal here. Rename them to distinct times.
         paths.iter().zip(0..).for_each(|(path, index)| {
             let name = format!("20260101T00000{index}.000");
             fs::rename(path, path.with_file_name(name)).unwrap();

@@ -137,8 +137,8 @@ fn store(mut run: ProcessRun, program: &NodeProgram, typed: &Options) -> Result<
     write_scenario(&run.options, run.seed, &store)?;
     run.options.reproduced_by = store.has("scenario.toml").then_some(rerun);
     let (options, seed, console) = (run.options.clone(), run.seed, Console::stderr());
-    // Move the error out of the run, to report it below. Storing the run needs only the error's text, so leave a new
-    // error with the same text in the run.
+    // The error is needed below, but can't be cloned. Take it out of the run, and leave a new error with the same text,
+    // which is all that storing the run needs.
     let error = run.outcome.as_mut().err();
     let error = error.map(|error| replace(error, Error::Asked(error.to_string())));
     print(&conclude_with(&run.store(&store)?, PlanSource::of(&options), &store, &console)?)?;

@@ -1,4 +1,4 @@
-//! Shrinks a simulated or real run on a background thread, for the `shrink` and `sweep` commands.
+//! Shrinks a failing run, simulated or of real processes, on a background thread. Used by `shrink` and `sweep`.
 
 use std::io::Write;
 use std::path::Path;
@@ -44,8 +44,7 @@ struct Shared<T> {
 
 pub(super) struct SmallestSimulation {
     pub shrunk: Shrunk,
-    /// Whether the run takes at most about a second to simulate and render. If so, the command still presents the run
-    /// after Ctrl-C.
+    /// Whether the run takes at most about a second to simulate and render. If so, it is shown even after Ctrl-C.
     pub is_quick: bool,
 }
 
@@ -179,8 +178,8 @@ pub(super) fn store_scenario(
     Ok(Some(scenario_command(&store.path().join("scenario.toml"), options, node)))
 }
 
-/// The command that runs the scenario at `path`. If `node` is given, the command runs real processes. Otherwise, it
-/// runs a simulation. The command needs no other flags, because the scenario contains them.
+/// The command that runs the scenario at `path`: as real processes if `node` is given, and otherwise as a simulation.
+/// The command omits the run's other flags, because the scenario contains them.
 pub(super) fn scenario_command(
     path: &Path,
     options: &Options,

@@ -50,9 +50,9 @@ pub(super) fn expands(command: &Command) -> bool {
     matches!(command.get_name(), "test" | "sweep" | "shrink" | "outcomes")
 }
 
-/// If `--challenge` was typed, inserts the challenge's flags into `words`.
+/// Inserts the flags of the `--challenge`, if any, into `words`.
 ///
-/// Fails if there is no such challenge, or if another flag contradicts it.
+/// Fails if there is no such challenge, or if `--scenario` or `--workload` conflicts with the challenge.
 pub(super) fn expand(typed: &Typed, mut words: Vec<OsString>) -> Result<Vec<OsString>, Error> {
     let command = typed.command.filter(|command| expands(command));
     let Some((command, name)) = command.zip(typed.value(&["--challenge"])) else {

@@ -26,8 +26,7 @@ const AFTER_COMMAND: usize = 2;
 
 /// Parses the command line of this process, whose first argument is the name of a command.
 ///
-/// If the arguments are invalid or ask for `--help`, prints the error or the help, and returns `Err` with the exit
-/// code.
+/// If the arguments are invalid or include `--help`, prints the error or the help and returns the exit code as `Err`.
 pub fn parse<C: Parser>() -> Result<C, ExitCode> {
     parse_from(std::env::args_os().collect())
 }
@@ -54,7 +53,7 @@ pub(super) fn parse_from<C: Parser>(words: Vec<OsString>) -> Result<C, ExitCode>
     Ok(parsed)
 }
 
-/// A note for each list flag, such as `--nemesis`, that adds to an earlier value in the `expanded` command line.
+/// A note for each list flag, such as `--nemesis`, that extends an earlier value in `expanded` instead of replacing it.
 fn list_notes(typed: &Typed, expanded: &[OsString]) -> Vec<String> {
     let name = typed.command.map_or("", clap::Command::get_name);
     let mut words = match (name, typed.value(&["--challenge"])) {
@@ -65,14 +64,12 @@ fn list_notes(typed: &Typed, expanded: &[OsString]) -> Vec<String> {
         _ => return vec![],
     };
     words.extend(expanded.iter().map(|word| word.display().to_string()));
-    // Without `--bin`, the words after `--` are more flags, not a node's arguments. Remove the `--` in that case, so
-    // that those flags are checked too.
+    // Without `--bin`, the words after `--` are flags, not a node's arguments. Drop the `--` so they get checked too.
     let flags = words.iter().filter(|word| *word != "--" || typed.has("--bin"));
     notes_on_lists(&flags.map(String::as_str).collect::<Vec<_>>())
 }
 
-/// Inserts the flags of the `--scenario` file, if any, directly after the command's name, so that
-/// typed flags override them.
+/// Inserts the flags of any `--scenario` file directly after the command's name, so that typed flags override them.
 ///
 /// Fails if the scenario cannot be read, or if its path is a folder.
 pub fn arguments(words: impl Iterator<Item = OsString>) -> Result<Vec<OsString>, Error> {

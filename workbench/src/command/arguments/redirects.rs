@@ -121,7 +121,7 @@ fn needs_rust(goal: &str, typed: &Typed) -> String {
     )
 }
 
-/// Advice for `test --seeds` and `sweep --test-count`, which each use the other command's flag.
+/// Advice for `test --seeds` and `sweep --test-count`, where the user has mixed up the flags of the two commands.
 fn number_of_runs(command: &Command, typed: &Typed) -> Option<String> {
     let name = command.get_name();
     if typed.has("--seeds") && !typed.accepts("seeds") {
@@ -187,7 +187,6 @@ fn is_workload(name: &str) -> bool {
     WorkloadKind::from_str(name.trim(), true).is_ok()
 }
 
-/// A line `--challenge NAME` for each name. Returns `None` if there are no names.
 fn challenge_flags(names: &[&str]) -> Option<String> {
     names.iter().map(|name| format!("\n  --challenge {name}")).reduce(|all, one| all + &one)
 }

@@ -33,8 +33,8 @@ pub(crate) fn conclude_with(
     console: &Console,
 ) -> Result<String, Error> {
     run.write_record_with(source, store)?;
-    // A run without a verdict gets its report later, from the stored files. Those files omit the nodes' activity, which
-    // the story (the step-by-step account of a failure) needs, so write the story now.
+    // Write the story (the step-by-step account of a failure) now if the run has no verdict. The story needs the nodes'
+    // activity, which is not in the stored files from which the report is rendered later.
     let Some(results) = &run.results else { return store_story(run, store).map(|_| String::new()) };
     let explanation = console.patiently("explaining the results", || run.explain())?;
     run.write_results(&explanation, store)?;

@@ -9,7 +9,7 @@ use crate::output::run_info::RunOutcome;
 use crate::process_pool::spoiled::{describe, may_explain, withdrawn_verdict};
 use crate::run::FinishedRun;
 
-/// Adds a caveat to the run if `delay` may have affected its results.
+/// Adds a caveat (a warning that is shown with the verdict) to the run if `delay` may have affected its results.
 ///
 /// If the delay alone may have made the run invalid, removes the verdict and returns an error instead.
 pub fn account_for(delay: Delay, run: &mut FinishedRun) -> Result<(), Error> {

@@ -61,7 +61,7 @@ pub(crate) struct RunExit {
 }
 
 impl RunExit {
-    /// Prints why the run has no verdict, and returns the exit status for `error`.
+    /// Prints why the run has no verdict. The result has the exit status for `error`.
     pub fn without_verdict(error: &Error, seed: u64) -> RunExit {
         RunExit { status: no_verdict(error, seed), is_shrinkable: false }
     }
@@ -148,7 +148,7 @@ async fn execute(
 ) -> Result<RunExit, Error> {
     let (plan, store) = prepared?;
     let store = Arc::new(store);
-    // Start the nodes first, so that a program that cannot start leaves no journal.
+    // Start the nodes before creating the journal (the message log), so that a failed start leaves no journal behind.
     let cluster = start(&options, seed, &store)?;
     let journal = Journal::new(store.stream("journal.jsonl")?, &options.nodes);
     let (shown, ctrl_c) = (console.clone(), &mut *ctrl_c);
@@ -208,8 +208,8 @@ fn write_and_judge(
     // A run that ended early gets no verdict, but its record is still stored.
     if let Err(error) = outcome {
         run.write_record_with(PlanSource::of(options), store)?;
-        // The report is rendered from the stored files. Those files omit the nodes' activity, which the story (the
-        // step-by-step account of a failure) needs, so write the story now.
+        // Write the story (the step-by-step account of a failure) now. It needs the nodes' activity, which is not in
+        // the stored files from which the report is rendered.
         store_story(&run, store)?;
         print_what_is_left(store, &error, options, console);
         let is_shrinkable =

@@ -1,4 +1,4 @@
-//! Writes `scenario.toml` to a run's folder, so that the user can edit the run and repeat it.
+//! Writes `scenario.toml` to a run's folder, so that the user can edit the run's operations and faults and rerun it.
 
 use std::io::Write;
 

@@ -2,9 +2,9 @@
 //!
 //! This file has the whole workload: its client, checker, results and explanation.
 //!
-//! The checker collects the ID of every `generate` that ended `ok`, sorts the IDs and looks for
-//! equal neighbours. It does not matter which node generated an ID, or when, and IDs need not
-//! increase. An operation that failed or timed out returned no ID, and only counts as an attempt.
+//! The checker collects the ID of every `generate` that ended `ok`, sorts the IDs and looks for equal neighbours. It
+//! does not matter which node generated an ID, or when, and IDs need not increase. An operation that failed or timed
+//! out returned no ID, and only counts as an attempt.
 //!
 //! An ID can be any JSON value, and IDs are compared as values, not as text. Integers are exact at
 //! any size, an integer never equals a float, and the order of an object's fields is irrelevant:
@@ -81,7 +81,6 @@ impl Workload for UniqueIds {
     }
 }
 
-/// Requests IDs, which may be of any JSON type.
 struct IdClient;
 
 const GENERATE: Request = Request { f: "generate", value: None };
@@ -239,8 +238,8 @@ impl WorkloadResults for UniqueIdsResults {
 }
 
 impl UniqueIdsResults {
-    /// Describes the smallest and the largest ID. Only numbers are presented as a range. Other IDs are presented as
-    /// examples, because their order would surprise a reader: `"n0-999"` sorts after `"n0-1333"`.
+    /// Describes the smallest and the largest ID. Numbers are presented as a range. Other IDs are presented as
+    /// examples, because their order would surprise the user: `"n0-999"` sorts after `"n0-1333"`.
     fn range_in_words(&self) -> Option<String> {
         let (least, greatest) = self.range.as_ref()?;
         let is_number = |id| matches!(JsonKey::from(id), JsonKey::Number(_));
@@ -288,12 +287,12 @@ pub struct Issued {
     pub node: String,
     /// The client process that requested the ID.
     pub process: u64,
-    /// An outage of the node since the previous reply with the same ID. If there were several outages, this field holds
-    /// the last kill, or the last pause if there was no kill.
+    /// A kill or pause of the node since the previous reply with the same ID. If there were several, this is the last
+    /// kill, or the last pause if there was no kill.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outage: Option<Outage>,
-    /// The first ID that the node ever returned, as JSON. Set only if `outage` is a kill, and the node started again
-    /// from that same ID after its restart.
+    /// The node's very first ID, as JSON. Set only if `outage` is a kill, and the first ID that the node returned after
+    /// restarting was that same ID. This suggests that the node lost its counter.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub began_again: Option<String>,
 }
@@ -341,7 +340,7 @@ fn explain(
     first.iter().zip(issues).map(explain).collect()
 }
 
-/// The first ID that the node ever returned, if `outage` is a kill and the node started again from that same ID.
+/// Computes `Issued::began_again`. `given` holds all of the node's successful replies, in order.
 fn began_again(given: &[&Event], outage: &Outage) -> Option<String> {
     let (before, after) = given.split_at(given.partition_point(|event| event.time <= outage.from));
     let first = &before.first()?.value;

@@ -3,7 +3,7 @@
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 
-/// Defines [`Model`] from a list of models, each with its aliases and the models that it directly implies.
+/// Defines [`Model`] from a list. Each entry gives a model, its aliases, and the models that it directly implies.
 macro_rules! models {
     ($($(#[$meta:meta])* $model:ident => [$($implied:ident),*],)*) => {
         /// A consistency model (`--consistency-models`), named as in Maelstrom. See <https://jepsen.io/consistency>.
@@ -105,8 +105,7 @@ impl Model {
         self >= Model::Causal
     }
 
-    /// The guarantee of this model that the checker can't test, if there is one. For such a model, the checker tests a
-    /// weaker model instead, as Maelstrom does.
+    /// The part of this model that the checker can't test, if any. Like Maelstrom, it then tests a weaker model.
     pub(super) fn blind_spot(self) -> Option<&'static str> {
         use Model::*;
         Some(match self {

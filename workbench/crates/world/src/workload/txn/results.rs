@@ -33,7 +33,7 @@ impl TransactionResults {
     fn ranked(&self) -> Vec<Anomaly> {
         let mut ranked: Vec<Anomaly> = self.wrong_replies().collect();
         let reported = &self.judgement.reported;
-        // An empty graph is not worth mentioning if anything else was found.
+        // `EmptyGraph` only says that no transaction depends on another, so omit it if anything else was found.
         let says_more = |anomaly: &Anomaly| *anomaly != Anomaly::EmptyGraph || reported.len() == 1;
         let others = reported.iter().filter(|anomaly| !Anomaly::WRONG_REPLIES.contains(anomaly));
         ranked.extend(others.copied().filter(says_more));
@@ -48,8 +48,8 @@ impl TransactionResults {
         }))
     }
 
-    /// Describes the anomalies that decided the verdict. The first string counts the anomalies that a model forbids,
-    /// and the second counts the anomalies that only a flag forbids.
+    /// Counts the anomalies that decided the verdict. The first string covers those that a consistency model forbids.
+    /// The second covers those that no model forbids, but that a flag such as `--strict` makes a violation.
     fn reported(&self) -> [String; 2] {
         let mut reported = self.ranked();
         reported.retain(|anomaly| self.judgement.reported.contains(anomaly));
@@ -70,9 +70,8 @@ impl TransactionResults {
             if model.is_unchecked() {
                 return Some(format!("{} is not checked at all for transactions", model.name()));
             }
-            // Reads of registers reveal only part of the order of writes, and models stronger than cursor stability
-            // depend on that order. Serializable models are exempt, because the search for a serial order verifies
-            // them.
+            // Models stronger than cursor stability depend on the order of writes, which reads of registers reveal only
+            // in part. Serializable models are exempt, because the search for a serial order verifies them.
             let needs_write_order = self.objects == Objects::Registers
                 && model.implies(Model::CursorStability)
                 && *model != Model::CursorStability
@@ -106,7 +105,6 @@ impl TransactionResults {
         }
     }
 
-    /// Describes the contradiction that prevents a verdict, if there is one.
     fn contradiction(&self) -> Option<String> {
         let known = &self.analysis.transactions.known;
         let value = |value: usize| cut(&known.values[value].name, ID);
@@ -284,7 +282,8 @@ impl WorkloadResults for TransactionResults {
         let TransactionResults { analysis, objects, .. } = self;
         let transactions = &analysis.transactions;
         let has_altered = analysis.anomalies.contains_key(&Anomaly::AlteredReply);
-        // The checker trusts replies, so an anomaly that involves an altered reply may not be real.
+        // A reply is altered if its keys or writes differ from its request. The checker trusts replies, so an anomaly
+        // that involves an altered reply may not be real.
         let is_artefact = |evidence: &Evidence| {
             let mut involved =
                 transactions.involved(evidence).into_iter().map(|index| &transactions.all[index]);

@@ -53,9 +53,8 @@ pub fn search(
                 search.undo(executed);
             }
         } else if let Some(executed) = path.pop() {
-            // A read-only transaction changes no state, so executing it early never rules out a valid order. If the
-            // search reached a dead end after such a transaction, the other candidates for this position would fail
-            // too. So skip those candidates, and backtrack further.
+            // Executing a read-only transaction early never rules out a valid order, because it changes no state. So if
+            // one led to a dead end, the other candidates for its position would too. Skip them, and backtrack further.
             next = if executed.before.is_empty() { usize::MAX } else { executed.index + 1 };
             search.undo(executed);
         } else {
@@ -76,7 +75,7 @@ struct SerialSearch<'a> {
     all: Vec<&'a Transaction>,
     objects: Objects,
     order: Option<TransactionOrder>,
-    /// For each transaction, the same client's previous transaction.
+    /// For each transaction, the index of the previous transaction from the same client.
     earlier: Vec<Option<usize>>,
     /// Each key's current value, or the elements of its list. Empty for null.
     held: Vec<Vec<ValueId>>,
@@ -84,13 +83,12 @@ struct SerialSearch<'a> {
     is_done: Vec<bool>,
     /// The first transaction that has not been executed.
     first: usize,
-    /// The completion events of the successful transactions that have not been executed.
+    /// The history indices of the completions of all successful transactions that have not been executed.
     ends: BTreeSet<usize>,
-    /// The random numbers that `fingerprint` combines: a number for each value, and a number for each transaction.
+    /// The random numbers that `fingerprint` combines: one table for the values, and one for the transactions.
     numbers: [Vec<u128>; 2],
     /// A Zobrist hash of the executed transactions and the keys' values.
     fingerprint: u128,
-    /// How many candidates have been examined.
     steps: usize,
 }
 

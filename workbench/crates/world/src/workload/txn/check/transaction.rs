@@ -41,8 +41,7 @@ pub struct KnownValue {
     pub writer: Option<usize>,
 }
 
-/// Identifies a micro-operation (a step): an index into [`Transactions::all`], and an index into
-/// that transaction's steps.
+/// Identifies a step (a micro-operation) by an index into [`Transactions::all`] and an index into the steps.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct StepId {
     pub transaction: usize,
@@ -90,7 +89,7 @@ pub struct Transactions {
 }
 
 impl Transactions {
-    /// Reads the transactions of `history`. With `lists`, each key holds a list.
+    /// Parses the transactions of `history`. `lists` says whether the keys hold lists rather than registers.
     pub fn of(history: &History, lists: bool) -> Transactions {
         let mut known = Known::default();
         let mut all = vec![];
@@ -186,7 +185,6 @@ fn micro_operations(known: &mut Known, event: &Event, lists: bool) -> Vec<MicroO
 }
 
 impl Known {
-    /// Returns the ID of a key, and assigns an ID if the key is new.
     fn key(&mut self, key: &Json) -> KeyId {
         let name = Datum::from(key);
         if let Some(key) = self.by_name.get(&name) {
@@ -205,7 +203,6 @@ impl Known {
         self.value(key, name)
     }
 
-    /// Returns the ID of a value of `key`, and assigns an ID if the value is new.
     fn value(&mut self, key: KeyId, name: Datum) -> ValueId {
         let values = &mut self.keys[key].values;
         if let Some(value) = values.get(&name) {

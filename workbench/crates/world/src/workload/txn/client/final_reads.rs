@@ -1,5 +1,5 @@
-//! The final phase (`--final-reads`), which reads every key at every node. If the nodes disagree on some keys, those
-//! keys are read again in further rounds, until the nodes agree or the values stop changing.
+//! The final phase (`--final-reads`), which reads every key at every node. Keys on which the nodes disagree are read
+//! again in further rounds, until the nodes agree, the values stop changing or `MAX_ROUNDS` is reached.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -30,7 +30,7 @@ pub struct FinalReads {
     length: usize,
     /// For each node, the transactions that no worker has started.
     unread: Vec<VecDeque<Json>>,
-    /// For each worker, its current transaction, and how many of the worker's transactions have failed in a row.
+    /// For each worker (a concurrent client), its current transaction and its number of consecutive failures.
     in_flight: BTreeMap<usize, (Json, u32)>,
     returned: Returned,
     /// The keys on which the nodes differed after the last round.

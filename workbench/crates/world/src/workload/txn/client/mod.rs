@@ -94,7 +94,7 @@ impl Session for TransactionSession {
         }
     }
 
-    /// Shrinks a transaction by keeping only one micro-operation, or by removing one.
+    /// Returns smaller transactions for shrinking. Each keeps only one of the micro-operations, or omits one.
     fn smaller(&self, request: &Request) -> Vec<Json> {
         let steps = request.value.as_ref().and_then(Json::as_array).map_or(&[][..], Vec::as_slice);
         let alone = steps.iter().map(|step| json!([step])).filter(|_| steps.len() > 1);
@@ -164,7 +164,7 @@ impl Exchange for Objects {
             }
         }
         let text = JsonValue::read(raw(transaction)).map_err(|error| unreadable("txn", &error))?;
-        // Store the parsed JSON, unless parsing changed a number. In that case, store the node's own text.
+        // Store the parsed JSON, unless parsing rounded a number. In that case, store the text that the node sent.
         let json: Json = serde_json::from_str(transaction).unwrap_or_default();
         Ok(if JsonValue::of(&json) == text { Value::Json(json) } else { Value::from(text) })
     }

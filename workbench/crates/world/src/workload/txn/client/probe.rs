@@ -1,5 +1,5 @@
-//! Probes: the transactions that a liveness check sends in the list-append workload. A probe reads the most recently
-//! appended keys, so it also reveals whether faults made the cluster lose recent appends.
+//! Probes: the transactions that a liveness check sends in the list-append workload. A probe reads the keys that were
+//! appended to most recently, so it also reveals whether faults made the cluster lose recent appends.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,8 @@ use crate::workload::session::possible_effects;
 
 const MAX_KEYS: usize = 4;
 
-/// Builds probe `number`, which reads the keys with the latest appends, and appends a new element to one of those keys.
+/// Builds the probe at position `number` in a series of probes. The probe reads the keys that were appended to most
+/// recently, and appends a new element to one of them.
 pub fn probe(main_phase: &History, number: usize) -> Request {
     let appends = appends(main_phase);
     let keys = latest_keys(&appends);
@@ -23,7 +24,7 @@ pub fn probe(main_phase: &History, number: usize) -> Request {
     Request { f: "txn", value: Some(reads(&keys).chain([append]).collect()) }
 }
 
-/// A transaction that only reads the keys with the latest appends.
+/// A read-only probe of the keys that were appended to most recently.
 pub fn read_probe(history: &History) -> Request {
     Request { f: "txn", value: Some(reads(&latest_keys(&appends(history))).collect()) }
 }

@@ -1,4 +1,4 @@
-//! The list elements that an explanation must show, however long the lists are.
+//! Chooses the list elements that the explanation of an anomaly must show, even when it abbreviates a long list.
 
 use std::collections::BTreeSet;
 
@@ -10,9 +10,10 @@ use crate::workload::txn::check::transaction::{
 };
 
 impl Transactions {
-    /// The list elements that the explanation of `evidence` must show. These are the elements that its sentences
-    /// mention and, for any two lists of the same key, the elements at the first position where the lists differ.
-    /// `named` holds the transactions that the explanation shows.
+    /// The list elements that the explanation of `evidence` must show. `named` holds the transactions that it shows.
+    ///
+    /// An element must be shown if a sentence of the explanation mentions it, or if it is at the first position where
+    /// two lists of the same key differ.
     pub(super) fn decisive(&self, evidence: &Evidence, named: &[usize]) -> BTreeSet<ValueId> {
         let mut steps: Vec<&MicroOperation> =
             named.iter().flat_map(|index| self.all[*index].steps()).collect();
@@ -36,7 +37,6 @@ impl Transactions {
             .collect_compact()
     }
 
-    /// The elements that the sentences about `evidence` refer to.
     fn mentioned(&self, evidence: &Evidence) -> Vec<ValueId> {
         let written = |step: StepId| match self.all[step.transaction].steps().get(step.step)?.access
         {
@@ -63,7 +63,6 @@ impl Transactions {
     }
 }
 
-/// The key and the result of a read, or `None` for a write.
 fn list(step: &MicroOperation) -> Option<(KeyId, &[ValueId])> {
     match &step.access {
         Access::Read(shown) => Some((step.key, shown)),

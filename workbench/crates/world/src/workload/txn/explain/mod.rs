@@ -47,7 +47,7 @@ impl Transactions {
         }
     }
 
-    /// The transactions whose writes these reads returned, in order.
+    /// The transactions that wrote the values that `reads` returned, in the order of the reads and without duplicates.
     fn writers(&self, reads: &[StepId]) -> Vec<usize> {
         let mut writers = vec![];
         for writer in reads.iter().filter_map(|read| self.writer(*read)) {

@@ -25,7 +25,7 @@ impl Explainer<'_> {
             format!("T1's request was {}", quote(Some(altered.invoked))),
             format!("but its reply was {}", quote(altered.completed)),
         ];
-        // Each value is written once, so a write identifies a request.
+        // No two requests write the same value to a key, so a write in the reply identifies the request it came from.
         let writer = altered.steps().iter().find_map(|step| match step.access {
             Access::Write(value) => transactions.known.values[value].writer,
             Access::Read(_) => None,

@@ -34,7 +34,7 @@ pub struct Explainer<'a> {
 }
 
 impl Explainer<'_> {
-    /// Describes how an anomaly happened. Returns `None` if there is no example of it.
+    /// Describes how an anomaly happened. Returns `None` if `evidence` holds no example of the anomaly.
     pub fn describe(&mut self, anomaly: Anomaly, evidence: &Evidence) -> Option<AnomalyStory> {
         let mut involved = self.transactions().involved(evidence);
         if let Evidence::Diverged { .. } = evidence {
@@ -177,7 +177,6 @@ impl Explainer<'_> {
         Some(format!("Nodes disagree on {}", self.key(key)))
     }
 
-    /// The node and the start time of each final read in the evidence.
     fn final_reads(&self, evidence: &Evidence) -> Vec<(String, Time)> {
         let (Evidence::Diverged { reads, .. } | Evidence::LostWrite { reads, .. }) = evidence
         else {
@@ -254,7 +253,8 @@ impl Explainer<'_> {
                     "No read shows the {element} that {after} appended to {key}, so it counts as later than the {last} of {before}"
                 )
             }
-            // If the lists disagree, the longest one determines the order.
+            // If reads of a key disagree on the order of its elements, the longest list that was read decides the
+            // order.
             (Relation::WriteWrite, Objects::Lists)
                 if !self.is_shown(&[link.before, link.after]) =>
             {

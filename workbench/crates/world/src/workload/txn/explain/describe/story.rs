@@ -20,7 +20,7 @@ pub struct AnomalyStory {
     noun: &'static str,
     #[serde(skip)]
     heading: String,
-    /// A sentence that names the weakest models that forbid the anomaly, and a model that allows the anomaly.
+    /// A sentence that says which consistency models forbid the anomaly (only the weakest), and names one that doesn't.
     pub models: String,
     /// The transactions involved, which the sentences call `T1`, `T2`, and so on.
     pub transactions: Vec<StoryTransaction>,
