@@ -23,8 +23,7 @@ use crate::{Error, ErrorCode, Mutex, Result};
 pub struct Disk(pub(crate) Arc<dyn Storage>);
 
 impl Disk {
-    /// Loads the value, or `None` if nothing has been stored. Fails if the value is torn (partly
-    /// written) or is not a `T`.
+    /// Loads the value, or returns `None` if the disk is empty. Fails if the value is partly written or is not a `T`.
     pub fn load<T: DeserializeOwned>(&self) -> Result<Option<T>> {
         check_effect("access the disk");
         let load = || Ok(self.0.read()?.map(|bytes| serde_json::from_slice(&bytes)).transpose()?);

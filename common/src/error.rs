@@ -11,8 +11,7 @@ pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// An error as the protocol defines it (Maelstrom protocol, Errors).
 ///
-/// It serialises to and from the body of an error reply, `{"type":"error","code":…,"text":…}`. A
-/// missing `text` is read as an empty string.
+/// In JSON, it is the body of an error reply: `{"type":"error","code":…,"text":…}`. A missing `text` is read as empty.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Error {
     /// The kind of error.

@@ -9,9 +9,9 @@ use crate::{Error, ErrorCode, Node, Result, View};
 
 /// A server: its request and response types, and the code that handles a request.
 ///
-/// Make requests and responses two enums with `#[serde(tag = "type", rename_all =
-/// "snake_case")]` and one variant for each message type. The compiler then checks that every request
-/// is handled, and an unknown `type` gets error 10 (not supported).
+/// Define `Request` and `Response` as enums with `#[serde(tag = "type", rename_all = "snake_case")]`, and give them one
+/// variant for each message type. The compiler then checks that every request is handled, and an unknown `type` gets
+/// error 10 (not supported).
 pub trait Handler: Send + Sync + Sized + 'static {
     /// The fields of a request's body, without `msg_id`. A body that does not deserialise to this
     /// type gets error 12 (malformed request).
@@ -48,8 +48,7 @@ pub trait Handler: Send + Sync + Sized + 'static {
     /// A returned error is sent as the reply, and a panic is answered with error 13 (crash). A
     /// request without a `msg_id` is handled, but not answered.
     ///
-    /// Implement either this or [`handle_from`](Self::handle_from). With neither, every request gets
-    /// error 10 (not supported).
+    /// Implement this method or [`handle_from`](Self::handle_from), or every request gets error 10 (not supported).
     fn handle(
         &self,
         request: Self::Request,
@@ -87,8 +86,8 @@ pub trait Handler: Send + Sync + Sized + 'static {
     /// # }
     /// ```
     ///
-    /// The simulator calls this method between messages, and when all tasks are waiting. Sweeps and real processes
-    /// never call it.
+    /// The simulator calls this method between messages, and when all tasks are waiting. It isn't called in a sweep (a
+    /// test of many seeds), or when the node runs as a real process.
     ///
     /// This method must only read the state. It must not panic, lock a [`Mutex`](crate::Mutex) twice, or use its
     /// [`Node`] to send, log, spawn, choose at random or access the disk. If it does, the lab or replay shows an error

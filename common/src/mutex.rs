@@ -1,6 +1,4 @@
-//! A mutex that a panic does not poison.
-//!
-//! `parking_lot` has such a mutex too, but we define our own so that the stages don't need that dependency.
+//! A mutex that a panic doesn't poison. `parking_lot` has one too, but we don't want the stages to need that crate.
 
 use std::sync::{MutexGuard, PoisonError, TryLockError};
 

@@ -25,7 +25,7 @@ fn pending(node: &Node) -> usize {
     node.0.pending.lock().replies.len()
 }
 
-/// Sends a request to n3 and answers it with `body`.
+/// Sends a request to n3, simulates a reply with `body`, and returns the RPC's result.
 async fn answered(body: Value) -> Result<Value> {
     let (node, _outputs) = node();
     let request = json!({"type": "ask"});

@@ -2,8 +2,9 @@
 //! attribute reads the body as a map, and finds the `type` field itself. For an enum without the attribute, this module
 //! selects the variant that the `type` field names.
 //!
-//! The two differ in precision. With the attribute, serde buffers all fields first, which turns integers of more than
-//! 64 bits into floats. Without the attribute, each field is read directly, so a `RawValue` keeps its exact text.
+//! The two kinds of enum treat numbers differently. With the attribute, serde buffers all fields first, which turns
+//! integers of more than 64 bits into floats. Without the attribute, each field is read directly, so a `RawValue` keeps
+//! its exact text.
 
 use std::borrow::Cow;
 use std::vec;

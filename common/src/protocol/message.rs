@@ -10,7 +10,7 @@ use serde_json::value::RawValue;
 
 use crate::{Error, ErrorCode, MessageId, Result, excerpt};
 
-/// One message. Its body stays JSON text until code that knows its type parses it.
+/// A message. By default, the body is kept as JSON text, and is parsed later by code that knows the body's type.
 ///
 /// Other top-level keys, such as the `id` that Maelstrom's network gives a message, are ignored.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -60,8 +60,7 @@ impl Message {
         })
     }
 
-    /// Parses the fields that any body may have. The caller chooses the type of the IDs: `u64`, or
-    /// [`MessageId`], which accepts any integer.
+    /// Parses the fields that any body may have. `Id` is either `u64` or [`MessageId`], which accepts any integer.
     ///
     /// Fails with [`ErrorCode::MalformedRequest`] if `type` isn't a string, or an ID isn't an integer.
     pub fn header<'a, Id: Deserialize<'a>>(&'a self) -> Result<Header<'a, Id>> {
@@ -124,9 +123,8 @@ fn text(line: &[u8]) -> Result<&str, &'static str> {
     }
 }
 
-/// Serde's error message, without the line and column. They would mislead, because serde may have counted from the
-/// start of the body rather than the start of the input line. The error message may quote untrusted input, so it is
-/// escaped and truncated.
+/// Serde's error message, escaped and truncated because it may quote untrusted input. The line and column are removed,
+/// because serde may have counted them from the start of the body rather than the start of the input line.
 fn describe(error: &serde_json::Error) -> String {
     let location = format!(" at line {} column {}", error.line(), error.column());
     let description = error.to_string();

@@ -15,7 +15,6 @@ pub enum MessageId {
 }
 
 impl MessageId {
-    /// Parses JSON text as an id. Returns `None` if it is not an integer.
     fn read(text: &str) -> Option<MessageId> {
         // Keep `-0` as text, because as an `i64` it would be written back as `0`.
         if let Ok(number) = text.parse()
@@ -30,7 +29,7 @@ impl MessageId {
     }
 }
 
-/// Deserialises from JSON text only: no other format keeps the digits as they were written.
+/// Works only with JSON text, because no other input format preserves the digits as they were written.
 impl<'de> Deserialize<'de> for MessageId {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<MessageId, D::Error> {
         let text = <&RawValue>::deserialize(deserializer)?.get();

@@ -63,7 +63,6 @@ impl<'de, T: Deserialize<'de>> Visitor<'de> for RequestVisitor<T> {
     }
 }
 
-/// The fields of a body, except `msg_id` and `in_reply_to`.
 struct WithoutIds<A>(A);
 
 impl<'de, A: MapAccess<'de>> MapAccess<'de> for WithoutIds<A> {
@@ -99,7 +98,7 @@ fn probe<T: DeserializeOwned>(kind: &str) -> Option<&'static [&'static str]> {
     }
 }
 
-/// Why the probe's body could not be read.
+/// The error type of `probe`: either the message type is unknown, or something else is wrong with the fields.
 #[derive(Debug)]
 enum Probe {
     UnknownType(&'static [&'static str]),

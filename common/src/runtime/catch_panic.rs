@@ -1,4 +1,4 @@
-//! Catches panics, so that a failing request never ends the node.
+//! Catches panics, so that a panic in a handler or a background task doesn't crash the node.
 
 use std::any::Any;
 use std::cell::{Cell, RefCell};

@@ -15,9 +15,8 @@ pub struct DiskFile {
 }
 
 impl DiskFile {
-    /// The disk of the node `id`. The workbench names the disk's folder in an environment variable. Maelstrom doesn't
-    /// set that variable, so the folder is then named after the parent process's ID, which stays the same across
-    /// restarts.
+    /// The disk of the node `id`. The workbench passes the disk's folder in an environment variable. Maelstrom doesn't,
+    /// so we fall back on a folder named after the node and its parent's process ID, which a restart doesn't change.
     ///
     /// This fallback fails in two cases. With Maelstrom's `--test-count`, all runs have the same parent process, so a
     /// node finds the previous run's disk. And if a wrapper script starts the node without `exec`, the node has a new

@@ -7,9 +7,11 @@ use super::disk_file::DiskFile;
 use super::host::{Host, msg_id_base_after};
 
 impl Host {
-    /// The host for this process. A restarted node must not reuse message IDs, so the first ID depends on the restart
-    /// count, which the workbench passes in an environment variable. Without that variable, the first ID is random if
-    /// `is_in_cluster` is true, and 1 otherwise.
+    /// The host for this process.
+    ///
+    /// A restarted node must not reuse message IDs, so its first ID depends on the restart count, which the workbench
+    /// passes in an environment variable. If that variable isn't set, a node in a cluster starts at a random ID, and a
+    /// node that runs on its own starts at 1.
     pub(crate) fn of_process(is_in_cluster: bool) -> Host {
         let restarts = env::var(Host::RESTARTS_VARIABLE).ok().and_then(|text| text.parse().ok());
         let msg_id_base = match restarts {

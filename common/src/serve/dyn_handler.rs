@@ -32,7 +32,6 @@ pub fn init<H: Handler>(node: Node, outbox: Outbox) -> Arc<dyn DynHandler> {
     Arc::new(Adapter { handler, outbox })
 }
 
-/// A handler, and the outbox for its replies.
 struct Adapter<H> {
     handler: Arc<H>,
     outbox: Outbox,
@@ -69,8 +68,8 @@ impl<H: Handler> Inspect for Adapter<H> {
     }
 }
 
-/// Polls a handler once, and returns its reply if it has sent one. `with_outbox` must return a server that sends its
-/// replies to the given outbox.
+/// Passes `request` to a handler, polls the handler once, and returns the reply if there is one by then. `with_outbox`
+/// must return a server that sends its replies to the given outbox.
 fn reply_at_once(
     request: &Message,
     with_outbox: &dyn Fn(Outbox) -> Arc<dyn DynHandler>,

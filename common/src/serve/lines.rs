@@ -8,7 +8,7 @@ use std::io;
 use memchr::memchr;
 use tokio::io::{AsyncBufReadExt, AsyncRead, BufReader};
 
-/// The length of the longest line that is kept whole, in bytes: 16 MiB. A longer line is not a message.
+/// The maximum length of a line, in bytes: 16 MiB. A longer line is truncated, and isn't accepted as a message.
 pub const LONGEST_LINE: usize = 16 * 1024 * 1024;
 
 /// The size of the read buffer: 64 KiB, the capacity of a pipe on Linux.
@@ -20,7 +20,7 @@ pub struct Lines<R> {
     reader: BufReader<R>,
     /// The line so far, up to [`LONGEST_LINE`].
     line: Vec<u8>,
-    /// How many bytes of the line have been read so far.
+    /// How many bytes of the line have been read so far, including any that didn't fit into `line`.
     length: usize,
     /// Whether `line` has been returned, so that the next byte starts a new line.
     is_returned: bool,

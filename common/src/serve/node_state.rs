@@ -99,7 +99,6 @@ struct Identity {
     node_ids: Vec<String>,
 }
 
-/// The reply to `init`.
 #[derive(Serialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 enum Initialised {
@@ -129,8 +128,8 @@ impl Running {
         Ok(Running { server, node, outbox: outbox.clone(), handling: JoinSet::new() })
     }
 
-    /// Handles a request. A handler that never waits finishes before the next message is read. Any
-    /// other handler continues in a task.
+    /// Handles a request. The handler is polled once right away, so a handler that never waits finishes before the next
+    /// message is read. If the handler has to wait, it continues in a separate task.
     async fn handle(&mut self, message: &Message, header: &Header<'_>) -> Result<()> {
         let prepared = catch_panic(|| self.server.clone().prepare(message, header));
         let mut handling = prepared.map_err(|panic| panicked("handler", panic, &self.outbox))??;
@@ -168,7 +167,7 @@ impl Running {
 
 impl Drop for Running {
     fn drop(&mut self) {
-        // Tasks own the node and the node owns its tasks: break the cycle.
+        // The node and its tasks hold references to each other. Break that cycle, or neither would be freed.
         self.node.close();
     }
 }

@@ -23,9 +23,9 @@ const BATCH: usize = 64 * 1024;
 
 /// Runs a node on stdin and stdout until stdin ends (Maelstrom protocol, Nodes and Networks).
 ///
-/// Returns success when stdin has ended and all output is written (see [`serve`](crate::serve)), and also when the
-/// other end of stdout is closed. Returns failure, and logs the reason to stderr, if the node cannot be started or
-/// stdout fails in any other way. See [`serve_streams`] for how lines are read and written.
+/// Returns success once stdin has ended and all output is written (see [`serve`](crate::serve)). It also returns
+/// success if the process that reads stdout closes the pipe. If the node can't start, or stdout fails in any other way,
+/// it logs the reason to stderr and returns failure. See [`serve_streams`] for how lines are read and written.
 ///
 /// Return this function's result from `main` at once. A thread may still be reading stdin, and that thread ends only
 /// when the process exits.
@@ -62,8 +62,7 @@ fn is_in_cluster() -> bool {
     !is_file && !io::stdin().is_terminal()
 }
 
-/// The process's stdin. Maelstrom provides a pipe, which tokio can poll directly. Any other kind of stdin is read by a
-/// separate thread.
+/// The process's stdin. Tokio polls a pipe (as Maelstrom provides) directly, and reads anything else on another thread.
 fn stdin() -> Box<dyn AsyncRead + Unpin> {
     let descriptor = io::stdin().as_fd().try_clone_to_owned();
     match descriptor.and_then(pipe::Receiver::from_owned_fd) {
@@ -88,7 +87,6 @@ pub async fn serve_streams<H: Handler>(
     serve_lines(dyn_handler::init::<H>, input, output, log, seed).await
 }
 
-/// Feeds the lines of `input` to the node, and writes its messages to `output`.
 async fn serve_lines(
     init: Init,
     input: impl AsyncRead + Unpin,
@@ -141,16 +139,13 @@ async fn serve_lines(
     }
 }
 
-/// Lines that wait to be written.
 #[derive(Default)]
 struct OutputBuffer {
     lines: Mutex<Vec<u8>>,
-    /// Notified of every new line.
     added: Notify,
 }
 
 impl OutputBuffer {
-    /// Appends a message, as one line.
     fn push(&self, message: &Message) {
         let mut lines = self.lines.lock();
         serde_json::to_writer(&mut *lines, message).expect("two strings and a body of JSON");

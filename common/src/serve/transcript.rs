@@ -35,8 +35,8 @@ use crate::{Handler, Message, Mutex, Output, serve};
 /// "#.trim_start());
 /// ```
 ///
-/// The node receives lines marked `->`, sends lines marked `<-`, and logs lines marked `--`.
-/// Whenever time has passed, an extra line shows the seconds since the start.
+/// In the transcript, `->` marks a message that the node receives, `<-` a message that it sends, and `--` a line that
+/// it logs. Whenever time has passed, an extra line shows the seconds since the start.
 pub struct Transcript {
     runtime: Runtime,
     /// Notified whenever the node becomes idle.
@@ -46,7 +46,6 @@ pub struct Transcript {
     page: Arc<Mutex<Written>>,
 }
 
-/// The text of the transcript so far.
 struct Written {
     text: String,
     start: Instant,

@@ -5,8 +5,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// All files in a folder and its subfolders, sorted. Skips broken symlinks, and the temporary files
-/// of editors and file managers.
+/// All files in a folder and its subfolders, sorted. Skips broken symlinks and temporary files.
 pub fn files(folder: &Path) -> io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     let mut folders = vec![folder.to_path_buf()];

@@ -1,5 +1,4 @@
-//! Serves the book on a local port, for authors. When a page or the theme changes, the server
-//! rebuilds the book and open pages reload.
+//! Serves the book locally, for authors. When a source file changes, the book is rebuilt and the browser reloads it.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -51,7 +50,7 @@ impl Server {
         self.address
     }
 
-    /// Rebuilds the book if a source file has changed. Open pages then reload. Returns whether the book was rebuilt.
+    /// Rebuilds the book if a source file has changed, which makes browsers reload it. Returns whether it was rebuilt.
     ///
     /// # Errors
     /// If [`build`] fails. In that case, only some of the pages may have been updated.

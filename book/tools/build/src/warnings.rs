@@ -32,7 +32,6 @@ impl Subscriber for Collector {
         self.texts.lock().unwrap_or_else(PoisonError::into_inner).push(message.0);
     }
 
-    // Spans do not matter here.
     fn new_span(&self, _: &Attributes<'_>) -> Id {
         Id::from_u64(1)
     }

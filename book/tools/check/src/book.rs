@@ -47,7 +47,7 @@ impl Book {
         Ok(check::ids(&self.read(page)?))
     }
 
-    /// The names of the outputs, pictures and traces that tests have to [`keep`](Book::keep).
+    /// The names of the outputs, pictures and traces in the book. A test must pass each name to [`keep`](Book::keep).
     pub fn kept_names(&self) -> Result<BTreeSet<String>, String> {
         let mut names = BTreeSet::new();
         for (folder, extension) in [(PICTURES, ".svg"), (TRACES, ".json")] {

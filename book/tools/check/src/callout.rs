@@ -6,8 +6,7 @@ use crate::page::{Fault, Mark};
 /// contains `while node.rpc`. The number follows `comment`, which is the language's comment marker, such as `//`.
 ///
 /// # Errors
-/// Fails if a callout is malformed, or doesn't match exactly one line. A line can match only if `may_hold` returns true
-/// for it.
+/// If a callout is malformed, or doesn't match exactly one line. Lines for which `may_hold` is false never match.
 pub fn place(
     mark: &Mark,
     lines: &[String],

@@ -20,7 +20,7 @@ pub struct Mark {
     pub words: Vec<String>,
     /// The comment's lines after the first, trimmed, with their line numbers. Each line should be a callout.
     pub callouts: Vec<(usize, String)>,
-    /// The text after the comment, up to the first empty line outside a code block.
+    /// The generated text below the comment. It ends at the first empty line that isn't inside a code block.
     pub block: String,
     /// The indices of the block's lines.
     pub place: Range<usize>,
@@ -68,7 +68,6 @@ pub fn parts(page: &str) -> Result<Vec<Part>, Fault> {
     Ok(parts)
 }
 
-/// Parses the mark that starts at `lines[first]`.
 fn mark(lines: &[&str], first: usize) -> Result<Mark, Fault> {
     let line = first + 1;
     let is_filled = |index: &usize| lines.get(*index).is_some_and(|text| !text.trim().is_empty());
@@ -85,7 +84,8 @@ fn mark(lines: &[&str], first: usize) -> Result<Mark, Fault> {
     let mut place = last + 1..last + 1;
     while is_filled(&place.end) {
         let (index, text) = (place.end, lines[place.end]);
-        // A block consists of fenced code, except that its first line may be a caption, a picture or a trace.
+        // A mark's block consists of fenced code. Only its first line may be something else: a caption, a picture or
+        // the include of a trace.
         let is_caption = lines.get(index + 1).is_some_and(|next| fence(next).is_some());
         let is_own = is_caption || text.starts_with("![") || text.starts_with("<!-- {");
         place.end = match end_of_code(lines, index)? {
@@ -111,7 +111,7 @@ fn end_of_code(lines: &[&str], first: usize) -> Result<Option<usize>, Fault> {
     let Some(fence) = fence(lines[first]) else { return Ok(None) };
     let next = (first + 1..lines.len()).find(|index| lines[*index].trim_start().starts_with(fence));
     match next {
-        // A closing fence has no language. A fence with a language would open another block.
+        // The next fence must have no language. If it has one, it opens another block, and this block isn't closed.
         Some(last) if lines[last].trim().chars().all(|sign| fence.contains(sign)) => {
             Ok(Some(last + 1))
         }

@@ -1,8 +1,8 @@
 //! Adds the puzzles to the built book, for `make site`. The result needs no server.
 //!
-//! The pages of `make lab` go into the book's `play` folder, together with the simulator as WebAssembly. A chapter
-//! links to its puzzle, as in `[lose a value](puzzles.md#partition)`. After the paragraph that contains the link, this
-//! module inserts a box for starting the puzzle.
+//! This module writes the pages of `make lab` to the book's `play` folder, together with the simulator as WebAssembly.
+//! It also finds each chapter's links to its puzzles, such as `[lose a value](puzzles.md#partition)`. After the
+//! paragraph that contains such a link, it inserts a box for starting the puzzle.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -21,8 +21,7 @@ const FOLDER: &str = "play";
 const STANDALONE: &str =
     concat!(include_str!("../templates/wasi.js"), include_str!("../templates/standalone.js"));
 
-/// Adds the puzzles to the built book in the folder `book`. `simulator` is the path of the
-/// `simulator` example, as gzipped WebAssembly.
+/// Adds the puzzles to the built book in the folder `book`. `simulator` is the simulator's gzipped WebAssembly file.
 ///
 /// Fails if a file can't be read or written, or if a chapter has no paragraph that links to its puzzle.
 pub fn export(puzzles: &[Puzzle], simulator: &Path, book: &Path) -> Result<(), Error> {
@@ -84,7 +83,7 @@ fn add_link_to_table(page: String, puzzle: &Puzzle) -> String {
     page.replace(&command, &format!("<a href=\"{}\">Play</a>, or {command}", address(puzzle)))
 }
 
-/// The puzzle's page, relative to the book's pages.
+/// The address of the puzzle's page, relative to the book's pages.
 fn address(puzzle: &Puzzle) -> String {
     format!("{FOLDER}/{}/index.html", puzzle.name)
 }

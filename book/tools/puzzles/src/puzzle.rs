@@ -18,7 +18,7 @@ pub struct Puzzle {
     pub chapter: String,
     /// The name of the buggy server: an entry of `mutations.toml`, a solution that is wrong on purpose, or a stage.
     pub server: String,
-    /// The stage without the bug. The steps that make `server` violate the guarantee don't make this stage violate it.
+    /// The stage without the bug. It must keep the guarantee under the same steps that make `server` violate it.
     pub correct: String,
     /// What is wrong with the server.
     pub bug: String,
@@ -33,7 +33,7 @@ pub struct Puzzle {
     /// The time in the run, in seconds, at which the lab opens. The player can't add steps before this time. By
     /// default, the lab opens just after the first request.
     pub opens_at: Option<f64>,
-    /// A step is allowed if it has all the fields of one of these patterns.
+    /// The kinds of step that the player may add. A step is allowed if it matches every field of one of these patterns.
     pub allows: Vec<Map<String, Json>>,
     /// The shortest known solution.
     pub solution: Vec<LabStep>,

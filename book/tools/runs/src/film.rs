@@ -1,6 +1,5 @@
-//! Draws the README's animation, which shows two runs side by side and how the broadcast value 0 spreads in each. The
-//! animation is an SVG with CSS, because GitHub runs no scripts. With `prefers-reduced-motion`, it shows only the end
-//! of the runs.
+//! Draws the README's animation: two runs side by side, showing how the broadcast value 0 spreads in each. It is an SVG
+//! with CSS, because GitHub runs no scripts. With `prefers-reduced-motion`, it shows only the end of the runs.
 
 use std::f64::consts::TAU;
 
@@ -45,14 +44,14 @@ pub fn svg(label: &str, runs: [(&str, &MessageWindow); 2]) -> String {
     )
 }
 
-/// When a node first got the value, if it did.
+/// When a node first received the broadcast value 0, if it did.
 pub fn arrival(run: &MessageWindow, node: &str) -> Option<Time> {
     let to_node = copies(run).filter(|copy| Some(copy.dest) == run.info.nodes.endpoint(node));
     let delivered = to_node.filter(|copy| matches!(copy.fate, Fate::Delivered { .. }));
     delivered.filter_map(|copy| copy.fate.time()).min()
 }
 
-/// The messages that carry the value.
+/// The messages that carry the broadcast value 0.
 fn copies(run: &MessageWindow) -> impl Iterator<Item = &Message> {
     run.messages.iter().filter(|message| message.body.get().contains("\"message\":0"))
 }
@@ -73,8 +72,7 @@ struct Film {
 }
 
 impl Film {
-    /// Draws the links, and a caption that describes the network. Links that the partition cuts are hidden until the
-    /// partition heals.
+    /// Draws the links, and a caption about the network. Links that the partition cuts appear only once it has healed.
     fn network(&mut self, run: &MessageWindow) {
         let partition = &run.info.partitions[0];
         let heal = partition.until.expect("a heal");

@@ -1,5 +1,5 @@
-//! The tested code behind the book: the runs on its pages, deliberately broken versions of the stages, and solutions to
-//! the exercises. `tests/pages` regenerates the pages' outputs and compares them with the book.
+//! The code that produces the book's examples: simulated runs, deliberately broken versions of the stages, and
+//! solutions to the exercises. `tests/pages` regenerates the pages' outputs and compares them with the book.
 
 #![warn(missing_docs)]
 

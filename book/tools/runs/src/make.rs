@@ -61,8 +61,8 @@ impl FromStr for Make {
 }
 
 impl Make {
-    /// Sets the extra flags from a stage's `Cargo.toml`. They are appended to the challenge's flags. If the command
-    /// sets `CHALLENGE=`, they are ignored.
+    /// Sets the extra flags from a stage's `Cargo.toml`, which are appended to the challenge's flags. The extra flags
+    /// are ignored if the command sets `CHALLENGE=`.
     pub fn with_own_flags(self, own_flags: &str) -> Make {
         Make { own_flags: own_flags.to_owned(), ..self }
     }
@@ -77,11 +77,10 @@ impl Make {
         self.seed.unwrap_or(1)
     }
 
-    /// Returns the command's stdout, or its stderr if there is no verdict. Omits the leading empty line, and the path
-    /// that a sweep prints at the end.
+    /// Runs the command on `program`, and returns what it would print to stdout. If the run ends without a verdict,
+    /// returns stderr instead. Omits the leading empty line, and the path that a sweep prints at the end.
     ///
-    /// Simulates `program` with the flags of the challenge that `CHALLENGE=` names. If the command has no `CHALLENGE=`,
-    /// `stage` names the challenge.
+    /// The flags come from the challenge that `CHALLENGE=` names, or by default from the challenge of `stage`.
     ///
     /// Panics if the flags are invalid. Only tests call this.
     pub fn prints(&self, program: &Program, stage: &str) -> String {

@@ -1,4 +1,4 @@
-//! Pictures of the four partition shapes. A solid line joins two nodes that can reach each other.
+//! Pictures of the four kinds (shapes) of network partition. A solid line joins two nodes that can reach each other.
 
 use std::f64::consts::TAU;
 use std::fmt::Write;
@@ -19,7 +19,6 @@ const WIDTH: f64 = 170.0;
 const HEIGHT: f64 = 190.0;
 /// The radius of the circle that the nodes are on.
 const RING: f64 = 56.0;
-/// The radius of a node.
 const NODE: f64 = 13.0;
 
 /// CSS that gives a picture its own background, so that it is legible on any page.
@@ -86,7 +85,7 @@ fn draw(svg: &mut String, partition: &Partition) {
     }
     for node in 0..nodes {
         let (x, y) = place(node);
-        // Nodes cut off from n0 are dashed, and differ in colour (from the Okabe-Ito palette).
+        // A node that is cut off from n0 gets a dashed outline in another colour (from the Okabe-Ito palette).
         let look = match partition.reachable_from(node, 0) {
             true => "stroke=\"#0072b2\"",
             false => "stroke=\"#d55e00\" stroke-dasharray=\"5 3\"",

@@ -10,7 +10,7 @@ use crate::repository::Repository;
 /// How many unchanged lines are shown before and after a change.
 const CONTEXT: usize = 3;
 
-/// The diff, with both paths and the number of changed lines above it.
+/// The block for a `diff` mark: a line with both paths and the number of changed lines, and then the diff.
 pub fn diff(mark: &Mark, repository: &Repository) -> Result<String, Fault> {
     let [old, new] = &mark.words[..] else {
         return Err((mark.line, "name two files: the old one and the new one".into()));

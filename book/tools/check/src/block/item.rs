@@ -40,7 +40,7 @@ pub fn lines(source: &str, name: &str) -> Result<Range<usize>, String> {
     }
 }
 
-/// An item and the names that match it. The most specific name comes first.
+/// An item, and the names by which a page can refer to it. The most specific name comes first.
 struct Named {
     names: Vec<String>,
     span: Span,

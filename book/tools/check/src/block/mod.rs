@@ -1,4 +1,4 @@
-//! Generates the Markdown block that belongs below each kind of mark.
+//! Generates the Markdown block that belongs below each mark. A mark is an HTML comment that says what to show.
 
 mod diff;
 mod item;

@@ -1,4 +1,4 @@
-//! Generates the block for a `mutation NAME` mark: a small change to a stage, and the command that shows its effect.
+//! Generates the block for a `mutation NAME` mark: a small change to a stage, and a command to see what it does.
 
 use std::collections::BTreeMap;
 

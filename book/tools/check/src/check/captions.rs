@@ -1,4 +1,5 @@
-//! Checks the block quote below each replay. The book's script reads the replay's label and captions from this quote.
+//! Checks the block quote below each replay (an embedded recording of a run). The book's script reads the replay's
+//! label and captions from this quote.
 
 use crate::page::{Fault, Part};
 

@@ -7,10 +7,10 @@ use workbench_make::{Goal, Invocation, Variable, Workspace};
 use crate::page::{Fault, Part};
 use crate::repository::Repository;
 
-/// The problems with the commands in a page's `sh` blocks. `earlier` is the text of the preceding pages. A command may
-/// name a stage that isn't in the repository, if a previous `make new` on this page or in `earlier` creates that stage.
+/// Returns the problems with the commands in a page's `sh` blocks. `earlier` is the text of the preceding pages.
+///
+/// A command may name a stage that isn't in the repository, if an earlier `make new` in the book creates that stage.
 pub fn faults(parts: &[Part], earlier: &str, repository: &Repository) -> Vec<Fault> {
-    // A line that ends in a backslash continues on the next.
     let makefile = repository.read("Makefile").unwrap_or_default().replace("\\\n", " ");
     let phony = makefile.lines().find_map(|line| line.strip_prefix(".PHONY:"));
     let targets: Vec<&str> = phony.unwrap_or_default().split_whitespace().collect();
@@ -70,7 +70,7 @@ fn commands(parts: &[Part]) -> Vec<(usize, &str)> {
         };
         let text = text.trim();
         if text.starts_with("```") {
-            // Two blocks may be adjacent. A fence with a language always opens a block.
+            // One block may directly follow another, so track the fences. A fence with a language always opens a block.
             inside = !inside || text.len() > 3;
             shell = inside && text.trim_start_matches('`') == "sh";
         } else if shell && (text == "make" || text.starts_with("make ")) {

@@ -1,6 +1,11 @@
-//! Checks the numbers in a page's handwritten text, so that they can't go out of date. A number with three or more
-//! digits must also appear in a generated block or shell command on the page, or be the result of a calculation in the
-//! text. Otherwise, it must be listed in `book/numbers.toml` with a reason. Years and external links are exempt.
+//! Checks the numbers in a page's handwritten text, so that they can't go out of date.
+//!
+//! A number with three or more digits is accepted if:
+//! - it also appears in a generated block or a shell command on the page,
+//! - it is the result of a calculation in the text, or
+//! - `book/numbers.toml` lists it as an exception, with a reason.
+//!
+//! Years and external links aren't checked.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -17,8 +22,8 @@ const FILE: &str = "book/numbers.toml";
 /// Numbers with fewer digits than this are not checked.
 const DIGITS: usize = 3;
 
-/// Finds numbers that no tested block shows, wrong arithmetic, and unused exceptions. `page` is the page's file name
-/// without its extension.
+/// Returns a page's problems: numbers without a source, wrong arithmetic, and unused exceptions. `page` is the page's
+/// file name without its extension.
 ///
 /// # Errors
 /// If the file of exceptions is invalid.
@@ -107,7 +112,7 @@ fn typed(parts: &[Part]) -> Typed {
             Part::Mark(_) => {}
         }
     }
-    // Remove the references from all lines at once, because a link's title may span lines.
+    // Remove links and RFC numbers from all lines at once, because a link's text may span lines.
     let texts: Vec<&str> = typed.lines.iter().map(|(_, text)| text.as_str()).collect();
     let prose = without_references(&texts.join("\n"));
     for ((_, text), line) in typed.lines.iter_mut().zip(prose.split('\n')) {
@@ -116,7 +121,7 @@ fn typed(parts: &[Part]) -> Typed {
     typed
 }
 
-/// Removes the address of every link, the title of every external link, and RFC numbers. Preserves line breaks.
+/// Removes the address of every link, the text of every external link, and RFC numbers. Preserves line breaks.
 fn without_references(text: &str) -> String {
     static REFERENCE: LazyLock<Regex> = LazyLock::new(|| {
         let patterns = [r"\[[^\[\]]*\]\(https?:\S*\)", r"\]\([^)]*\)", r"https://\S+", r"RFC\s\d+"];
@@ -126,7 +131,7 @@ fn without_references(text: &str) -> String {
     REFERENCE.replace_all(text, line_breaks).into_owned()
 }
 
-/// Whether a number looks like a year. The book writes quantities with a comma, as in `2,000`, so they don't match.
+/// Whether a number looks like a year. A quantity isn't mistaken for one, because the book writes it as `2,000`.
 fn is_year(number: &str) -> bool {
     number.parse().is_ok_and(|year: u16| (1900..2100).contains(&year))
 }
@@ -196,7 +201,6 @@ fn is_about(value: f64, number: &str) -> bool {
     plain(number).parse::<f64>().is_ok_and(|number| (value - number).abs() <= 0.5001 * unit)
 }
 
-/// Removes the thousands separators from a number.
 fn plain(number: &str) -> String {
     number.replace(',', "")
 }

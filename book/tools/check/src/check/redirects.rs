@@ -8,7 +8,7 @@ use crate::repository::{PAGES, Repository};
 
 const FILE: &str = "book/book.toml";
 
-/// The redirects whose target is missing, or whose source still exists.
+/// Returns a problem for each redirect whose new address doesn't exist, or whose old address still exists.
 ///
 /// # Errors
 /// If `book.toml` cannot be read.
