@@ -1,8 +1,8 @@
 //! Two extra kinds of step in an experiment: a *clock step* changes a node's clock, and a *hold* delays the messages on
 //! one link until a given time.
 //!
-//! `Experiment` and `Intervention` are released types, so they can't get new fields or variants. Each kind is therefore
-//! stored as a JSON list in one of the experiment's settings. The page shows these steps among the other steps.
+//! Adding a field to `Experiment` or a variant to `Intervention` would break existing programs. So each kind is stored
+//! as a JSON list in one of the experiment's settings. The lab's web page shows these steps among the other steps.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};

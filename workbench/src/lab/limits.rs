@@ -9,10 +9,9 @@ const MAX_NODES: usize = 25;
 const MAX_STEPS: usize = 1_000;
 const MAX_SECONDS: usize = 600;
 
-/// How many faults one `Question::Try` may contain.
 const MAX_TRIES: usize = 200;
 
-/// The maximum number of a run's messages that the lab shows.
+/// The maximum number of messages that the lab shows for one run.
 pub const MAX_MESSAGES: usize = 20_000;
 
 /// Fails if the cluster has too many nodes. Clients are not limited, because a shrunk run may have hundreds of them.
@@ -20,7 +19,6 @@ pub fn check_cluster(options: &Options) -> Result<(), Error> {
     at_most(MAX_NODES, options.nodes.count(), "nodes")
 }
 
-/// Fails if the scenario has too many steps or lasts too long.
 pub fn check_scenario(scenario: &Scenario) -> Result<(), Error> {
     at_most(MAX_STEPS, scenario.step_count() + scenario.faults.places().count(), "steps")?;
     let end = scenario.final_time.unwrap_or(scenario.end());

@@ -37,7 +37,6 @@ pub fn promise(options: &Options, run: &FinishedRun) -> String {
     broken + "."
 }
 
-/// The guarantee that the workload's checker always tests.
 fn workload_guarantee(Options { workload, workload_options: flags, .. }: &Options) -> String {
     if workload.flags().contains(&"consistency-models") {
         let models = flags

@@ -1,5 +1,5 @@
-//! The page's queries about an experiment. Only a stage's `simulate` example can answer them, because the stage's
-//! server is compiled into that program.
+//! The questions that the lab's web page asks about an experiment. Only a stage's `simulate` example can answer them,
+//! because the stage's server is compiled into that example.
 
 use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
@@ -20,18 +20,15 @@ pub enum Question {
     Run(Experiment),
     /// Runs the experiment, but answers only with its [`LabVerdict`].
     Judge(Experiment),
-    /// Tries each of the given steps separately: adds the step to a copy of the experiment, and runs the copy. The
-    /// answer has one [`LabVerdict`] per step.
+    /// For each given step, runs the experiment with only that step added. The answer has one [`LabVerdict`] per step.
     Try(Experiment, Vec<LabStep>),
-    /// Shrinks the experiment. The answer is an object with two keys: `experiment` is the smallest failing experiment,
-    /// and `nodes` is its number of nodes.
+    /// Shrinks the experiment. The answer has the smallest failing `experiment`, and its number of `nodes`.
     Shrink(Experiment),
 }
 
 impl Question {
-    /// Answers the question as JSON, by simulating a cluster of `program`.
-    ///
-    /// Fails if the experiment is invalid or too large, if a node blocks the thread, or if there is nothing to shrink.
+    /// Answers the question as JSON, by simulating a cluster of `program`. Fails if the experiment is invalid or too
+    /// large, if a node blocks the thread, or if there is nothing to shrink.
     pub fn answer(&self, program: &Program) -> Result<String, Error> {
         let json = match self {
             Question::Run(experiment) => serde_json::to_string(&LabRun::of(program, experiment)?),
@@ -78,7 +75,7 @@ fn smallest(program: &Program, experiment: &Experiment) -> Result<serde_json::Va
     let Prepared { options, seed, .. } = experiment.prepare(&experiment.cluster()?)?;
     let shrunk = shrink_briefly(program, &options, seed, || true)?;
     let Case { options: small, seed, scenario } = shrunk.case;
-    // Shrinking drops the checks that are unrelated to the failure. Restore them, for the user's next edit.
+    // Shrinking drops the checks that are unrelated to the failure. Restore them, because the user may edit the result.
     let Options { strict, availability, targets, .. } = options;
     let small = Options { seed: Some(seed), strict, availability, targets, ..small };
     Ok(json!({"experiment": Experiment::of(&small, &scenario), "nodes": small.nodes.count()}))

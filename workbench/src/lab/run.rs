@@ -1,4 +1,4 @@
-//! Runs an experiment, and collects everything that the page shows about the run.
+//! Runs an experiment, and collects everything that the lab's web page shows about the run.
 
 use std::any::Any;
 use std::collections::BTreeMap;
@@ -26,10 +26,8 @@ use crate::run::FinishedRun;
 use crate::simulation::finish_run;
 use crate::simulation::held::SecondRun;
 
-/// How many violations are explained.
 const EXPLAINED: usize = 3;
 
-/// How many characters of a request or a reply are shown.
 const MAX_CHARS: usize = 120;
 
 /// What the page shows of a run. Times are in seconds.
@@ -41,12 +39,11 @@ pub struct LabRun {
     pub verdict: LabVerdict,
     /// The run's [`trace`], for the replay.
     pub trace: Box<RawValue>,
-    /// Each message's position among the messages on its link, starting at 1. A scenario identifies a message by this
-    /// position. The entry is 0 if the message is not between two servers.
+    /// For each message in the trace, its position among the messages on its link, starting at 1. A scenario identifies
+    /// a message by this position. The entry is 0 if the message is not between two servers.
     nth: Vec<usize>,
     /// The guarantee that the run broke or, if it broke none, every guarantee that was checked.
     promise: String,
-    /// The names of the workload's operations.
     operations: &'static [&'static str],
     /// When the main phase is planned to end.
     end: f64,
@@ -62,7 +59,7 @@ pub struct LabVerdict {
     pub kind: String,
     /// Sentences that explain the verdict, starting with the headline.
     pub points: Vec<String>,
-    /// The error's text after its first line, if the run has no verdict.
+    /// If an error prevented a verdict, the error's text without its first line.
     pub details: String,
 }
 
@@ -91,9 +88,8 @@ struct LabReason {
 }
 
 impl LabRun {
-    /// Runs an experiment on a cluster of `program`.
-    ///
-    /// Fails if the experiment is invalid or too large, or if a node blocks the thread.
+    /// Runs an experiment on a cluster of `program`. Fails if the experiment is invalid or too large, or if a node
+    /// blocks the thread.
     pub fn of(program: &Program, experiment: &Experiment) -> Result<LabRun, Error> {
         let Prepared { text, options, seed, end } = experiment.prepare(&experiment.cluster()?)?;
         let run = &finish_run(program.clone(), &options, seed)?;
@@ -192,7 +188,7 @@ fn replies(run: &FinishedRun) -> Vec<LabReply> {
         let told = match completed {
             Some(Event { failure: Some(failure), .. }) => truncate(&failure.in_words(), MAX_CHARS),
             None | Some(Event { kind: Kind::Info, .. }) => "no reply".into(),
-            // Show a reply that just repeats the request's value as "ok". The exception is a value that contains null:
+            // If a reply just repeats the request's value, show "ok". But if the value contains null, show the value:
             // null means that a read found nothing, which the user should see.
             Some(event) if event.value == invoked.value && !asked.contains("null") => "ok".into(),
             Some(event) => words(event),
@@ -212,7 +208,8 @@ fn replies(run: &FinishedRun) -> Vec<LabReply> {
     replies.collect()
 }
 
-/// The position on its link of each message in `window`. The count includes set-up messages sent before the window.
+/// For each message in `window`, returns its position among the messages on its link. Messages that were sent during
+/// set-up count too, although they come before the window.
 fn positions(run: &FinishedRun, window: &MessageWindow) -> Result<Vec<usize>, Error> {
     let mut links = BTreeMap::<_, Vec<u64>>::new();
     run.messages(|message| {

@@ -8,13 +8,13 @@ use world::error::Error;
 use world::names::NodeNames;
 use world::time::Time;
 
-/// Directed links, as the names of the sender and the receiver.
+/// A set of directed links. Each link is a pair of node names: the sender and the receiver.
 pub type Links = BTreeSet<(String, String)>;
 
 /// An intervention and its time. Each click adds one step.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct LabStep {
-    /// The time in seconds. A `Message` step ignores the time, and identifies its message by position on the link.
+    /// The time in seconds. A `Message` step ignores it, and selects the `nth` message on its link instead.
     pub at: f64,
     /// Whether the step is disabled: it stays in the list, but is not run.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -68,7 +68,6 @@ pub enum Intervention {
     },
 }
 
-/// Converts a step's time from seconds. Fails if it is negative.
 pub(super) fn time(seconds: f64) -> Result<Time, Error> {
     if seconds < 0.0 {
         return Err(Error::Asked(format!(

@@ -1,5 +1,4 @@
-//! Flags that were added after `Options` was released. They are in a separate struct, because adding fields to
-//! `Options` would break existing programs.
+//! Flags that were added after `Options` was released. New fields in `Options` itself would break existing programs.
 
 use std::time::Duration;
 
@@ -24,8 +23,8 @@ pub(super) const LIVENESS_WORKLOADS: &str = "lin-kv, txn-list-append and unique-
 /// The range of `--liveness`, in seconds. A shorter check could not try every kind of operation.
 const LIVENESS_SECONDS: std::ops::RangeInclusive<f64> = 1.0..=600.0;
 
-/// The smallest allowed `--max-downtime`. If only the leader accepts requests, one probe succeeds per probe interval,
-/// so even a healthy cluster would exceed a smaller limit.
+/// The smallest allowed `--max-downtime`. The check sends periodic requests, called probes. If only the leader accepts
+/// requests, only one probe succeeds per interval, so even a healthy cluster would exceed a smaller limit.
 const MIN_DOWNTIME_MILLIS: u64 = PROBE_INTERVAL.as_millis() as u64;
 
 /// The largest `--clock-skew`: an hour.
@@ -42,9 +41,10 @@ pub(crate) struct AddedFlags {
     #[serde(skip)]
     pub churn: bool,
 
-    /// With --churn, run a race between requests and faults on a quarter of the seeds. --write-free-reads and
-    /// --max-disk-overhead each add a race on another eighth. In lin-kv, also require that a read finds a key once it
-    /// has been written. --consensus=false overrides a challenge (not in Maelstrom)
+    /// With --churn, make a quarter of the seeds run a race: a planned interleaving of requests and faults.
+    /// --write-free-reads and --max-disk-overhead each add a race on another eighth of the seeds. In lin-kv, also
+    /// require that a read finds a key once it has been written. --consensus=false overrides a challenge (not in
+    /// Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true", help_heading = FAULTS)]
     pub consensus: bool,
@@ -56,14 +56,14 @@ pub(crate) struct AddedFlags {
     #[serde(skip)]
     pub races: Vec<Race>,
 
-    /// Let a kill fall between two consecutive saves of a simulated node, as it can for a real process. By default,
-    /// saves with no wait between them are atomic (not in Maelstrom)
+    /// Allow a simulated node to be killed between two consecutive saves, as a real process can be. By default, saves
+    /// with no wait between them are atomic (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true", help_heading = FAULTS)]
     pub separate_saves: bool,
 
-    /// After the faults, connect only a bare majority, and require that it answers within this time. Operations
-    /// need not succeed before that (not in Maelstrom)
+    /// After the faults, connect only a bare majority, and require that it answers within this time. Operations before
+    /// this check need not succeed (not in Maelstrom)
     #[arg(long, value_name = "SECONDS", value_parser = liveness, help_heading = CHECKS)]
     #[serde(serialize_with = "settings::in_seconds")]
     pub liveness: Option<Duration>,
@@ -103,7 +103,7 @@ pub(crate) struct AddedFlags {
     #[arg(long, value_name = "N", value_parser = whole(0..=u64::MAX), help_heading = CHECKS)]
     pub max_bytes_per_op: Option<u64>,
 
-    /// The maximum share of the bytes written to the key-value services that one key takes, in percent. Not checked if
+    /// Of all bytes written to the key-value services, the maximum percentage that may go to one key. Not checked if
     /// fewer than 40 operations succeed (not in Maelstrom)
     #[arg(long, value_name = "PERCENT", value_parser = whole(1..=100_u64), help_heading = CHECKS)]
     pub max_key_share: Option<u64>,
@@ -120,8 +120,8 @@ pub(crate) struct AddedFlags {
     #[serde(serialize_with = "settings::in_seconds")]
     pub recovery_time: Option<Duration>,
 
-    /// Send the reads of --final-reads only to the first node. They then don't contend with each other, but can't show
-    /// that nodes disagree. --one-final-reader=false overrides a challenge (not in Maelstrom)
+    /// Send the reads of --final-reads only to the first node. The reads then don't contend with each other, but can't
+    /// show that nodes disagree. --one-final-reader=false overrides a challenge (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true", help_heading = KEYS)]
     pub one_final_reader: bool,
@@ -137,7 +137,8 @@ pub(crate) struct AddedFlags {
     #[serde(skip)]
     pub read_fraction: Option<f64>,
 
-    /// The path of `--scenario` for printed commands, if the typed path goes through a link such as `store/latest`
+    /// The real path of `--scenario`, if the typed path goes through a link such as `store/latest`. Printed commands
+    /// use the real path, because the next run moves the link
     #[arg(long, hide = true)]
     #[serde(skip)]
     pub resolved_scenario: Option<String>,
@@ -152,7 +153,7 @@ pub(crate) struct AddedFlags {
     #[serde(skip)]
     pub(super) is_churn_run: bool,
 
-    /// The race that `--draw` has chosen for this seed instead of churn, if any.
+    /// The race (a planned interleaving of requests and faults) that `--draw` has chosen for this seed, if any.
     #[arg(skip)]
     #[serde(skip)]
     pub(super) race: Option<Race>,
@@ -171,7 +172,7 @@ fn fraction(text: &str) -> Result<f64, String> {
 }
 
 impl Options {
-    /// The flags that are not fields of this struct.
+    /// The flags that were added after `Options` was released.
     pub(crate) fn added(&self) -> &AddedFlags {
         &self.maelstrom.added
     }
@@ -180,7 +181,6 @@ impl Options {
         &mut self.maelstrom.added
     }
 
-    /// The liveness check for the run with `seed`, if there is one.
     pub(crate) fn liveness_check(&self, seed: u64) -> Option<LivenessCheck> {
         let check = if self.added().probe_one_node {
             LivenessCheck::of_one_node
@@ -227,7 +227,6 @@ impl Options {
         self.added().consensus && self.workload == WorkloadKind::LinKv && !self.added().no_cas
     }
 
-    /// Whether `--one-final-reader` has an effect.
     pub(super) fn has_one_final_reader(&self) -> bool {
         let has_final_reads =
             self.workload_options.final_reads && self.workload.flags().contains(&"final-reads");
@@ -238,7 +237,7 @@ impl Options {
         self.added().no_cas && self.workload == WorkloadKind::LinKv
     }
 
-    /// Fails if one of the [`AddedFlags`] has no effect, or contradicts the `scenario`.
+    /// Fails if one of the [`AddedFlags`] has no effect, or contradicts another flag or the `scenario`.
     pub(super) fn check_added_flags(&self, scenario: Option<&Scenario>) -> Result<(), Error> {
         let workload = self.workload.name();
         let mut steps = scenario.iter().flat_map(|scenario| &scenario.steps);

@@ -1,4 +1,5 @@
-//! `--churn`: chooses each seed's settings for a short run with frequent faults. `world::plan::churn` plans the run.
+//! `--churn`: chooses each seed's settings for a *churn run*, which is a short run with frequent faults.
+//! `world::plan::churn` plans the run.
 //!
 //! No single setting finds every bug. At a high rate, new entries overwrite the evidence of an old mistake; without
 //! latency, no message overtakes another; a server with long timeouts never elects a leader between quick faults. So
@@ -21,8 +22,8 @@ use super::sample::pick;
 /// The maximum number of operations and faults in a run. There is a limit because they are all planned in advance.
 pub(super) const MAX_STEPS: f64 = 1e6;
 
-/// Churn runs don't check cost limits. So if a challenge has such limits, one seed in this many runs the challenge
-/// unchanged, without churn.
+/// Churn runs don't check the limits on messages, bytes and hot keys. So if a challenge has such limits, one seed in
+/// this many runs the challenge unchanged, without churn.
 const SEEDS_PER_WHOLE_RUN: u64 = 200;
 
 impl Options {
@@ -105,7 +106,6 @@ impl Options {
         Ok(Plan::written(&scenario, self.workers(), seed))
     }
 
-    /// Fails if `--churn` doesn't support the workload, has no faults to inject, or is missing `--liveness`.
     pub(super) fn check_churn(&self) -> Result<(), Error> {
         let why = if !self.draws_churn() {
             return Ok(());

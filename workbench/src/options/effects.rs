@@ -11,7 +11,8 @@ use crate::options::settings::given;
 use crate::options::{Drawing, MAX_WORKERS, Options};
 
 impl Options {
-    /// Fails if the scenario or a combination of flags is invalid, or if a workbench-only flag would have no effect.
+    /// Fails if the scenario or a combination of flags is invalid. Also fails for some flags that would have no effect,
+    /// but only for flags that Maelstrom doesn't have.
     pub fn check(&self) -> Result<(), Error> {
         self.check_added_flags(self.scenario()?.as_ref())?;
         self.check_churn()?;
@@ -87,8 +88,8 @@ impl Options {
         Ok(())
     }
 
-    /// A note for each flag that has no effect, or behaves differently than in Maelstrom. These are not errors, because
-    /// Maelstrom accepts the same flags.
+    /// Returns a note for each flag that has no effect, or behaves differently than in Maelstrom. These are not errors,
+    /// so that command lines written for Maelstrom still work.
     pub fn without_effect(&self) -> Vec<String> {
         let workload = self.workload.name();
         let mut notes = vec![];

@@ -51,7 +51,7 @@ pub fn flag() -> Arg {
         .help_heading(FAULTS)
 }
 
-/// The values given to `--faults` that the public `FaultChoice` can represent: all except `clock`.
+/// The values given to `--faults`, except `clock`, which `FaultChoice` can't represent.
 pub fn released_values(matches: &ArgMatches) -> Vec<FaultChoice> {
     let released = |value| match value {
         FaultValue::Released(choice) => Some(choice),

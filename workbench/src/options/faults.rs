@@ -89,7 +89,8 @@ impl Options {
         self.nemesis = self.faults.iter().filter_map(|fault| fault.of_nemesis()).collect();
         self.nemesis_interval = (!self.nemesis.is_empty() || self.added().has_clock_faults)
             .then_some(interval.max(Duration::from_millis(1)));
-        // Relax the checks: a server can't answer while it is down, and cost limits assume a healthy cluster.
+        // Relax the checks. A server can't answer while it is down, so don't count those failures against it. The
+        // limits on messages, bytes, hot keys and latency assume a healthy cluster, so remove them.
         self.targets.excuse_outages |= !self.outage_kinds().is_empty();
         self.remove_cost_limits();
         // Skip the downtime check, because message loss lasts until the run ends and would fail even a correct server.
@@ -99,8 +100,8 @@ impl Options {
         self
     }
 
-    /// The nemesis that kills and pauses nodes. With `--faults`, the nemesis waits for the first fifth of the main
-    /// phase, so that the nodes have state to lose.
+    /// The nemesis that kills and pauses nodes. With `--faults`, it starts only after a fifth of the main phase has
+    /// passed, so that the nodes have state to lose.
     pub(super) fn node_nemesis(&self, seed: u64) -> NodeNemesis {
         let calm = if self.faults.is_empty() { 0 } else { self.time_limit.as_millis() as i64 / 5 };
         let nemesis = NodeNemesis::new(
@@ -131,7 +132,6 @@ impl Options {
         self
     }
 
-    /// Whether wall clocks may be wrong, because of `--faults` or the scenario.
     pub(crate) fn has_clock_faults(&self) -> bool {
         let has_steps = |scenario: Scenario| !scenario.clock_steps().is_empty();
         self.added().has_clock_faults || self.scenario().ok().flatten().is_some_and(has_steps)

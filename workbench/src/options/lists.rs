@@ -48,7 +48,8 @@ pub(super) fn reset_flags() -> [Arg; LISTS.len()] {
     })
 }
 
-/// A note for each list flag that adds to earlier values, where the user may expect it to replace them.
+/// Returns a note for each repeated list flag, because the user may expect the last list to replace the earlier ones.
+/// There is no note if the last list includes all the earlier values.
 pub(crate) fn notes_on_lists(words: &[&str]) -> Vec<String> {
     let note = |List { flag, reset, .. }| {
         let lists = values(own(words).rsplit(|word| *word == reset).next()?, &[flag]);

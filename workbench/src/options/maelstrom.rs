@@ -7,7 +7,7 @@ use serde::{Serialize, Serializer};
 use super::added_flags::AddedFlags;
 use super::{fault_flag, lists};
 
-/// The flags that take a value. They configure SSH access to remote machines.
+/// These flags configure SSH access to remote machines.
 const WITH_VALUE: [&str; 3] = ["username", "password", "ssh-private-key"];
 
 const SWITCHES: [&str; 4] =

@@ -1,5 +1,5 @@
-//! `--consensus`: chooses the seeds that run a race instead of churn, and their settings. A *race* is a plan that aims
-//! for one specific interleaving of requests and faults. See `world::plan::races`.
+//! `--consensus`: chooses the seeds that run a race, and their settings. A *race* is a plan that aims for one specific
+//! interleaving of requests and faults (see `world::plan::races`). The other seeds run *churn*: frequent random faults.
 
 use std::time::Duration;
 
@@ -25,8 +25,8 @@ const SEEDS_PER_FEATURE_RACE: u64 = 8;
 /// A seed runs one of the races that `--races` names if `seed % SEEDS_PER_RACE` has this value.
 const NAMED_RACE_REMAINDER: u64 = 3;
 
-/// Seeds cycle through this list, so that even a short sweep includes every listed race. Some races find a bug only if
-/// they correctly guess which node leads and how long its timeouts are. Those races appear more than once.
+/// Seeds cycle through this list, so that even a short sweep includes every listed race. Some races appear more than
+/// once, because they find a bug only if they correctly guess which node leads and how long its timeouts are.
 const TURNS: [Race; 14] = [
     Blackout,
     Duel,
@@ -48,7 +48,7 @@ const TURNS: [Race; 14] = [
 const TIMEOUTS: [u64; 6] = [200, 300, 400, 600, 1_000, 2_000];
 
 impl Options {
-    /// Whether some seeds run races. Races need partitions and three nodes, and are turned off by a fixed `--rate`.
+    /// Whether some seeds run races. Races need partitions, at least three nodes, and no `--rate` after `--draw`.
     pub(super) fn draws_races(&self) -> bool {
         self.added().consensus
             && self.draws_churn()
@@ -78,7 +78,6 @@ impl Options {
         Some(*races[turn.checked_rem(races.len() as u64)? as usize])
     }
 
-    /// Fails if `--races`, or a race that it names, would have no effect.
     pub(super) fn check_races(&self) -> Result<(), Error> {
         let why = if !self.added().races.is_empty() && !self.added().churn {
             "--races has no effect without --churn: add --churn --consensus"
@@ -113,7 +112,7 @@ impl Options {
         self.added_mut().race = Some(race);
         self.added_mut().probe_one_node |= race == Straggler;
         let guess = pick(&TIMEOUTS, &mut random::generator(seed, "race conditions"));
-        // Times are in milliseconds. `timeout` is the assumed election timeout, which the race reads from
+        // Times are in milliseconds. `timeout` is the assumed election timeout, and is passed to the race in
         // `nemesis_interval`. `Duel` needs a high latency, so that a restart fits between two messages.
         let (latency, timeout, length) = match race {
             ConcurrentWrites | RestartedWriter => (10, 400, 4_000),

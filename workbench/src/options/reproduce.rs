@@ -29,8 +29,7 @@ impl Options {
         }
     }
 
-    /// The command that opens the result of shrinking in the lab. Returns `None` if the run didn't come from `make
-    /// shrink`, or if the lab can't show the run.
+    /// The command that opens a run from `make shrink` in the lab. `None` for other runs, or if the lab can't show it.
     pub(crate) fn lab_command(&self) -> Option<Invocation> {
         if self.has_clock_faults() {
             return None;
@@ -54,7 +53,7 @@ impl Options {
         }
     }
 
-    /// This process's command line, changed to use `subcommand` and `seed`, and without the `switches`.
+    /// This process's command line, changed to use `subcommand` and `seed`, and with the `switches` removed.
     fn own_command(&self, subcommand: &str, switches: &[&str], seed: impl fmt::Display) -> String {
         let typed: Vec<String> = env::args_os().map(|word| word.display().to_string()).collect();
         let mut words = without_flags(typed.iter().map(String::as_str), &[], switches);
@@ -91,7 +90,7 @@ impl Options {
         typed.map_or("workbench".to_owned(), |path| quoted(path.display()))
     }
 
-    /// Whether this project's Makefile started the run. Only then is it safe to suggest make commands.
+    /// Whether this project's Makefile started the run. If it didn't, a suggested make command might not work.
     pub(crate) fn is_of_make(&self) -> bool {
         let mut commands = self.reproduce_with.iter().chain(&self.reproduced_by);
         commands.any(|command| Invocation::read(command).is_some())

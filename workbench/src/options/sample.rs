@@ -1,6 +1,7 @@
 //! `--draw`: each seed randomises a challenge's latency, rate, length and clients.
 //!
-//! The random choices must expose bugs without failing correct nodes, so they follow these rules:
+//! A *challenge* is the baseline set of flags. The random choices must expose bugs without failing correct nodes, so
+//! they follow these rules:
 //!
 //! - A run is never longer than its challenge.
 //! - A run has more operations than its challenge only if operations cause no messages between nodes.
@@ -66,7 +67,8 @@ const FEW_OPERATIONS: f64 = 600.0;
 /// The factor by which a `Heavy` run multiplies the number of operations.
 const HEAVY: f64 = 12.0;
 
-/// A short run's length in seconds and, for a `Delayed` run, its mean latency in milliseconds and latency distribution.
+/// A short run's length in seconds, mean latency in milliseconds, and latency distribution. Only a `Delayed` run uses
+/// the latency and the distribution.
 type ShortRun = (f64, u64, Distribution);
 
 /// Short runs for workloads whose requests may need many round trips. They last at most 2 s, so that no client times
@@ -74,8 +76,8 @@ type ShortRun = (f64, u64, Distribution);
 const FOR_REQUESTS: [ShortRun; 5] =
     [(0.5, 5, Uniform), (1.0, 2, Exponential), (0.5, 2, Spiky), (1.0, 2, Spiky), (2.0, 2, Spiky)];
 
-/// Short runs without faults, for workloads such as broadcast, whose nodes forward values to each other. Latency must
-/// be low, because a correct node may contact its peers one at a time and wait for each acknowledgement.
+/// Short runs for workloads such as broadcast, whose nodes forward values to each other, if there are no faults.
+/// Latency must be low, because a correct node may contact its peers one at a time and wait for each acknowledgement.
 const FOR_VALUES: [ShortRun; 3] = [(1.0, 20, Uniform), (2.0, 10, Exponential), (4.0, 20, Uniform)];
 
 /// Like `FOR_VALUES`, for runs with faults. Latency can be high, because the nodes must already handle timeouts.
@@ -99,7 +101,8 @@ impl Options {
         drawn
     }
 
-    /// The end of a run's introduction. It says that seeds vary the options, or lists the choices for one seed.
+    /// The end of a run's one-line description. Before a seed is applied, it says that each seed varies the options.
+    /// Afterwards, it lists that seed's choices.
     pub(super) fn describe_draw(&self) -> String {
         if self.is_drawing() {
             let churn = match (self.draws_churn(), self.draws_races()) {
@@ -174,12 +177,12 @@ impl Options {
         }
     }
 
-    /// Sets the main phase's length and its approximate number of operations, as far as the other flags allow.
+    /// Sets the main phase's length and its approximate number of operations. Flags after `--draw` keep their values.
     fn resize(&mut self, seconds: f64, operations: f64) {
         if !self.must_answer_all() {
             return;
         }
-        // If the rate is fixed and low, don't shorten the run, which would leave it nearly empty.
+        // If the rate is fixed and low, don't shorten the run, because a short run would have hardly any operations.
         let has_enough = self.may_draw("rate") || self.rate * seconds >= operations / 4.0;
         if self.may_draw("time_limit") && has_enough && self.may_draw("nemesis_interval") {
             self.time_limit = Duration::from_secs_f64(seconds);
@@ -205,8 +208,8 @@ impl Options {
         }
     }
 
-    /// Sometimes allows only two writes per key. Final reads only see each key's last write, so with fewer writes per
-    /// key they check a larger share of all writes.
+    /// Sometimes allows only two writes per key. Final reads see only each key's last write, so the fewer writes a key
+    /// has, the larger the share of writes that is checked.
     fn draw_writes_per_key(&mut self, rng: &mut StdRng) {
         if self.workload_options.final_reads && self.may_draw("max_writes_per_key") && rng.random()
         {

@@ -15,9 +15,7 @@ use crate::options::{Drawing, Options};
 const ANY_WORKLOAD: [&str; 2] = ["--workload", "echo"];
 
 impl Options {
-    /// Converts a scenario's keys to command-line flags.
-    ///
-    /// Fails with the line number if the scenario is invalid, or has an invalid value for a flag.
+    /// Converts a scenario's keys to flags. Fails with the line number if the scenario or a flag's value is invalid.
     pub fn flags_of_scenario(file: &ScenarioFile) -> Result<Vec<String>, Error> {
         file.flags(&keys(), |words| {
             let whole = ANY_WORKLOAD.into_iter().chain(words.iter().map(String::as_str));
@@ -27,9 +25,7 @@ impl Options {
         })
     }
 
-    /// The options for running a scenario.
-    ///
-    /// Fails with the line number if the scenario is invalid.
+    /// The options for running a scenario. Fails with the line number if the scenario is invalid.
     pub fn of_scenario(file: ScenarioFile) -> Result<Options, Error> {
         let parse = |flags: Vec<String>| Options::parse(flags.iter().map(String::as_str));
         let options = match file.flags(&keys(), |_| Ok(())).map(parse) {
@@ -43,9 +39,7 @@ impl Options {
         Ok(options)
     }
 
-    /// The seed's whole plan, as a scenario.
-    ///
-    /// Fails with the line number if the scenario is invalid.
+    /// The whole plan for `seed`, converted to a scenario. Fails with the line number if `--scenario` is invalid.
     pub fn whole_plan(&self, seed: u64) -> Result<Scenario, Error> {
         Ok(self.plan(seed)?.to_scenario(self.session().as_mut()))
     }
@@ -63,8 +57,8 @@ impl Options {
     pub(crate) fn settings(&self, seed: u64) -> Vec<(String, String)> {
         let seed = (seed != DEFAULT_SEED).then_some(seed);
         let mut options = Options { seed, ..self.clone() };
-        // `--consensus` enables races, which a scenario never runs. It can also add a rule to the check: a read must
-        // find a key that has been written. Keep the flag only if it adds that rule.
+        // `--consensus` has two effects. It makes some seeds run special plans, which doesn't matter in a scenario. It
+        // can also require that a read finds a key that has been written. Keep the flag only for that second effect.
         options.added_mut().consensus = self.requires_keys();
         let mut given = given(&options);
         let settings = keys().into_iter().filter_map(|flag| {

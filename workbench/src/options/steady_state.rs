@@ -1,5 +1,4 @@
-//! The steady-state checks, which run after the liveness check. Their flags are `--max-disk-overhead`,
-//! `--write-free-reads` and `--max-downtime`.
+//! The checks that follow the liveness check: `--max-disk-overhead`, `--write-free-reads` and `--max-downtime`.
 
 use world::checker::Finding;
 use world::error::Error;
@@ -13,11 +12,10 @@ use super::added_flags::AddedFlags;
 /// The size of the smallest cluster in which a minority can fail while a majority keeps running.
 const MIN_NODES: usize = 3;
 
-/// Only one churn run in this many has a downtime check, because the check takes longer than most churn runs.
+/// With `--churn`, only one seed in this many has a downtime check, because the check takes longer than most such runs.
 const SEEDS_PER_DOWNTIME_CHECK: u64 = 3;
 
 impl Options {
-    /// The downtime check for the run with `seed`, if there is one.
     pub(crate) fn downtime_check(&self, seed: u64) -> Option<DowntimeCheck> {
         let AddedFlags { liveness, max_downtime, minority_links, .. } = *self.added();
         Some(DowntimeCheck::new(self.nodes.count(), minority_links, liveness?, max_downtime?, seed))
@@ -37,9 +35,8 @@ impl Options {
         (self.added_mut().max_downtime, self.added_mut().minority_links) = (None, None);
     }
 
-    /// Decides whether a churn run or a race keeps the downtime check. If the run keeps the check and has random
-    /// latency, turns latency off after the main phase. Otherwise, a few slow messages in a row would count as
-    /// downtime.
+    /// With `--churn`, decides whether this seed keeps the downtime check. If it does, and latency is random, turns
+    /// latency off after the main phase, because a few slow messages in a row would count as downtime.
     pub(super) fn draw_downtime_check(&mut self, seed: u64) {
         let is_chosen = match self.added().race {
             Some(race) => race == Race::SlowElection,
@@ -56,7 +53,6 @@ impl Options {
         }
     }
 
-    /// Fails if a steady-state flag has no effect.
     pub(super) fn check_steady_state_flags(&self) -> Result<(), Error> {
         let AddedFlags {
             liveness,

@@ -26,9 +26,9 @@ pub struct RunGroups {
     passed: BTreeMap<String, PassedRuns>,
     /// The runs with each warning, keyed by the finding's name.
     warned: BTreeMap<String, FailedRuns>,
-    /// Whether any valid run had a kill that would have revealed a node losing its state.
+    /// Whether any valid run killed a node at a time when losing the node's state would have been noticed.
     has_tried_restarts: bool,
-    /// Whether partitions can explain every failed run that has missing values. `None` until the first such run.
+    /// Whether partitions could explain all the missing values of the failed runs. `None` if no values were missing.
     blames_partitions: Option<bool>,
 }
 
@@ -97,7 +97,8 @@ impl RunGroups {
             && !outcome.findings.iter().any(|name| name == UNTRIED_RESTARTS);
     }
 
-    /// The runs with each warning, largest group first. Omits `untried-restarts` if any run tested a restart.
+    /// The runs with each warning, largest group first. `untried-restarts` warns that a run's kills could not have
+    /// revealed lost state. That warning is omitted if the kills of any valid run could have.
     pub(crate) fn warned(&self) -> Vec<&FailedRuns> {
         let warned = self.warned.iter();
         let warned =
@@ -153,9 +154,9 @@ impl RunGroups {
         }
     }
 
-    /// A sentence on why the runs in `group` may have passed. Returns an empty string if the reason is unrelated to the
-    /// sweep's failures. For example, if the failed runs lost values because of kills, it doesn't matter that the
-    /// passing runs found a route around a partition.
+    /// A sentence on why the runs in `group` may have passed. Empty if the reason is unrelated to the sweep's failures.
+    /// For example, if the failed runs lost values because of kills, it doesn't matter that values in the passing runs
+    /// found a route around a partition.
     pub(crate) fn why_passed(&self, group: &PassedRuns) -> String {
         let is_relevant = group.incomplete > 0 || self.blames_partitions == Some(true);
         if is_relevant { group.luck() } else { String::new() }

@@ -9,7 +9,6 @@ use world::text::counted;
 
 use crate::store::Store;
 
-/// How much of a node's log is searched, in bytes.
 const MAX_SEARCHED: u64 = 10_000_000;
 
 /// The first panic or exception in each node's log, and how many more followed. An example is
@@ -62,7 +61,7 @@ pub(crate) struct PanicSearch {
     is_chained: bool,
 }
 
-/// The kind of line that completes a multi-line report.
+/// The kind of line that must still come to complete a panic or an exception that spans several lines.
 enum Awaited {
     /// The message of a Rust panic. The field holds the preceding line, which has the panic's location.
     Message(String),

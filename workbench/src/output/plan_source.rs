@@ -1,4 +1,4 @@
-//! Whether a seed or a scenario planned a run. This decides which rules the run is checked with.
+//! Records whether a run was generated from a seed or read from a scenario. A small scenario is checked more leniently.
 
 use serde::{Deserialize, Serialize};
 use world::error::Error;
@@ -54,8 +54,8 @@ impl PlanSource {
         Ok(plan_source.unwrap_or_else(|| PlanSource::inferred(info)))
     }
 
-    /// Checks a run. Only a small scenario gets the lenient rules of [`check_scenario`]. A scenario that was saved from
-    /// a full-size run therefore gets the same verdict as that run.
+    /// Checks a run. Only a small scenario gets the lenient rules of [`check_scenario`], so that a scenario that was
+    /// saved from a full-size run gets the same verdict as that run.
     pub fn check(self, input: &Input) -> Results {
         let operations = input.history.pairs().filter(|(_, invoked, _)| !invoked.is_final);
         let is_small = self == PlanSource::Scenario && operations.count() < MIN_OPERATIONS;

@@ -28,7 +28,6 @@ use world::workload::WorkloadKind;
 use super::upgrade;
 use crate::store::Store;
 
-/// The names of the nemesis's operations.
 const NEMESIS: [&str; 16] = [
     "start-partition",
     "stop-partition",
@@ -66,9 +65,7 @@ struct StoredEvent<'a> {
     is_final: bool,
 }
 
-/// Reads the history of the run in `store`, upgrading it if necessary.
-///
-/// Fails if the file is unreadable or malformed.
+/// Reads the history in `store`, and converts it if its format is old. Fails if it is unreadable or malformed.
 pub fn read_stored_history(
     store: &Store,
     nodes: &NodeNames,
@@ -81,9 +78,7 @@ pub fn read_stored_history(
     })
 }
 
-/// Parses the contents of a `history.json`.
-///
-/// Fails if the file is unreadable or malformed.
+/// Parses the contents of a `history.json`. Fails if the file is unreadable or malformed.
 pub fn read_history(
     file: impl BufRead,
     nodes: &NodeNames,
@@ -101,7 +96,7 @@ pub fn read_history(
 }
 
 impl StoredEvent<'_> {
-    /// Adds the event to `history`. `open` holds each process's unfinished operation. Returns `None` if the event is
+    /// Adds the event to `history`. `open` holds each client's unfinished operation. Returns `None` if the event is
     /// invalid, for example if it completes an operation that was never invoked.
     fn add_to(
         self,

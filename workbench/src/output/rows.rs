@@ -28,7 +28,7 @@ impl Rows {
     }
 }
 
-/// The text, with a line end after each row.
+/// Writes the rows, each followed by a newline.
 impl Display for Rows {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)

@@ -38,7 +38,7 @@ pub struct RunInfo {
     pub nodes: NodeNames,
     /// The share of operations that had to succeed, if any was required.
     pub availability: Option<Availability>,
-    /// Whether every final read had to contain all acknowledged values, and only values that were sent (`--strict`).
+    /// Whether every final read had to contain all acknowledged values, and only values that clients sent (`--strict`).
     pub strict: bool,
     /// The run's targets, such as limits on messages and latency.
     #[serde(default)]
@@ -51,7 +51,7 @@ pub struct RunInfo {
     /// Warnings that the verdict may be misleading. Each is a sentence or two.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub caveats: Vec<String>,
-    /// The first panic or exception of each node whose log has one.
+    /// The first panic or exception in each node's log, for the nodes that had one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub panics: Vec<String>,
     /// The partitions, indexed by their number.
@@ -84,7 +84,7 @@ pub enum RunOutcome {
 }
 
 impl RunInfo {
-    /// Describes the run of `options` and `seed`.
+    /// Describes the run with these `options` and this `seed`.
     pub fn new(
         options: &Options,
         seed: u64,

@@ -12,7 +12,7 @@ use crate::store::Store;
 /// The name of the file.
 pub const SUMMARY: &str = "summary.json";
 
-/// The contents of `summary.json`. Only a run with a verdict has one.
+/// The contents of `summary.json`. Only a run with a verdict has this file.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct RunNumbers {

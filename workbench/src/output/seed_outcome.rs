@@ -49,8 +49,8 @@ pub struct SeedOutcome {
     /// How many compare-and-set requests failed because the value had changed.
     #[serde(default)]
     pub failed_comparisons: usize,
-    /// The longest time, in milliseconds, that a value took to reach every node, counted from its broadcast or from the
-    /// last heal, whichever is later. `None` if some node never got a value, or if no values were broadcast.
+    /// The longest time that a value took to reach every node, in milliseconds, measured from its broadcast or from the
+    /// end of the last partition, whichever is later. `None` if there were no values, or some never arrived.
     pub converged_millis: Option<u64>,
     /// The median time until a value appeared in all later reads, in milliseconds. `None` if no value ever did.
     pub stable_median_millis: Option<u64>,
@@ -100,7 +100,7 @@ pub struct PartitionOutcome {
 }
 
 impl SeedOutcome {
-    /// Parses a line of `runs.jsonl`, from any version.
+    /// Parses a line of `runs.jsonl`, which any version of the workbench may have written.
     pub fn read(line: &str) -> serde_json::Result<SeedOutcome> {
         // Try the current format first, because nearly all lines use it.
         serde_json::from_str(line).or_else(|error| {
@@ -133,8 +133,8 @@ impl SeedOutcome {
         self.has_failed() && self.why_not_shrinkable().is_none()
     }
 
-    /// Whether a sweep should use this run as its example of a failure. The run must have failed. If there is an
-    /// `earlier` example, this run's failure must also be more severe.
+    /// Whether a sweep should use this run as its example of a failure. The run must have failed, and more severely
+    /// than the `earlier` example, if there is one.
     pub(crate) fn is_better_example_than(&self, earlier: Option<&SeedOutcome>) -> bool {
         self.has_failed() && earlier.is_none_or(|earlier| self.severity() > earlier.severity())
     }
@@ -172,15 +172,14 @@ impl SeedOutcome {
 
     /// Why the run is not valid, in a few words. Empty for a valid run.
     pub fn reason(&self) -> String {
-        // Under faults, some operations fail in every run, so omit failed operations if there is a violation.
+        // Omit failed operations if there is a violation, because under faults some operations fail in every run.
         let is_reason = |name: &&str| *name != Finding::FAILURES.name() || !self.has_violation();
         let findings = self.findings.iter().map(String::as_str).filter(is_reason);
         self.details().unwrap_or_else(|| findings.collect::<Vec<_>>().join(", "))
     }
 
-    /// Details that the findings' names don't give: the error, the number of lost values, or the missed targets.
-    /// Returns `None` if the run has a violation other than lost values, because mentioning a missed target would
-    /// distract from that violation.
+    /// Details that the findings' names don't give: the error, the number of lost values, or the missed targets. `None`
+    /// if the run has a violation other than lost values, because a missed target would distract from that violation.
     pub fn details(&self) -> Option<String> {
         if let Some(error) = &self.error {
             return error.lines().next().map(str::to_owned);
@@ -194,7 +193,7 @@ impl SeedOutcome {
         }
     }
 
-    /// Whether the run failed for a reason other than cost or availability.
+    /// Whether the run failed for a reason other than missed targets or failed operations.
     fn has_violation(&self) -> bool {
         let others = [Finding::MISSED_TARGETS, Finding::NEVER_OK, Finding::FAILURES];
         self.failure

@@ -20,7 +20,7 @@ const MAX_PANICS: usize = 3;
 
 const MAX_ERROR_CHARS: usize = 50;
 
-/// The maximum length of a row without its label, which is about two lines.
+/// The maximum length of a row without its label. A row of this length wraps to about two lines.
 const MAX_ENTRY_CHARS: usize = 132;
 
 /// The summary of a run, without the store's path or the verdict.
@@ -73,7 +73,6 @@ pub fn panic_entry(panics: &[String]) -> String {
 struct Summary(Rows);
 
 impl Summary {
-    /// Adds a row, and truncates it if it is too long.
     fn line(&mut self, label: &str, words: impl Display) {
         self.0.add(label, cut(words, MAX_ENTRY_CHARS));
     }
@@ -104,7 +103,7 @@ impl Summary {
             );
         }
         let unanswered = results.stats.failures.get(&Failure::Timeout.name());
-        // Suggest flushing only if no message at all has arrived from any node.
+        // Suggest that the nodes don't flush their output, but only if no node has sent any message at all.
         if total.count() > unreachable.count()
             && results.verdict != Verdict::Valid
             && results.net.traffic.servers.messages == 0

@@ -43,7 +43,7 @@ pub struct SweepInfo {
 }
 
 impl SweepInfo {
-    /// Describes the sweep of `options` over `seeds`.
+    /// Describes a sweep that runs these `seeds` with these `options`.
     pub fn new(options: &Options, seeds: &Range<u64>, numbers: SweepNumbers) -> SweepInfo {
         SweepInfo {
             workload: options.workload,

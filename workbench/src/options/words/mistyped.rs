@@ -1,6 +1,6 @@
 //! Detects flags that were damaged by copying from a web page, for example with an en dash in place of two hyphens.
 //!
-//! Such a flag would otherwise become an argument of the node, and the run would be judged without it.
+//! Such a flag would otherwise become an argument of the node, and the run would silently proceed without the flag.
 
 use clap::error::ErrorKind;
 use clap::{Command, Error};
@@ -116,7 +116,6 @@ fn is_quote(character: char) -> bool {
 mod tests {
     use super::*;
 
-    /// The suggested replacement for `word`, if it is mistyped.
     fn instead_of(word: &str) -> Option<String> {
         let known = ["--nemesis", "--node-count", "--rate", "--consistency-models", "-w"];
         let mistake = mistake(word, |flag| known.contains(&flag))?;

@@ -6,7 +6,7 @@
 pub(super) mod mistyped;
 pub(super) mod node_arguments;
 
-/// The words before `--`.
+/// The workbench's own arguments: the words before `--`.
 pub(crate) fn own<W: AsRef<str>>(words: &[W]) -> &[W] {
     words.split(|word| word.as_ref() == "--").next().unwrap_or_default()
 }

@@ -34,8 +34,8 @@ pub(super) fn check_node_arguments(command: &Command, words: &[&str]) -> Result<
     Err(Error::raw(ErrorKind::UnknownArgument, message))
 }
 
-/// Detects a node's flag such as `-host a` or `-name a`, which clap would read as `-h` or `-n` with more letters
-/// attached. Returns the flag with its value, and the error message.
+/// Detects a flag that is meant for the node, such as `-host a` or `-name a`, but that clap would read as `-h` or `-n`
+/// with more letters attached. Returns the flag with its value, and the error message.
 ///
 /// A word that starts with `-n` may be correct, because `-na` is a valid way to write `-n a`. Such a word is rejected
 /// only if `has_mistake` is set, which means that the caller has found another mistake on the command line.
@@ -49,7 +49,7 @@ fn misread_flag(command: &Command, words: &[&str], has_mistake: bool) -> Option<
     is_misread.then(|| (flags.join(" "), format!("the workbench has no flag `{}`", flags[0])))
 }
 
-/// A note that names the node's arguments, if one of them may have been meant for `command`.
+/// Returns a note that lists the node's arguments, if one of them may have been meant for `command`.
 pub(crate) fn note_on_node_arguments(command: &Command, words: &[&str]) -> Option<String> {
     let arguments = node_arguments(command, words);
     let doubtful = arguments.iter().find(|argument| argument.is_doubtful(command))?;
@@ -89,7 +89,6 @@ struct NodeArgument<'a> {
 
 #[derive(Clone, Copy)]
 enum WordPosition<'a> {
-    /// Before the first flag.
     Start,
     /// After this flag and its value. The value is empty if the flag is a switch.
     AfterFlag(&'a Arg, &'a str),
@@ -101,7 +100,8 @@ enum WordPosition<'a> {
 /// Collects the words that would go to the node. Stops at the first unknown flag, which clap will report.
 fn node_arguments<'a>(command: &'a Command, words: &[&'a str]) -> Vec<NodeArgument<'a>> {
     let mut arguments = vec![];
-    // Without `--bin`, `watch` has no node arguments: its other words are a stage's name and, after `--`, more flags.
+    // Without `--bin`, `watch` passes no arguments to a node. A word that isn't a flag then names a stage, and the
+    // words after `--` are more flags.
     let watches_a_stage = command.get_name() == "watch" && !super::has(words, "--bin");
     let starts_a_run = long_flag(command, "nemesis").is_some() && !watches_a_stage;
     let (mut words, mut position) = (words.iter().copied().peekable(), WordPosition::Start);
@@ -283,7 +283,6 @@ mod tests {
         Options::augment_args(command.arg(Arg::new("test-count").long("test-count")))
     }
 
-    /// The note about a command line, or why it is rejected.
     fn check(line: &str) -> Result<Option<String>, String> {
         let words = workbench_make::shell::words(line);
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
