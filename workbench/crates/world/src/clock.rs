@@ -65,8 +65,7 @@ impl fmt::Display for ClockError {
     }
 }
 
-/// A change to a node's wall clock. The new error lasts until the node's next clock step, even if
-/// the node restarts.
+/// A change to a node's wall clock. The new error lasts until the node's next clock step, even if the node restarts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ClockStep {

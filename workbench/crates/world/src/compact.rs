@@ -55,7 +55,7 @@ fn swaps(count: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<(usize
 
 /// `collect` for sorted maps and sets.
 pub trait CollectCompact: Iterator + Sized {
-    /// Inserts the items one by one.
+    /// Builds the collection by inserting the items one by one, which avoids the sort in `collect`.
     fn collect_compact<C: Default + Extend<Self::Item>>(self) -> C {
         let mut collection = C::default();
         collection.extend(self);

@@ -288,7 +288,7 @@ impl From<&Json> for Edn {
     }
 }
 
-/// Like [`Edn::to_json`], but keeps every digit of a number.
+/// Serialises the value like [`Edn::to_json`], but keeps every digit of a number.
 impl Serialize for Edn {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self {

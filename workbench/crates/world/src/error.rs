@@ -44,7 +44,7 @@ pub enum Error {
         /// The last delivered messages, one per line.
         messages: Vec<String>,
     },
-    /// The user's request is invalid. The text says why, and what to do instead.
+    /// The user asked for something invalid or unsupported. The text says why, and what to do instead.
     Asked(String),
     /// Ctrl-C, or another termination signal.
     Interrupted,

@@ -14,7 +14,7 @@ use crate::record::jepsen::error;
 use crate::record::value_set::ValueSet;
 use crate::workload::WorkloadKind;
 
-/// Writes `history.txt`, one event per line: process, type, f, value and any error, separated by
+/// Writes `history.txt`, one event per line: process, type, operation name (`f`), value and any error, separated by
 /// tabs. Values are in the workload's EDN format.
 pub fn write_text(
     history: &History,
@@ -75,7 +75,6 @@ pub fn write_json(history: &History, nodes: &NodeNames, out: &mut dyn Write) -> 
     out.flush()
 }
 
-/// An event in `history.json`.
 #[derive(Serialize)]
 struct EventLine<'a> {
     index: usize,

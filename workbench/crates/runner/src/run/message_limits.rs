@@ -1,4 +1,5 @@
-//! Message limits. A run that exceeds them is stopped as a message storm.
+//! Detects message storms: runs in which the nodes send far more messages than the workload can explain. Such a run is
+//! stopped.
 
 use tokio::time::Instant;
 use world::error::Error;
@@ -10,12 +11,12 @@ use crate::cluster::max_messages_at_once;
 /// Counts messages, and reports when there are too many, either in the whole run or at one instant. The second limit
 /// matters in virtual time, where an endless exchange of messages would stop the clock forever.
 ///
-/// Heavy but useful work can look like an endless exchange. However, useful work is bounded: at worst, a node fetches
-/// every key for each client request. So the limits grow with the number of requests and of stored keys.
+/// A correct node can send many messages too, but the number is bounded: at worst, it fetches every key from a
+/// key-value service for each client request. To allow for that, the limits grow with the number of requests and stored
+/// keys.
 #[derive(Debug)]
 pub struct MessageLimits {
     nodes: NodeNames,
-    /// The initial limit on messages at one instant.
     first_max_at_once: u64,
     /// How many clients may wait for a reply at the same time.
     workers: u64,
@@ -35,13 +36,14 @@ pub struct MessageLimits {
 
 impl MessageLimits {
     const MAX_EXAMPLES: usize = 8;
-    /// Requests make better examples of a storm, so up to this many replies are skipped.
+    /// Requests show the cause of a storm better than replies do, so `examples` skips up to this many replies.
     const MAX_SKIPPED_REPLIES: u64 = 1000;
-    /// The messages needed to fetch a key from a service via another node: two requests and two replies.
+    /// How many messages it takes to fetch a key from a service via another node: two requests and two replies.
     const FETCH: u64 = 4;
     const MAX_BYTES_IN_FLIGHT: usize = 1024 * 1024 * 1024;
 
-    /// Creates the limits. Over the whole run, each node may send each other node forty messages per operation.
+    /// Creates the limits. The limit for the whole run allows forty messages per operation from every node to every
+    /// node, plus a fixed allowance.
     pub fn new(nodes: &NodeNames, workers: u64, operations: u64) -> MessageLimits {
         let pairs = (nodes.count() * nodes.count()) as u64;
         MessageLimits {

@@ -51,7 +51,6 @@ impl<T> EventQueue<T> {
         self.entries.peek().max(self.timeouts.front()).map(|entry| entry.due)
     }
 
-    /// Takes the next event, if it is due by `now`.
     pub fn take_due(&mut self, now: Instant) -> Option<T> {
         self.next_due().filter(|&due| due <= now)?;
         let is_timeout = self.timeouts.front() > self.entries.peek();

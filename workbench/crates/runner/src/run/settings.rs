@@ -18,7 +18,7 @@ pub struct RunSettings {
     pub session: SessionOptions,
     /// The expected number of operations.
     pub operations: u64,
-    /// What the network does to messages.
+    /// The network's latency, and its rates of loss and duplication.
     pub conditions: Conditions,
     /// When the network stops adding latency, relative to the start of the main phase.
     pub latency_until: Option<Duration>,

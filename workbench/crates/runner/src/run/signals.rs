@@ -42,7 +42,8 @@ impl CtrlC {
     }
 }
 
-/// Whether this process ignores `SIGHUP`. A child inherits that setting, so we test whether a child survives `SIGHUP`.
+/// Whether this process ignores `SIGHUP`. A child process inherits that setting, so we start a shell that sends itself
+/// `SIGHUP`, and check whether it survives.
 fn ignores_hangup() -> bool {
     let child = Command::new("/bin/sh").args(["-c", "kill -HUP $$"]).status();
     child.is_ok_and(|status| status.success())

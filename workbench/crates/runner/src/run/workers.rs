@@ -1,4 +1,4 @@
-//! Workers. Each is bound to a node, and executes one operation at a time.
+//! Workers execute the clients' operations. Each worker talks to one node, and executes one operation at a time.
 
 use std::collections::VecDeque;
 
@@ -41,7 +41,6 @@ impl Worker {
 }
 
 impl Workers {
-    /// Creates the configured workers, each with its own client.
     pub fn new<P>(
         settings: &RunSettings,
         session: &dyn Session,
@@ -70,12 +69,11 @@ impl Workers {
         self.queue.push_back((worker, request));
     }
 
-    /// Whether another operation may be queued. The limit is about one per worker.
+    /// Whether another operation may be queued. The queue holds about one operation per worker.
     pub fn has_room(&self) -> bool {
         self.queue.len() <= self.workers.len()
     }
 
-    /// Drops the operations that haven't started.
     pub fn forget_queue(&mut self) {
         self.queue.clear();
     }
@@ -118,9 +116,9 @@ impl Workers {
         (&mut *worker.client, worker.connection)
     }
 
-    /// Completes a worker's operation. If the outcome is unknown, the operation may still take effect later. A process
-    /// in the history can have only one open operation, so the worker then gets a new process number and a new client,
-    /// as in Jepsen.
+    /// Completes a worker's operation. If the outcome is unknown, the operation may still take effect later. As in
+    /// Jepsen, the history calls each client a *process*, and a process can have only one open operation. So after an
+    /// unknown outcome, the worker gets a new client with a new process number.
     pub fn finish<P>(
         &mut self,
         worker: usize,

@@ -23,13 +23,13 @@ const WALL_TICK: Duration = Duration::from_micros(1);
 pub struct Clocks {
     /// Virtual time since the simulation started.
     elapsed: Duration,
-    /// How many times the monotonic clock has been read. Each reading advances that clock by a nanosecond. These
-    /// nanoseconds are never taken back, so that a sleep never seems shorter than it was.
+    /// How many times the monotonic clock has been read. Each reading advances that clock by a nanosecond. The clock
+    /// stays ahead of virtual time by these nanoseconds, because otherwise a sleep could seem shorter than it was.
     ///
-    /// A blocking wait such as `recv_timeout` polls the clock until its deadline. At one nanosecond per reading, that
-    /// takes so long that the wait is usually reported as a stall.
+    /// A blocking wait such as `recv_timeout` polls the clock until its deadline. At one nanosecond per reading,
+    /// reaching the deadline takes so long that the workbench usually reports that the node is blocking.
     monotonic_readings: u64,
-    /// The last wall clock reading, before adding a node's error. It may be ahead of `elapsed`.
+    /// The last wall clock reading, measured from `EPOCH` and without any node's error. It may be ahead of `elapsed`.
     last_wall: Duration,
     /// For each node, the error of its wall clock and the time when the error was set.
     errors: Vec<(ClockError, Duration)>,

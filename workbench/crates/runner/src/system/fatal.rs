@@ -1,9 +1,9 @@
 //! If a simulated node aborts or exits, the whole program ends. This module tells the user what happened.
 //!
-//! Rust reports a stack overflow or a failed allocation on stderr, and aborts without a panic. But a sweep discards the
-//! nodes' stderr, so the user wouldn't see that report. This module therefore keeps the last discarded bytes, and
-//! prints them when the program ends. The code may run in a signal handler or without free memory, so it neither
-//! allocates nor takes a lock.
+//! Rust reports a stack overflow or a failed allocation on stderr, and aborts without a panic. But a sweep (a series of
+//! runs with different seeds) discards the nodes' stderr, so the user wouldn't see that report. This module therefore
+//! keeps the last discarded bytes, and prints them when the program ends. The code may run in a signal handler or
+//! without free memory, so it neither allocates nor takes a lock.
 
 use std::fmt::Arguments;
 use std::io::Write;
@@ -15,7 +15,7 @@ const KEPT_BYTES: usize = 1024;
 pub enum Purpose {
     /// A run with this seed.
     Run(u64),
-    /// A trial of the server before the run, such as the test in `virtual_time::state_leak`.
+    /// A test of the server that happens before the run, such as the test in `virtual_time::state_leak`.
     Trial,
 }
 
@@ -46,7 +46,7 @@ impl DiscardedStderr {
         self.bytes[old..self.length].copy_from_slice(new);
     }
 
-    /// Prints the kept text, followed by a message that a node did `what`.
+    /// Prints the kept text, followed by a message that starts with "A simulated node" and `what`.
     pub fn print_with(&self, purpose: Purpose, what: Arguments) {
         let mut buffer = [0; 200];
         let mut rest = &mut buffer[..];

@@ -1,9 +1,9 @@
-//! Which facilities of the operating system a program's nodes have used.
+//! Tracks which features of the operating system the simulated nodes have used.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU16, Ordering};
 
-/// A system feature that a simulated node used, and that its author may need a warning about.
+/// A system feature that a simulated node used. The workbench may need to warn the node's author about it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Use {
@@ -28,7 +28,7 @@ pub enum Use {
     Service,
 }
 
-/// A set of [`Use`]s. Clones share the same set, so one set can collect the uses of all runs of a program, on all
+/// A set of [`Use`]s. Clones share the same set, so one set can collect the uses of all runs of a server, on all
 /// threads.
 #[derive(Debug, Clone, Default)]
 pub struct Uses(Arc<AtomicU16>);
@@ -48,7 +48,7 @@ impl Uses {
     }
 
     pub fn add_bits(&self, bits: u16) {
-        // Skip needless writes, which would make a sweep's threads compete for the cache line.
+        // Skip needless writes, which would make parallel simulations compete for the cache line.
         if bits & !self.bits() != 0 {
             self.0.fetch_or(bits, Ordering::Relaxed);
         }

@@ -15,7 +15,7 @@ const UNSURE: u32 = 10;
 /// One sample of a simulation's progress.
 #[derive(Debug, Clone, Copy)]
 pub struct Look {
-    /// The number of event loop iterations, plus the number of turns of node processes.
+    /// The number of event loop iterations, plus the number of times that a node's process was allowed to run.
     pub rounds: u64,
     /// The thread's CPU time.
     pub worked: Duration,

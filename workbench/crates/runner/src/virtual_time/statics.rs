@@ -1,4 +1,4 @@
-//! Decides whether each simulated node needs its own process, which is far slower than a task.
+//! Decides whether each simulated node needs its own process. A process is far slower than a task.
 //!
 //! Tasks share every `static`, and a simulated kill doesn't clear statics. So a server that keeps state in a static
 //! could pass when its nodes are tasks, but fail in a run with real processes.
@@ -26,8 +26,8 @@ pub struct Hosting {
 
 /// Decides how to host the nodes of a run.
 ///
-/// Fails if the plan kills nodes, and the server's state would survive a kill or is saved from
-/// another thread.
+/// In a run that kills nodes, this fails in two cases: if the server's state would survive a kill, or if the server
+/// writes to its disk from another thread.
 pub fn hosting(program: &Program, settings: &RunSettings, plan: &Plan) -> Result<Hosting, Error> {
     let in_processes = program.in_processes();
     let reason = in_processes.as_ref().and_then(|_| why_processes(program, settings, plan));

@@ -11,7 +11,8 @@ use rustix::time::{ClockId, clock_gettime};
 /// A thread counts as blocked if it uses less than this fraction of the CPU time available to it.
 const LEAST_SHARE: f64 = 0.05;
 
-/// Whether a thread must have been blocked, given that it used `worked` of CPU time when `could_work` was available.
+/// Whether a thread used so little CPU time that it must have been blocked. `worked` is the CPU time that it used, and
+/// `could_work` is the time that was available to it.
 pub fn is_hardly_any(worked: Duration, could_work: Duration) -> bool {
     worked < could_work.mul_f64(LEAST_SHARE)
 }

@@ -1,4 +1,7 @@
-//! The fraction of operations that succeeded (Maelstrom's `availability`).
+//! Checks the fraction of operations that succeeded (Maelstrom's `availability`).
+//!
+//! With `--excuse-outages`, an operation that fails while its node is down or paused, or just afterwards, is *excused*:
+//! it isn't counted at all.
 
 use std::fmt;
 use std::str::FromStr;

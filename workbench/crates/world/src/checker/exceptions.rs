@@ -22,7 +22,7 @@ pub struct Exception {
     pub body: String,
 }
 
-/// Groups malformed replies by operation and by kind of mistake, the largest group first.
+/// Groups malformed replies by operation and by kind of mistake. The largest group comes first.
 pub fn check(history: &History, nodes: &NodeNames) -> Vec<Exception> {
     let mut groups: BTreeMap<(&str, &str), Exception> = BTreeMap::new();
     for (operation, _, completion) in history.pairs() {

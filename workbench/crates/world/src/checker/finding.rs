@@ -18,7 +18,7 @@ impl Finding {
     pub const MISSED_TARGETS: Finding = Finding("missed-targets");
     /// Some kind of operation, such as `cas`, never succeeded.
     pub const NEVER_OK: Finding = Finding("never-ok");
-    /// After the faults ended, the probed nodes did not answer in time (`--liveness`).
+    /// After the faults ended, the nodes that the liveness check tested did not answer in time (`--liveness`).
     pub const NO_PROGRESS: Finding = Finding("no-progress");
     /// Too much time passed without a successful operation, although only a minority of the nodes had faulty links
     /// (`--max-downtime`).

@@ -55,9 +55,9 @@ pub struct StatsResults {
 }
 
 impl StatsResults {
-    /// Sets `unreachable`, and may change the verdict. An operation in `never_ok` had no chance to succeed if every
-    /// attempt failed during an outage. If that is true of all operations in `never_ok`, and outages are excused, the
-    /// verdict becomes unknown instead of invalid.
+    /// Sets `unreachable`. If outages are excused, this may also change the verdict from invalid to unknown. That
+    /// happens if every attempt at every operation in `never_ok` failed during an outage, because those operations
+    /// never had a chance to succeed.
     pub fn with_unreachable(mut self, unreachable: Unreachable) -> StatsResults {
         let had_no_chance = |f: &&str| unreachable.by_f.get(f) == Some(&self.by_f[f].count());
         if unreachable.is_excused
@@ -69,7 +69,7 @@ impl StatsResults {
         StatsResults { unreachable, ..self }
     }
 
-    /// The number of failures that are not excused.
+    /// The number of failures, excluding any that `--excuse-outages` tells the checks to ignore.
     pub fn unexcused_failures(&self) -> usize {
         let failures: usize = self.failures.values().map(|failures| failures.count).sum();
         failures - self.unreachable.excused()

@@ -48,7 +48,8 @@ pub const MESSAGES: &str = "server-msgs-per-op";
 /// The name of the target that limits the bytes sent between servers.
 pub const BYTES: &str = "server-bytes-per-op";
 
-/// The name of the target that limits the hottest key's share of the bytes written to the services.
+/// The name of the target that limits how many of the bytes written to the services go to the *hottest key*, which is
+/// the key that receives the most bytes. The limit is a percentage.
 pub(crate) const HOT_KEY: &str = "hot-key-share";
 
 /// The hottest key's share is judged only if at least this many operations succeeded, not counting final operations. In
@@ -131,7 +132,7 @@ pub(crate) fn check_bytes(history: &History) -> Option<Target> {
     Some(Target { name: BYTES, unit: "", limit: limit as f64, measured })
 }
 
-/// The target for the hottest key, if the run had one and is large enough to be judged.
+/// The target for the hottest key, if the run had such a target and enough operations to judge it.
 pub(crate) fn check_hot_key(history: &History) -> Option<Target> {
     let (_, hottest) = HottestKey::find(history)?;
     let successes =

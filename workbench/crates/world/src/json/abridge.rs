@@ -1,4 +1,4 @@
-//! Shortens JSON values, so that they fit into diagrams and keep a run's trace small.
+//! Shortens JSON values, so that they fit into diagrams and keep the data for a run's replay small.
 //!
 //! A long array keeps its first elements, followed by a string such as `… 7 more`. A long object
 //! gets the same string in an extra field named `…`.
@@ -21,7 +21,8 @@ const MAX_KEYS: usize = 8;
 /// JavaScript represents every integer with up to this many digits exactly.
 const MAX_DIGITS: usize = 15;
 
-/// Shortens a JSON value. A short value is returned unchanged, unless JavaScript would round a number in it.
+/// Shortens a JSON value. A short value is returned unchanged, unless it has a number that the replay's JavaScript
+/// would round.
 ///
 /// Otherwise, the result depends on the value's type. An array without nested arrays is cut to its first elements, and
 /// each of those is abridged. Any other value becomes a truncated string.

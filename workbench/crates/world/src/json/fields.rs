@@ -1,4 +1,4 @@
-//! The fields of a JSON object, with their values as they were written.
+//! Splits a JSON object into its fields, and keeps each value's text exactly as it was written.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -97,7 +97,6 @@ impl<'a> Fields<'a> {
     }
 }
 
-/// Converts the JSON text of a field to a `RawValue`.
 pub(crate) fn raw(text: &str) -> &RawValue {
     serde_json::from_str(text).expect("the value of a field is JSON")
 }

@@ -100,9 +100,9 @@ fn lines_before(text: &str, part: &str) -> usize {
     text[..start].matches('\n').count()
 }
 
-/// Removes the whitespace from an object that an editor has reformatted. Such an object is recognised by whitespace
-/// around its first field name or colon. Objects that the workbench wrote have none there and are left alone, so that
-/// message bodies stay exactly as nodes sent them.
+/// Removes the whitespace from an object that an editor has reformatted. We recognise such an object by the whitespace
+/// around its first field name or colon. The workbench never writes whitespace there, so the objects that it wrote are
+/// returned unchanged. This ensures that message bodies stay exactly as nodes sent them.
 fn compact(object: &str) -> Cow<'_, str> {
     let is_space = |character: char| character.is_ascii_whitespace();
     let spaced =

@@ -1,4 +1,4 @@
-//! JSON exactly as a node wrote it.
+//! Reads and compares JSON without changing the text that a node wrote.
 //!
 //! A checker must compare integers of any size, and a report must quote what was sent. A `serde_json::Value` keeps
 //! large integers only with the feature `arbitrary_precision`. We can't enable that feature: it would apply to every

@@ -3,7 +3,7 @@
 
 use memchr::memchr3;
 
-/// The length of the first token: a string, a number, or any other byte.
+/// The length of the first token: a string, a number, or else a single byte.
 #[inline]
 pub fn token_length(text: &[u8]) -> usize {
     match text[0] {

@@ -82,7 +82,7 @@ fn has_one_spelling(json: &Json) -> bool {
     }
 }
 
-/// The value of a JSON string in which nothing is escaped.
+/// The contents of a JSON string. Returns `None` if `text` isn't a string, or contains an escape.
 pub(crate) fn plain_string(text: &str) -> Option<&str> {
     let inside = text.strip_prefix('"')?.strip_suffix('"')?;
     inside.bytes().all(|byte| byte != b'\\').then_some(inside)
@@ -161,7 +161,6 @@ impl<'a> From<&'a JsonValue> for JsonKey<'a> {
 }
 
 impl<'a> JsonKey<'a> {
-    /// Parses `value` recursively, at most `depth` levels deep.
     fn read(value: &'a RawValue, depth: usize) -> serde_json::Result<JsonKey<'a>> {
         let text = value.get();
         let first = text.as_bytes().first();
@@ -196,7 +195,7 @@ impl<'a> JsonKey<'a> {
 pub(crate) struct Text<'a>(#[serde(borrow)] pub Cow<'a, str>);
 
 impl NumberKey<'_> {
-    /// The digits of a whole number, without its sign.
+    /// The number's digits without its sign, or `None` if it isn't written as an integer.
     fn digits(&self) -> Option<&str> {
         let digits = self.text.strip_prefix('-').unwrap_or(self.text);
         digits.bytes().all(|byte| byte.is_ascii_digit()).then_some(digits)

@@ -1,8 +1,8 @@
 //! The latencies of individual messages, identified by their send times.
 //!
-//! A scenario identifies a message by its position on its link, as in "the third message from n0 to n1". That position
-//! changes when the shrinker (which minimises a failing run) removes an earlier operation. The send time stays the
-//! same, so the shrinker identifies messages by send time.
+//! A scenario identifies a message by its position on its link, as in "the third message from n0 to n1". The shrinker
+//! minimises a failing run by removing operations, and that can change the positions of later messages. The send time
+//! stays the same, so the shrinker identifies messages by send time.
 
 use std::time::Duration;
 

@@ -31,7 +31,7 @@ pub struct Envelope {
 pub enum Disposition {
     /// The message is delivered.
     Carried,
-    /// The message is dropped (`--loss`).
+    /// The message is dropped, by `--loss` or by a scenario.
     Lost,
     /// This is the second copy of a duplicated message (`--duplicate`).
     Duplicate,

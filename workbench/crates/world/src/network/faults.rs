@@ -19,7 +19,7 @@ pub struct MessagePlace {
     pub nth: u64,
 }
 
-/// The fault of one message. It applies on top of the network's conditions.
+/// The faults of one message. They apply in addition to the network's usual latency, loss and duplication.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub struct MessageFault {
     /// The message is dropped.
@@ -65,7 +65,7 @@ impl MessageFaults {
         }
     }
 
-    /// Gives the listed messages these latencies, and removes the latency overrides of all other messages.
+    /// Overrides the latency of each message in `latencies`, and removes the latency overrides of all other messages.
     pub fn set_latencies(&mut self, latencies: impl Iterator<Item = (MessagePlace, Duration)>) {
         self.messages.values_mut().for_each(|fault| fault.latency = None);
         self.messages.retain(|_, fault| *fault != MessageFault::default());

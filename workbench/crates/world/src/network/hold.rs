@@ -8,7 +8,7 @@ use crate::time::Time;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Hold {
-    /// When it starts.
+    /// When the hold starts.
     pub at: Time,
     /// When the messages are released.
     pub until: Time,

@@ -1,8 +1,9 @@
 //! A link from one server to another. It counts its messages and samples their random faults.
 //!
 //! Each link has its own random generator, derived from the run's seed, and every message consumes the same amount of
-//! randomness. So the third message from n0 to n1 gets the same random numbers whatever the other links carry.
-//! Shrinking relies on this: removing an operation does not reshuffle the faults on unrelated links.
+//! randomness. So the third message from n0 to n1 gets the same random numbers whatever the other links carry. The
+//! shrinker, which minimises a failing run, relies on this: when it removes an operation, the faults on unrelated links
+//! stay the same.
 
 use std::time::Duration;
 
@@ -18,12 +19,11 @@ use crate::random;
 pub(super) struct Link {
     ends: (Endpoint, Endpoint),
     rng: StdRng,
-    /// How many messages have been sent on the link.
     pub sent: u64,
     last: Option<Departure>,
 }
 
-/// The random numbers of one message, each from 0 to 1. All four are always sampled, so that
+/// The random numbers that decide what happens to one message, each from 0 to 1. All four are always sampled, so that
 /// changing `--loss` doesn't change the latencies.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Chance {

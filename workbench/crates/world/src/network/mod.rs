@@ -20,8 +20,8 @@
 //! together. They arrive in the order of sending, unless a partition drops them on arrival. The period can end before
 //! the release. In that case, messages that are sent after the period can overtake the held messages.
 //!
-//! Random faults are sampled per link (see `link`). A scenario can also give a single message a
-//! fault, by its position on its link.
+//! Random faults are sampled per link (see `link`). A scenario can also specify a fault for a single message, such as
+//! the third message from n0 to n1.
 //!
 //! The model follows Maelstrom's `maelstrom.net`. One difference is that Maelstrom checks for a partition when the
 //! receiver takes a message from its queue, which can happen before the message is due.
@@ -69,7 +69,7 @@ pub struct Network {
     latency_end: Option<Instant>,
     next_id: u64,
     partition: Option<Partition>,
-    /// The holds of each link that may still apply to new messages.
+    /// For each link, the holds that may still apply to new messages.
     holds: BTreeMap<(Endpoint, Endpoint), Vec<ActiveHold>>,
 }
 
@@ -99,8 +99,8 @@ impl Network {
         }
     }
 
-    /// Starts to record latencies. If a message's departure matches a `Delay` in `planned`, the message gets the
-    /// latency of that `Delay`.
+    /// Starts to record latencies. If `planned` has a `Delay` with the same departure (link and send time) as a
+    /// message, the message gets that latency.
     pub fn track_delays(&mut self, planned: &[Delay]) {
         let planned = planned.iter().map(|delay| (delay.departure, delay.latency));
         self.planned_delays = Some(planned.collect_compact());

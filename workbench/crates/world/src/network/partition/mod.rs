@@ -39,7 +39,7 @@ impl PartitionShape {
         }
     }
 
-    /// Classifies a partition, given the nodes that can reach each node.
+    /// Classifies a partition. `senders[i]` is the set of nodes that can reach node `i`.
     fn of(senders: &[FixedBitSet]) -> PartitionShape {
         let count = senders.len();
         let majority = count / 2 + 1;
@@ -61,7 +61,7 @@ impl PartitionShape {
 /// A partition: for each node, the nodes that can reach it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Partition {
-    /// The partition's position in the run, counted from 0.
+    /// The partition's number. A run's partitions are numbered in order, from 0.
     pub number: usize,
     /// Its shape.
     pub shape: PartitionShape,
@@ -71,7 +71,7 @@ pub struct Partition {
 }
 
 impl Partition {
-    /// The partition in which the first node of each pair cannot reach the second.
+    /// Creates a partition from `pairs` of sender and receiver. In each pair, the sender cannot reach the receiver.
     pub fn blocking(
         number: usize,
         nodes: &NodeNames,

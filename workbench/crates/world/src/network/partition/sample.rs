@@ -56,8 +56,8 @@ fn two_sides(nodes: &NodeNames, order: &[usize], size: usize) -> (Vec<FixedBitSe
     (senders, words.join(" | "))
 }
 
-/// Builds a ring in which each node is reached only by itself and its nearest neighbours, which together form a bare
-/// majority.
+/// Builds a ring in which each node is reached only by itself and its nearest neighbours. The node and those neighbours
+/// form a bare majority.
 fn exact_ring(nodes: &NodeNames, ring: &[usize]) -> (Vec<FixedBitSet>, String) {
     let majority = ring.len() / 2 + 1;
     let mut senders = vec![FixedBitSet::new(); ring.len()];
