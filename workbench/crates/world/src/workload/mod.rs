@@ -153,14 +153,14 @@ pub trait Workload: Sync {
         false
     }
 
-    /// Parses the result of operation `f` as stored in `history.json`, or returns `None` if the result is invalid. A
-    /// stored read of a set ends with the values that no client had sent, and `never_broadcast` is their number.
+    /// Parses the result of operation `f` as stored in `history.json`, or returns `None` if the result is invalid. If
+    /// the result is a read of a set, its last `never_broadcast` elements are values that no client had sent.
     fn reread(&self, _f: &str, value: &RawValue, _never_broadcast: usize) -> Option<Value> {
         JsonValue::read(value).ok().map(Value::from)
     }
 
-    /// The part of a request or a reply to show in a picture. Returns `None` if the picture needs nothing from the
-    /// workload, because it shows only the message's type or the broadcast values in the message.
+    /// The part of a request or a reply to show in a picture. A workload can return `None` if the picture only needs to
+    /// show the message's type or the broadcast values in the message.
     fn content(&self, _body: &Fields) -> Option<JsonValue> {
         None
     }
@@ -170,8 +170,8 @@ pub trait Workload: Sync {
         None
     }
 
-    /// How many workers share a key, for a given number of nodes. Maelstrom requires the number of
-    /// workers to be a multiple of this.
+    /// How many workers share a key, given the number of nodes. Maelstrom requires the number of workers to be a
+    /// multiple of the result.
     fn worker_group(&self, _nodes: usize) -> usize {
         1
     }
@@ -187,7 +187,7 @@ pub trait Workload: Sync {
     /// Checks the history against the workload's guarantees. The checks that all workloads share run separately.
     fn check(&self, input: &Input) -> Arc<dyn WorkloadResults>;
 
-    /// Like `check`, for a scenario. Having too few operations doesn't make a scenario invalid.
+    /// Like `check`, but for a scenario (a scripted run). Having too few operations doesn't make a scenario invalid.
     fn check_scenario(&self, input: &Input) -> Arc<dyn WorkloadResults> {
         self.check(input)
     }

@@ -45,8 +45,7 @@ pub struct Input<'a> {
     pub unexpected_replies: &'a InvalidOutput,
     /// The fraction of operations that must succeed, if any.
     pub availability: Option<Availability>,
-    /// Whether an acknowledged value that is missing from a node's final read makes the run invalid
-    /// (`--strict`). Maelstrom doesn't check this.
+    /// Whether the run is invalid if a node's final read omits an acknowledged value (`--strict`, not in Maelstrom).
     pub strict: bool,
     /// The limits on the run's cost.
     pub targets: Targets,
@@ -99,8 +98,8 @@ pub trait WorkloadResults: Any + fmt::Debug + Send + Sync {
     /// The workload's summary rows, as label and text. An empty label continues the row above.
     fn rows(&self, stats: &StatsResults) -> Vec<(&'static str, String)>;
 
-    /// Explains the violations. `journal` is the record of every message in the run. It must be positioned at its
-    /// start, and this method reads only as much of it as it needs.
+    /// Explains the violations. `journal` is the record of every message in the run. Pass a reader that is at the start
+    /// of the journal. This method may stop reading before the end.
     ///
     /// Fails if `journal` cannot be read, or has the wrong format.
     fn explain(
@@ -165,16 +164,17 @@ pub fn check(input: &Input) -> Results {
     check_with(input.workload.check(input), input)
 }
 
-/// Like [`check`], but for a scenario. A scenario may have too few operations for meaningful statistics, so two checks
-/// are more lenient: the availability check, and the check that each kind of operation succeeds at least once. They
-/// count a failed operation only if a correct server would have avoided the failure.
+/// Like [`check`], but for a scenario (a scripted run), which may have too few operations for meaningful statistics.
+/// Two checks are therefore more lenient: the availability check, and the check that each kind of operation succeeds at
+/// least once. Both count a failed operation only if a correct server would have avoided the failure.
 pub fn check_scenario(input: &Input) -> Results {
     let mut results = check_with(input.workload.check_scenario(input), input);
     let Results { stats, availability, workload, targets, .. } = &mut results;
     if stats.verdict != Verdict::Valid || availability.verdict != Verdict::Valid {
         let unexcused = excuses::unexcused(input);
-        // `never_ok` lists the kinds of operation that never succeeded. If the workload's check found a violation,
-        // reporting them as well would only distract from the violation.
+        // `never_ok` lists the kinds of operation that never succeeded. Keep only the kinds with a failure that a
+        // correct server would have avoided. Keep none if the workload's check found a violation, because they would
+        // only distract from it.
         stats.never_ok.retain(|f| unexcused.contains(f) && workload.verdict() != Verdict::Invalid);
         if stats.never_ok.is_empty() {
             stats.verdict = Verdict::Valid;
@@ -187,7 +187,6 @@ pub fn check_scenario(input: &Input) -> Results {
     Results { verdict: results.worst_verdict(), ..results }
 }
 
-/// Runs the checks that all workloads share, and combines their results with the `workload`'s own results.
 fn check_with(workload: Arc<dyn WorkloadResults>, input: &Input) -> Results {
     let (history, nodes) = (input.history, input.nodes);
     let unreachable = Unreachable::find(history, nodes, input.targets.excuse_outages);
@@ -259,7 +258,7 @@ impl Results {
         }
         let has_too_many_failures =
             self.availability.verdict == Verdict::Invalid || missed(targets::FAILURES).is_some();
-        // If the workload's check found a violation, that probably caused the failed operations, so don't explain them.
+        // Don't explain failed operations if the workload's check found a violation, which is their likely cause.
         if has_too_many_failures && self.workload.verdict() != Verdict::Invalid {
             journal.rewind()?;
             let excuses_outages = self.stats.unreachable.is_excused;

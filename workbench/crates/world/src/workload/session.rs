@@ -23,7 +23,6 @@ impl Request {
     pub(super) const READ: Request = Request { f: "read", value: None };
 }
 
-/// Rejects an argument for an operation that takes none.
 pub(super) fn without_value(f: &str, value: Option<&Json>) -> Result<(), String> {
     match value {
         None => Ok(()),
@@ -31,8 +30,8 @@ pub(super) fn without_value(f: &str, value: Option<&Json>) -> Result<(), String>
     }
 }
 
-/// Decides at random whether to make the next operation read-only, with probability `fraction`. If `fraction` is
-/// `None`, this function doesn't advance `rng`, so it has no effect on the run that a seed produces.
+/// Returns true with probability `fraction`, to make the next operation read-only. If `fraction` is `None`, returns
+/// false without advancing `rng`, so that the call doesn't change which run a seed produces.
 pub(super) fn is_made_read_only(fraction: Option<f64>, rng: &mut StdRng) -> bool {
     fraction.is_some_and(|fraction| rng.random::<f64>() < fraction)
 }
@@ -54,8 +53,8 @@ pub trait Session {
     /// and a later call returns the chosen one.
     fn next(&mut self, at: Time, rng: &mut StdRng) -> Request;
 
-    /// Builds the request for a scenario's operation `f` with the argument `value`. TOML has no
-    /// null, so trailing nulls may be missing from a list.
+    /// Builds the request for operation `f` with the argument `value`, as given in a scenario (a scripted run).
+    /// Scenarios are written in TOML, which has no null, so a list may omit its trailing nulls.
     ///
     /// Fails with a message if the argument is invalid.
     fn request(&mut self, f: &str, value: Option<&Json>) -> Result<Request, String>;

@@ -1,4 +1,5 @@
-//! Warns about error replies that contradict the history. As in Maelstrom, such errors don't affect the verdict.
+//! Warns about *false errors*: error replies that the history contradicts, such as `key-does-not-exist` for a key that
+//! had already been written. As in Maelstrom, such errors don't affect the verdict.
 
 use std::io::{self, BufRead};
 use std::sync::Arc;
@@ -19,7 +20,6 @@ use crate::workload::checks::{Check, CombinedResults, Priority};
 use crate::workload::explanation::{Focus, FocusMessages, Paragraph, Reason};
 use crate::workload::{Explanation, WorkloadResults};
 
-/// Checks `keys` for false errors, and adds any that it finds to `results`.
 pub(super) fn add(
     results: LinKvResults,
     keys: &KeyHistories,
@@ -66,7 +66,7 @@ impl Check for FalseErrors {
     }
 }
 
-/// An error 20 or 22, and an earlier operation that shows what the key held.
+/// An operation that got error 20 or 22 (`failed`), and an earlier operation that disproves the error (`proof`).
 #[derive(Debug, Clone, Serialize)]
 struct FalseError {
     key: i64,

@@ -45,7 +45,7 @@ pub struct ValuesWorkload {
     pub operations: &'static [&'static str],
     /// Whether nodes receive a topology before the workload starts.
     pub has_topology: bool,
-    /// Whether Maelstrom treats every error as indeterminate.
+    /// Whether every failed operation counts as indeterminate, even after a definite error, as it does in Maelstrom.
     pub is_always_in_doubt: bool,
     /// The field of `read_ok` that holds the list of values.
     pub list: &'static str,
@@ -117,8 +117,7 @@ impl Exchange for ValueClient {
 
     fn accept(&self, f: &str, reply: Fields) -> Result<Value, MalformedReply> {
         if f == self.workload.values.f {
-            // An acknowledgement has no result. Given `Value::None`, the history copies the invocation's value into the
-            // completion.
+            // An acknowledgement has no result. For `Value::None`, the history repeats the invocation's value.
             return fields(reply, &[f, "_ok"].concat(), []).map(|[]| Value::None);
         }
         let list = self.workload.list;

@@ -155,8 +155,8 @@ fn set_full_rows(results: &SetFullResults) -> Vec<(&'static str, String)> {
 }
 
 impl CheckedValues {
-    /// Whether a read returned a value with the wrong type. Such a value also counts as missing, so
-    /// the wrong type is reported first, as the cause.
+    /// Whether a read returned a value with the wrong type. That value also counts as missing, so the report shows the
+    /// cause (the wrong type) first.
     fn has_mistyped_values(&self) -> bool {
         self.values.odd_reads.iter().any(|(_, odd)| !odd.mistyped.is_empty())
     }
@@ -218,7 +218,6 @@ impl CheckedValues {
     }
 }
 
-/// Puts `label` on the first of the `rows`, and an empty label on the rest.
 fn labelled(
     label: &'static str,
     rows: impl Iterator<Item = String>,
@@ -281,7 +280,6 @@ fn stale_element(stale: &StaleElement) -> Edn {
     ])
 }
 
-/// Formats the duplicate, mistyped and made-up values that a node returned. Empty lists are omitted.
 fn odd_edn(odd: &OddReads) -> Edn {
     let repeated: Vec<Edn> = odd.repeated.iter().map(|value| Edn::from(*value)).collect();
     let entries = [

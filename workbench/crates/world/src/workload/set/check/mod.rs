@@ -16,8 +16,7 @@ use crate::record::outages::outages;
 pub struct ValuesResults {
     /// The outcome of each value, by the rules of Jepsen's `set-full`.
     pub set_full: SetFullResults,
-    /// The acknowledged values missing from each node's final read, sorted by node and value. Nodes
-    /// that miss nothing are omitted.
+    /// The acknowledged values missing from each node's final read, in ascending order. Omits nodes that miss nothing.
     pub incomplete: Vec<(String, Vec<usize>)>,
     /// Whether `--strict` is on. If so, the run is invalid if a final read is missing a value, or if a read returned a
     /// value that no client had sent. Maelstrom checks for neither.
@@ -32,8 +31,8 @@ pub struct ValuesResults {
 
 impl ValuesResults {
     /// The run is invalid if a value was lost. With `--strict`, it is also invalid if a final read is missing a value,
-    /// or a read returned a made-up value. If the run had outages, it is also invalid if a final read is missing a
-    /// value, or all of a node's final reads failed.
+    /// or if a read returned a value that no client had sent. If a node was killed or paused, the run is also invalid
+    /// if a final read is missing a value, or if all of a node's final reads failed.
     pub fn verdict(&self) -> Verdict {
         let is_exact = self.incomplete.is_empty() && !self.has_made_up_values();
         let has_recovered = self.incomplete.is_empty() && self.unread.is_empty();

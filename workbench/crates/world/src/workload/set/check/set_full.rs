@@ -1,10 +1,10 @@
 //! The set-full checker: classifies each value added to a set as stable, lost or never read.
 //!
-//! A value is *known* once its add is acknowledged or a read returns it. The checker considers the successful reads
-//! that completed after the add was invoked, ordered by invocation. Only two of them matter: the last read with the
-//! value, and the last read without it. The value is *stable* if the very last read contains it, and *lost* if that
-//! read started after the value was known and omits it. Otherwise it is *never read*. A stable value is also *stale* if
-//! a read omitted it a millisecond or more after it was known.
+//! A value is *known* once its add is acknowledged or a read returns it. For each value, the checker takes the
+//! successful reads that completed after the add was invoked, and picks the read that started last. The value is
+//! *stable* if that read contains it. The value is *lost* if that read omits it, and started after the value was known.
+//! Otherwise the value is *never read*. A stable value is also *stale* if an earlier read omitted it, and that read
+//! started at least a millisecond after the value was known.
 //!
 //! ```text
 //!   0 ms  add 0, 1 and 2: ok     value 0: stable
@@ -13,14 +13,14 @@
 //! 300 ms  add 3: ok              value 3: never read
 //! ```
 //!
-//! The history is invalid if a value is lost. Otherwise it is valid if a value is stable, and
-//! unknown if none is. Stale reads are allowed: the set only has to be eventually consistent.
+//! The history is invalid if any value is lost. Otherwise it is valid if at least one value is stable, and the verdict
+//! is unknown if none is. Stale reads are allowed: the set only has to be eventually consistent.
 //!
-//! The checker treats the cluster as one set, and ignores which node served a read. So a value can
-//! be stable although some node never received it; the `incomplete` module finds those values.
+//! The checker treats the cluster as one set, and ignores which node served a read. So a value can be stable although
+//! some node never received it; the `incomplete` module finds those values.
 //!
-//! To find the last read with each value and the last read without it, the checker goes through the reads once,
-//! backwards. The values are stored in bit sets, so the checker processes a whole machine word of values at a time.
+//! For each value, the checker needs the last read that contains it and the last read that omits it. One backward pass
+//! over the reads finds them all. The values are stored in bit sets, so each step handles a machine word of values.
 //!
 //! The rules follow Jepsen's `jepsen.checker/set-full`, which Maelstrom uses for the `broadcast` and `g-set` workloads.
 
@@ -140,7 +140,6 @@ pub fn check(history: &History, add: &str) -> SetFullResults {
     }
 }
 
-/// A successful read.
 struct Read<'a> {
     invoked: usize,
     completed: usize,

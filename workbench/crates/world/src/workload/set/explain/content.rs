@@ -21,8 +21,8 @@ pub struct MessageContent {
     pub is_opaque: bool,
 }
 
-/// Assigns an ID to each field that occurs in a run's messages. All elements of a list count as one field. If an
-/// object's keys are node names or numbers, all its entries count as one field too.
+/// Assigns an ID to each field that occurs in a run's messages. All elements of a list count as one field. So do all
+/// entries of an object whose keys are node names or numbers.
 #[derive(Debug, Default)]
 pub struct FieldIds {
     /// Each field's ID, keyed by the ID of its parent field and then by its name.

@@ -91,7 +91,8 @@ pub struct SentValues<'a> {
     named: BTreeMap<(usize, FieldId), FixedBitSet>,
     /// When each node was last sent a string that looks encoded.
     opaque: BTreeMap<usize, Time>,
-    /// The entries of `watched` (see `read`) for which the holder sent no message that may have carried the value.
+    /// The values that their holder never forwarded: no message from the holder can have carried the value. Only the
+    /// values that were passed to `read` in `watched` are tracked.
     pub unsent: BTreeMap<usize, Holder>,
 }
 
@@ -99,8 +100,8 @@ impl SentValues<'_> {
     /// Scans `journal`, the record of all messages, for copies of the values in `misses`. `added_at` says when clients
     /// sent each value.
     ///
-    /// `watched` maps values to nodes that held them. If such a node sent no message that may have carried the value
-    /// while it held the value, the entry ends up in `unsent`.
+    /// `watched` maps values to nodes that held them. An entry ends up in `unsent` if, while the node held the value,
+    /// the node sent no message that could have carried it.
     pub fn read<'a>(
         nodes: &'a NodeNames,
         added_at: &'a [Time],
@@ -190,14 +191,14 @@ impl SentValues<'_> {
         }
     }
 
-    /// Whether some message field appears to carry values. Also true if no message contains any number.
+    /// Whether any message field appears to carry values. Also true if the messages contain no numbers at all.
     pub fn has_value_field(&self) -> bool {
         let mut fields = self.named.keys().map(|(_, field)| field);
         self.others.is_empty() || fields.any(|field| !self.others.contains(field))
     }
 
-    /// Whether we can tell how `node` got every value in `known`. Each value must either be in `from_client`, or have
-    /// been sent to the node in a message field that we can read.
+    /// Whether we can tell how every value in `known` reached `node`. Each value must either be in `from_client` (the
+    /// values that clients sent to the node), or have been sent to the node in a message field that we can read.
     pub fn has_named(&self, node: usize, known: &ValueSet, from_client: &FixedBitSet) -> bool {
         let mut named = from_client.clone();
         for ((_, field), values) in self.named.range((node, 0)..(node + 1, 0)) {

@@ -12,7 +12,7 @@ use crate::text::{ID, counted, cut, joined};
 use crate::time::Time;
 use crate::workload::explanation::{ENDS, Focus, FocusMessages, Paragraph, Reason};
 
-/// If more copies than this were sent to a node, only the first and the last of them are shown.
+/// If a node was sent more than this many copies (messages that carry the value), only the first and last are shown.
 const MAX_COPIES: usize = 4;
 
 /// If a partition's description is longer than this, only the blocked link is named.
@@ -98,9 +98,10 @@ impl Reason for MissingValue {
 
     /// The nodes whose outages may explain the missing value, each with the latest time at which an outage is relevant.
     ///
-    /// If a node was sent no copy of the value, there are two suspects: that node, and the node that the client
-    /// contacted. Their outages are relevant up to the client's request. But if the first node may have been sent a
-    /// copy in an encoding that we can't read, its outages are relevant up to its read.
+    /// Only nodes that were sent no copy of the value (no message that carried it) give rise to suspects. The suspects
+    /// are the node that is missing the value, and the node that the client contacted. Their outages are relevant up to
+    /// the client's request. But the node that is missing the value may have been sent a copy in an encoding that we
+    /// can't read. In that case, that node's outages are relevant up to its read.
     fn suspects(&self) -> Vec<(String, Time)> {
         let unsent = self
             .lacking
@@ -135,7 +136,6 @@ impl MissingValue {
         stopped.map(|copy| copy.sent).min().unwrap_or(self.asked.time)
     }
 
-    /// Lists the nodes that are missing the value and satisfy `holds`: `n0, n1 and n4`.
     fn nodes(&self, and: &str, holds: impl Fn(&MissingOn) -> bool) -> String {
         let lacking = self.lacking.iter().filter(|lacking| holds(lacking));
         joined(lacking.map(|lacking| lacking.node.as_str()), and)
@@ -166,7 +166,6 @@ impl MissingOn {
         !self.had_it() && self.delivered + self.late == 0 && !self.opaque
     }
 
-    /// Says that the node had received the value, but did not return it.
     fn forgot(&self, proof: &Proof) -> String {
         let MissingOn { node, read, .. } = self;
         match (proof, &self.kill) {
@@ -200,7 +199,6 @@ impl MissingOn {
         }
     }
 
-    /// Describes one copy: `n1 -> n3 at 4.062 s, lost by the network at 4.062 s; never sent again`.
     fn copy(&self, index: usize, receivers: &str, partitions: &[PartitionRecord]) -> String {
         let SentCopy { duplicate, from, sent, fate, hidden, .. } = &self.copies[index];
         let fate = match *fate {

@@ -77,8 +77,8 @@ pub struct MissingOn {
     /// Evidence that this node once had the value, or at least that a client sent the value to this node.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub forgot: Option<Proof>,
-    /// The kill that may have erased the value: the node's first kill between the last evidence that it had the value
-    /// and the read that missed the value.
+    /// The kill that may have erased the value. This is the node's first kill after the node was last known to have the
+    /// value, and before the read that missed the value.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kill: Option<Outage>,
     /// How many copies of the value (messages that carried it) were sent to the node. If no message clearly carried the
@@ -106,7 +106,7 @@ pub enum Proof {
     Returned(Time),
     /// The node acknowledged the value to a client at this time.
     Acknowledged(Time),
-    /// A client sent the value to the node at this time, and the outcome is unknown.
+    /// A client sent the value to the node at this time, but got no acknowledgement.
     Told(Time),
 }
 
@@ -196,7 +196,7 @@ impl<'a> ValueReads<'a> {
                 None => Proof::Told(invocation.time),
             };
             let element = &set_full.elements[value];
-            // A read may omit the value if the read started before the value was first acknowledged or returned.
+            // Omitting the value is legal for a read that started before the value was first acknowledged or returned.
             let misses = |read: &OkRead| Some(read.index) > element.known && !read.has(value);
             let lacking = self.reads.iter().filter_map(|(&reader, reads)| {
                 let last = reads.last().filter(|read| misses(read))?;
@@ -236,7 +236,7 @@ impl<'a> ValueReads<'a> {
         explained.collect()
     }
 
-    /// For each missing value, scans the journal for the copies that were sent to the nodes that are missing it.
+    /// Scans the journal for the messages that carried each missing value to the nodes that are missing it.
     fn follow_copies(
         &self,
         nodes: &NodeNames,

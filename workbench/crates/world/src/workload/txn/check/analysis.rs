@@ -50,7 +50,7 @@ struct Dependencies<'a> {
 }
 
 impl Dependencies<'_> {
-    /// Adds the cycles to `anomalies`. Also adds an anomaly if the graph is empty, or if the search reached its limit.
+    /// Adds the graph's cycles to `anomalies`. Also reports an empty graph, and a search that reached its limit.
     fn check(&self, anomalies: &mut BTreeMap<Anomaly, Vec<Evidence>>) {
         let all = &self.transactions.all;
         let graph = graph::build(all, &self.versions, self.objects, self.order);
@@ -78,7 +78,6 @@ impl Dependencies<'_> {
         }
     }
 
-    /// The dependencies from each transaction of a cycle to the next.
     fn links(&self, cycle: &[usize]) -> Vec<Dependency> {
         let next = cycle.iter().cycle().skip(1);
         cycle.iter().zip(next).filter_map(|(before, after)| self.link(*before, *after)).collect()
@@ -130,7 +129,6 @@ impl Dependencies<'_> {
     }
 }
 
-/// Classifies the cycle that these links form.
 fn name(links: &[Dependency]) -> CycleName {
     let is_read = |link: &Dependency| link.relation == Relation::ReadWrite;
     let mut pairs = links.iter().zip(links.iter().cycle().skip(1));

@@ -10,7 +10,7 @@ use crate::workload::txn::model::Model::{self, *};
 pub enum Anomaly {
     /// A read of a value that an aborted transaction wrote.
     AbortedRead,
-    /// A read of a value that its writer later overwrote in the same transaction.
+    /// A read of a value that the writing transaction itself later overwrote.
     IntermediateRead,
     /// A read that contradicts its own transaction's earlier reads or writes.
     Internal,
@@ -39,8 +39,8 @@ pub enum Anomaly {
     MissingWrite,
     /// A key whose final reads differ between nodes. Maelstrom makes no final reads.
     Diverged,
-    /// An acknowledged write that is missing from the final reads. The final reads return a value that must be older
-    /// than the write, because the node that executed the write had already seen that value.
+    /// An acknowledged write that the final reads don't reflect. They return a value that is provably older than the
+    /// write, for example because the node that executed the write had already seen that value.
     LostWrite,
     /// No transaction depends on another, so there is nothing to check.
     EmptyGraph,
@@ -59,7 +59,7 @@ pub enum CycleKind {
     OneOverwritten,
     /// Several read-write edges, but no two in a row.
     SomeOverwritten,
-    /// Any number of read-write edges, anywhere.
+    /// One or more read-write edges, which may be adjacent.
     Overwritten,
 }
 
@@ -88,8 +88,7 @@ impl CycleKind {
 }
 
 impl Anomaly {
-    /// Replies that break the checker's assumptions. They are reported first, because they may have
-    /// caused the other anomalies.
+    /// Replies that break the checker's assumptions. These are reported first, because they can cause other anomalies.
     pub const WRONG_REPLIES: [Anomaly; 2] = [Anomaly::AlteredReply, Anomaly::UnwrittenValue];
 
     /// The weakest models that forbid the anomaly. Every stronger model forbids it too.

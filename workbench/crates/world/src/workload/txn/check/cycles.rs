@@ -11,9 +11,9 @@ use super::anomaly::{CycleKind, TransactionOrder};
 use super::graph::{Graph, Relation};
 use crate::compact::{CollectCompact, SortCompact};
 
-/// How many edges the search for a shortest cycle may follow. If a search reaches this limit, it can miss
-/// [`OneOverwritten`] cycles. Cycles of the other kinds are still detected, because a separate fast test proves that
-/// they exist, although it gives no example.
+/// How many edges the search for a shortest cycle may follow. A search that reaches this limit can miss
+/// [`OneOverwritten`] cycles. For the other kinds, it can only miss an example, because a separate fast test detects
+/// whether such a cycle exists.
 const MAX_EDGES: usize = 1_000_000;
 
 /// The kind of a cycle, and the process or real-time order that it needs, if any.
@@ -23,8 +23,8 @@ pub type CycleName = (CycleKind, Option<TransactionOrder>);
 #[derive(Debug, Default)]
 pub struct Cycles {
     /// The shortest cycle of each kind in each strongly connected component, as a list of transactions. The kinds
-    /// overlap. If a cycle that was found in a component also counts as a less serious kind, that component isn't
-    /// searched for the less serious kind.
+    /// overlap: every `Writes` cycle is also a `Flow` cycle, for example. Once a component has yielded a cycle, it
+    /// isn't searched for the less serious kinds that this cycle also belongs to.
     pub found: Vec<Vec<usize>>,
     /// The kinds of cycle that are proven to exist, with or without an example.
     pub exist: BTreeSet<CycleName>,
@@ -32,8 +32,7 @@ pub struct Cycles {
     pub is_cut_short: bool,
 }
 
-/// Finds the cycles in `graph`, which includes the edges of `order`. `transactions` is the number of transactions,
-/// which are the graph's first nodes.
+/// Finds the cycles in `graph`, which must include the edges of `order`. Nodes `0..transactions` are the transactions.
 ///
 /// Two transactions may be linked by several kinds of edge, so one list of transactions can match several kinds of
 /// cycle. The caller's `name` function decides which kind the list counts as.
@@ -131,8 +130,8 @@ impl<'a> Component<'a> {
         }
     }
 
-    /// The transactions to search from. Each is known to be on a cycle of the wanted kind, unless
-    /// that kind is [`OneOverwritten`].
+    /// The transactions to search from. For every kind except [`OneOverwritten`], each of these transactions is known
+    /// to be on a cycle of that kind.
     fn starts(&self, walk: &Walk) -> BTreeSet<usize> {
         let edges = self.edges.iter().enumerate();
         let edges =
@@ -184,14 +183,12 @@ struct Walk {
     order: Option<TransactionOrder>,
     /// For each node and state, the start node of the last search that visited it.
     seen: Vec<Option<usize>>,
-    /// How many edges were followed.
     edges: usize,
 }
 
 /// A node that a search has reached.
 struct Stop {
     node: usize,
-    /// The state of the search at this node.
     state: usize,
     /// The index of the previous stop in the trail.
     before: usize,

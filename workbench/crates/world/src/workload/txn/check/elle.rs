@@ -143,7 +143,6 @@ impl Writer<'_> {
         Edn::map([("op", self.transaction(read.transaction)), ("mop", step)])
     }
 
-    /// Formats the results of a key's final reads, by node.
     fn final_reads(&self, reads: &[StepId]) -> Edn {
         let returned = reads.iter().map(|read| {
             let node = &self.nodes[self.transactions.all[read.transaction].node];
@@ -154,7 +153,6 @@ impl Writer<'_> {
         Edn::Map(returned.map(|(node, shown)| (Edn::from(node), shown)).collect())
     }
 
-    /// Formats the result of a read: a value, a list or nil.
     fn shown(&self, key: KeyId, shown: &[ValueId]) -> Edn {
         match self.objects {
             Objects::Lists if shown != [self.transactions.known.keys[key].initial] => {

@@ -25,15 +25,16 @@ pub enum Evidence {
     Repeated { read: StepId, elements: Vec<(ValueId, usize)> },
     /// Two lists of one key, neither of which is a prefix of the other.
     Lists { key: KeyId, lists: [Vec<ValueId>; 2] },
-    /// Part of a list that starts with an aborted element and ends with a committed one.
+    /// A dirty update: part of a list that starts with an aborted element and ends with a committed element.
     Kept { key: KeyId, values: Vec<ValueId>, writers: [usize; 2] },
     /// A transaction whose reply doesn't match its request.
     Altered(usize),
     /// A read of a value that no client wrote.
     Unwritten(StepId),
-    /// A read of null, although `writer` had written the key. `since` is when the reader's node could first have known
-    /// of the write. Normally, that is when the write was acknowledged. But a write to another node may be delayed by a
-    /// partition or an outage. If such a fault ended after the acknowledgement, `since` is when the fault ended.
+    /// A read of null, although `writer` had written the key. `since` is the earliest time at which the reader's node
+    /// could have known of the write. Normally, that is when the write was acknowledged. But if the write was at
+    /// another node, a partition or an outage may have delayed it. If such a fault ended after the acknowledgement,
+    /// `since` is when the fault ended.
     Missing { read: StepId, writer: usize, since: Time },
     /// The node `reader` returned many values, but none that was written at the node `writer`.
     NeverShown { writer: usize, reader: usize },

@@ -100,13 +100,13 @@ struct EndedRun<'a> {
     history: &'a History,
     transactions: &'a Transactions,
     objects: Objects,
-    /// The writes to each key. For registers, only a transaction's last write counts. Failed
-    /// transactions and transactions with altered replies are omitted.
+    /// The writes to each key. For registers, only a transaction's last write to the key counts. Failed transactions
+    /// are omitted, and so are transactions whose reply doesn't match the request.
     writes: Vec<Vec<Write>>,
     /// The step that wrote each value, or `None` unless exactly one step did.
     writers: Vec<Option<StepId>>,
-    /// For each transaction, when another transaction first read one of its writes. The time is given as the index of
-    /// the reader's completion event.
+    /// For each transaction, the first time that another transaction read one of its writes. The time is given as the
+    /// index of the reading transaction's completion event.
     seen: Vec<Option<usize>>,
     /// For each node and each value that a final read returned, the first successful step that read or wrote that value
     /// at that node.
@@ -197,8 +197,8 @@ impl<'a> EndedRun<'a> {
         }
     }
 
-    /// Whether `transaction` definitely took effect: it was acknowledged, or one of its writes had
-    /// been read by the time of `event`.
+    /// Whether `transaction` definitely took effect: either it was acknowledged, or one of its writes had been read by
+    /// the time of `event`.
     fn had_happened(&self, transaction: usize, event: usize) -> bool {
         self.transactions.all[transaction].kind == Kind::Ok
             || self.seen[transaction].is_some_and(|seen| seen <= event)
@@ -221,7 +221,8 @@ impl<'a> EndedRun<'a> {
     /// Finds the latest acknowledged write that the final `reads` should reflect but don't.
     ///
     /// If a register ends with a different value, that value may simply have overwritten the write. So the write counts
-    /// as lost only if it is known to be newer: its node had already read or written the final value.
+    /// as lost only if it is known to be newer than the final value. That is the case if the node that executed the
+    /// write had already read or written the final value.
     fn lost_write(&self, key: KeyId, reads: Vec<StepId>) -> Option<Evidence> {
         let all = &self.transactions.all;
         let kept = self.shown(reads[0]);
@@ -255,8 +256,7 @@ impl<'a> EndedRun<'a> {
         events[event].time < events[other].time
     }
 
-    /// The write-write dependencies that a register's final value implies: the transaction that
-    /// wrote that value comes after all other writers.
+    /// The write-write dependencies that a register's final value implies: its writer comes after all other writers.
     fn last_write(&self, key: KeyId, reads: &[StepId]) -> Vec<Dependency> {
         let writes = &self.writes[key];
         let kept = self.shown(reads[0]).first().filter(|_| self.objects == Objects::Registers);

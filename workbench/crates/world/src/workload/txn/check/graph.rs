@@ -127,9 +127,9 @@ fn link_processes(graph: &mut Graph, transactions: &[Transaction]) {
     }
 }
 
-/// Links every successful transaction to all transactions that started after it completed. Each
-/// junction is a point in time. It has edges from the transactions that just completed, and edges
-/// to the transactions that start next and to the next junction.
+/// Links every successful transaction to all transactions that started after it completed. Each junction stands for a
+/// point in time. The transactions that have just completed link to the junction. The junction links to the
+/// transactions that start next, and to the next junction.
 fn link_times(graph: &mut Graph, transactions: &[Transaction]) {
     let starts =
         transactions.iter().enumerate().map(|(index, started)| (started.invoked, index, true));

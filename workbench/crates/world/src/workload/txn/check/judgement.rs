@@ -34,8 +34,8 @@ pub fn order(models: &[Model]) -> Option<TransactionOrder> {
     }
 }
 
-/// Compares the anomalies with `models`. With `strict`, replies must also match their requests,
-/// which Maelstrom doesn't require.
+/// Checks whether `models` forbid any anomaly that was found. With `strict`, replies must also match their requests,
+/// and reads must return only values that clients wrote. Maelstrom requires neither.
 pub fn judge(analysis: &Analysis, objects: Objects, models: &[Model], strict: bool) -> Judgement {
     let is_forbidden = |anomaly: Anomaly| match anomaly {
         Anomaly::AlteredReply | Anomaly::UnwrittenValue => strict,

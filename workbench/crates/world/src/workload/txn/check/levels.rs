@@ -22,8 +22,7 @@ use crate::workload::txn::objects::Objects;
 pub struct Levels {
     /// The strongest models that the history satisfies.
     pub kept: BTreeSet<Model>,
-    /// The serializable models that no detected anomaly rules out, but for which the search found no valid serial
-    /// order.
+    /// The serializable models for which the search found no valid serial order, although no anomaly rules them out.
     pub unexplained: BTreeSet<Model>,
     /// Whether `kept` is only a lower bound, so that the history may satisfy a stronger model too.
     pub is_least: bool,
@@ -50,7 +49,8 @@ const WITHOUT_SNAPSHOTS: [Model; 6] = [
 ];
 
 impl Levels {
-    /// Finds the strongest models that a history satisfies, after the history has been checked against `models`.
+    /// Finds the strongest models that a history satisfies. `models` are the models that `analysis` was made for, which
+    /// determine whether it considered process order or real-time order.
     pub fn of(analysis: &Analysis, objects: Objects, models: &[Model]) -> Levels {
         let Analysis { transactions, anomalies, contradiction } = analysis;
         let is_ruled_out =

@@ -38,7 +38,6 @@ pub fn check(transactions: &Transactions) -> Result<Findings, Contradiction> {
     Ok(Findings { anomalies, versions: versions(transactions, &orders) })
 }
 
-/// A slice with only the last element, if there is one.
 fn last(elements: &[ValueId]) -> &[ValueId] {
     &elements[elements.len().saturating_sub(1)..]
 }
@@ -81,8 +80,9 @@ fn writers(transactions: &Transactions) -> Vec<Option<usize>> {
     writers
 }
 
-/// The versions of each list. A version is identified by its last element, or by null if the list is empty. If an
-/// appended element isn't in the key's entry in `orders`, it counts as later than all the elements that are.
+/// The versions of each list. A version is identified by its last element, or by null if the list is empty. `orders`
+/// has the known order of each key's elements. An appended element that is missing from that order is assumed to come
+/// after the whole known order.
 fn versions(transactions: &Transactions, orders: &[Vec<ValueId>]) -> Vec<Version> {
     let known = &transactions.known;
     let mut before: Vec<Option<ValueId>> = vec![None; known.values.len()];
@@ -134,7 +134,6 @@ fn kept(
     cases
 }
 
-/// Finds the elements that a read returned more than once.
 fn repeated((read, _, shown): (StepId, KeyId, &[ValueId])) -> Option<Evidence> {
     let mut counts = BTreeMap::new();
     shown.iter().for_each(|element| *counts.entry(*element).or_insert(0) += 1);

@@ -72,8 +72,7 @@ pub struct TransactionResults {
     pub levels: OnceLock<Levels>,
     /// A description of the final reads, if there were any.
     pub final_reads: Option<String>,
-    /// The longest time from when a node could have known of a write until a read of that key still returned null
-    /// there.
+    /// The longest time that a node kept returning null for a key after it could have known of a write to the key.
     pub staleness: Duration,
     /// Pairs of node names `(writer, reader)` where the reader never returned the writer's values.
     pub never_shown: Vec<(String, String)>,
@@ -81,8 +80,8 @@ pub struct TransactionResults {
     pub entries: Edn,
 }
 
-/// Checks the transactions of a run. An empty dependency graph normally counts as an anomaly. In a scenario, it counts
-/// only if a reply also differs from its request or has a value that no client wrote.
+/// Checks the transactions of a run. An empty dependency graph normally counts as an anomaly. In a scenario (a scripted
+/// run), an empty graph counts only if some reply differs from its request, or has a value that no client wrote.
 pub fn check(objects: Objects, input: &Input, is_scenario: bool) -> TransactionResults {
     let models = input.options.consistency_models();
     let mut analysis = analyse(input.history, objects, order(&models));

@@ -1,6 +1,6 @@
-//! Checks transactions on registers, as Elle's rw-register checker does in Maelstrom. Only two facts about a key's
-//! version order are known. Null comes first. And if a transaction reads one value of the key and then writes another,
-//! the written value comes after the value that was read.
+//! Checks transactions on registers, as Elle's rw-register checker does in Maelstrom. Only two facts are known about
+//! the order of a key's versions. First, null comes before every other value. Second, if a transaction reads one value
+//! of the key and then writes another, the written value comes after the value that was read.
 
 use std::collections::BTreeMap;
 
@@ -17,8 +17,7 @@ use crate::compact::SortCompact;
 
 /// Finds all anomalies except cycles, and the versions of each register.
 ///
-/// Fails if two transactions claim to have written the same value and a read returned it, or if a
-/// key is not an integer.
+/// Fails if a key is not an integer, or if a read returned a value that two transactions both claim to have written.
 pub fn check(transactions: &Transactions) -> Result<Findings, Contradiction> {
     let is_odd = |name: &Datum| !matches!(name, Datum::Integer(_));
     if let Some(key) = transactions.known.keys.iter().position(|key| is_odd(&key.name)) {
@@ -118,8 +117,8 @@ fn cycles(transactions: &Transactions, orders: Vec<(ValueId, ValueId)>) -> Vec<E
     cycles.into_iter().map(|values| Evidence::Versions { key: key(&values), values }).collect()
 }
 
-/// Finds the first read that doesn't return the value that its transaction last read from that key or wrote to it. If
-/// that earlier value was null, any result is accepted.
+/// Finds the first read that differs from the value that the same transaction last read or wrote for that key. If that
+/// earlier value was null, any result is accepted.
 fn unexpected(
     transactions: &Transactions,
     (transaction, ok): (usize, &Transaction),

@@ -1,5 +1,5 @@
-//! Checks that nodes return each other's writes. Maelstrom doesn't check this, so it passes a node
-//! that never replicates, and even a node that echoes every request unchanged.
+//! Checks that nodes return each other's writes. Maelstrom doesn't check this, so it accepts a node that never
+//! replicates, and even a node that echoes every request unchanged.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -15,11 +15,12 @@ use crate::record::outages::outages;
 use crate::time::Time;
 use crate::workload::txn::objects::Objects;
 
-/// The default for `--max-staleness`: how long a healthy network may take to spread a write to the other nodes.
+/// How long a healthy network may take to spread a write to the other nodes, if `--max-staleness` isn't given. This
+/// default only affects `never_shown`: without the flag, a stale read is not an anomaly.
 const MAX_STALENESS: Duration = Duration::from_secs(1);
 
-/// A node must return this many values on a healthy network before we conclude that it never
-/// returns another node's writes.
+/// A node must return this many values on a healthy network before we conclude that it never returns the writes of
+/// another node.
 const MIN_READS: usize = 100;
 
 /// The results of the replication check.
@@ -27,15 +28,14 @@ const MIN_READS: usize = 100;
 pub struct Replication {
     /// The altered replies, the reads of unwritten values, and the reads that missed a write.
     pub anomalies: Vec<(Anomaly, Vec<Evidence>)>,
-    /// The longest time from when a node could have known of a write until a read of that key still returned null
-    /// there.
+    /// The longest time that a node kept returning null for a key after it could have known of a write to the key.
     pub staleness: Duration,
     /// Pairs of nodes `(writer, reader)` in which the reader returned many values, but none from the writer.
     pub never_shown: Vec<(usize, usize)>,
 }
 
-/// Checks that replies match their requests, and that reads return the values that clients wrote. A read of null is
-/// wrong if the node could have known of a write to the key for longer than `max_staleness`.
+/// Checks that replies match their requests, and that reads return the values that clients wrote. If `max_staleness` is
+/// given, a read of null is wrong once the node could have known of a write to the key for longer than that.
 pub fn check(
     history: &History,
     transactions: &Transactions,
@@ -129,8 +129,7 @@ pub fn first_mismatch(requested: &[MicroOperation], replied: &[MicroOperation]) 
 
 /// A summary of the reads in a history. A read is included only if it is its transaction's first access to the key.
 struct Reads {
-    /// The reads that returned null after a write was acknowledged, as `(read, writer, since)`: see
-    /// [`Evidence::Missing`].
+    /// The reads that returned null after an acknowledged write, as `(read, writer, since)`. See [`Evidence::Missing`].
     missing: Vec<(StepId, usize, Time)>,
     /// For each node, how many reads returned a non-null value when the network had been healthy for longer than
     /// `max_staleness`.
