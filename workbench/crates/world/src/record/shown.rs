@@ -47,8 +47,7 @@ fn convert(json: &str, limits: &ShownLimits) -> String {
     object(kept.iter().map(String::as_str), fields.iter().count().saturating_sub(limits.fields))
 }
 
-/// Replaces each command in a list of `[term, command]` pairs with a short label. Returns `None` if `log` isn't such a
-/// list.
+/// Replaces each command in a list of `[term, command]` pairs with a short label. Returns `None` for any other JSON.
 fn log(log: &RawValue, label_chars: usize) -> Option<String> {
     let entries: Vec<(u64, &RawValue)> = serde_json::from_str(log.get()).ok()?;
     let entry = |(term, command): &(u64, &RawValue)| {

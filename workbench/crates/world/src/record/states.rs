@@ -8,12 +8,12 @@
 //! 0.102 s  null
 //! ```
 //!
-//! The save had also scheduled a change to `"synced":true` for 0.105 s, but the kill cancelled that change: setting a
-//! value discards all changes that are scheduled for the same time or later. `null` means empty or unknown.
+//! The save had also scheduled a change to `"synced":true` for 0.105 s. The kill cancelled that change, because setting
+//! a value discards all changes that are scheduled for the same time or later. `null` means empty or unknown.
 //!
 //! A node can read many messages in one instant, and a replay shows the node's state after each message. So each change
-//! also records the last message that the node had read. A change replaces an earlier change in the same instant only
-//! if the node read no message between the two.
+//! also records the last message that the node had read. If the node reads a message between two changes in the same
+//! instant, both changes are kept. Otherwise, the second replaces the first.
 //!
 //! Like [activity](super::activity), state is recorded only in runs that write a journal of their messages.
 
@@ -146,9 +146,7 @@ impl StateLog {
     /// Long values are kept in full until the recorded values reach this total size.
     const DETAILED_BYTES: usize = 512 * 1024;
 
-    /// How many lines of each node's log are kept.
     const MAX_LINES: usize = 2_000;
-    /// How many characters of each logged line are kept.
     const MAX_LINE_CHARS: usize = 500;
 
     /// Records that a node reads a message now, so that the node's next changes are ordered after that message.

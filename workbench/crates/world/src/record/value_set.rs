@@ -7,8 +7,8 @@ use serde_json::value::RawValue;
 use crate::json::tokens::number_and_comma;
 use crate::json::value::JsonValue;
 
-/// A set of values. Clients send ("issue") the values 0, 1, 2, …, and the set stores these values as bits, so a read of
-/// ten thousand values takes 1.2 KB. Any other value that a node returned is stored separately.
+/// A set of values. Clients send ("issue") the values 0, 1, 2, …. The set stores these issued values as bits, so a read
+/// of ten thousand values takes 1.2 KB. Any other value that a node returned is stored separately.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct ValueSet {
     issued: FixedBitSet,
@@ -82,7 +82,7 @@ impl ValueSet {
         self.issued.contains(value)
     }
 
-    /// The duplicates: every occurrence of a value after the first, in the order returned.
+    /// The duplicates: every occurrence of an issued value after its first, in the order returned.
     pub fn repeated(&self) -> &[usize] {
         &self.repeated
     }

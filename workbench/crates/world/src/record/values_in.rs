@@ -11,8 +11,8 @@ use crate::json::tokens::{number_and_comma, token_length};
 /// `msg_id` and `in_reply_to` are ignored, and so are messages of type `error`. This rule misses values that are packed
 /// into strings, and can mistake sequence numbers or timestamps for values.
 ///
-/// A `RawValue` is valid JSON, so tokenising is enough: a string followed by a colon is a name, and
-/// a token that starts with a digit is a number. Escapes in names are not decoded.
+/// A `RawValue` is valid JSON, so it needs no full parse: a string followed by a colon is a field name, and a token
+/// that starts with a digit is a number. Escapes in field names are not decoded.
 pub fn values_in(body: &RawValue) -> Vec<usize> {
     let mut found = vec![];
     find_values(body, &mut found);

@@ -22,7 +22,6 @@ enum StoreOperation {
     Write {
         value: JsonValue,
     },
-    /// Compare and set.
     Cas {
         from: JsonValue,
         to: JsonValue,
@@ -70,8 +69,7 @@ impl KeyRequest {
         self
     }
 
-    /// Applies the request to a key whose current value is `held`. Returns the reply, and the key's new value if the
-    /// request changes the value.
+    /// Applies the request to a key whose current value is `held`. Returns the reply, and the new value if it differs.
     pub fn apply(&self, held: Option<&JsonValue>) -> (Reply, Option<&JsonValue>) {
         let change = |value| Some(value).filter(|&value| held != Some(value));
         match (&self.operation, held) {
@@ -175,7 +173,7 @@ mod tests {
         assert_eq!(read, r#"{"type":"read_ok","value":5}"#, "a cas that fails changes nothing");
     }
 
-    /// A missing key is set to `to`, whatever `from` is. An existing key is compared as usual.
+    /// With `create_if_not_exists`, a missing key is set to `to`, whatever `from` is. Existing keys behave as usual.
     #[test]
     fn create_if_not_exists_is_on_unless_false_or_null() {
         let cas = |flag: &str| {
@@ -270,8 +268,7 @@ mod tests {
         assert_eq!(text(&cas("4", "6"), Some(json!([5]))), "the value is [5], and not 4");
     }
 
-    /// Writing an equal value is not a change. seq-kv relies on this to decide whether an old state may answer a
-    /// request.
+    /// seq-kv relies on this property to decide whether it may answer a request from an old state.
     #[test]
     fn a_write_or_cas_to_an_equal_value_changes_nothing() {
         let held = JsonValue::of(&json!({"a": 1.0, "b": 2}));

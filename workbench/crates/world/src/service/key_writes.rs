@@ -6,7 +6,6 @@ use super::{Reply, Service};
 use crate::json::fields::Fields;
 use crate::json::value::JsonValue;
 
-/// The successful writes to one key.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Writes {
     pub count: u64,

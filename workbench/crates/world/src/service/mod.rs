@@ -67,12 +67,10 @@ impl Service {
     }
 }
 
-/// The state and the request handling of a service.
 trait StateMachine: fmt::Debug + Send + Sync + UnwindSafe + RefUnwindSafe {
     /// Applies a request from `src`, and returns the reply. Returns `None` for an unknown `type`.
     fn answer(&mut self, src: &str, request: &Fields) -> Option<Reply>;
 
-    /// How many keys the service holds.
     fn keys(&self) -> usize;
 
     /// The newest value of a key on each replica.
@@ -104,7 +102,7 @@ struct ReplyBody<'a> {
 pub struct Services {
     states: BTreeMap<Service, Box<dyn StateMachine>>,
     keys: usize,
-    /// `None` unless writes are counted.
+    /// `None` until `count_writes` is called.
     writes: Option<KeyWrites>,
     /// How many `cas` requests failed because the key had a different value.
     pub failed_comparisons: usize,
@@ -213,7 +211,6 @@ mod tests {
                 assert_eq!(answer(&mut services, service, request), None, "{request}");
             }
         }
-        // The timestamp oracle ignores key-value requests, and a key-value store ignores timestamp requests.
         assert_eq!(answer(&mut services, Service::LinTso, r#"{"type":"read","key":1}"#), None);
         assert_eq!(answer(&mut services, Service::LinKv, r#"{"type":"ts"}"#), None);
     }

@@ -16,9 +16,8 @@ use crate::json::fields::Fields;
 use crate::json::value::JsonValue;
 use crate::random;
 
-/// How many states are kept. If the last state that a sender saw is no longer kept, the sender skips ahead to a kept
-/// state. Maelstrom differs here: its state number wraps around, so such a sender may read older values again. No
-/// correct node depends on this difference.
+/// How many states are kept. A sender whose last seen state was discarded skips ahead to a kept state. In Maelstrom,
+/// the state number wraps around, so such a sender may go back to older values. No correct node depends on this.
 const STATES: u64 = 32;
 
 #[derive(Debug)]
@@ -58,7 +57,6 @@ impl SeqKv {
         }
     }
 
-    /// The value of `key` in the given state.
     fn held(&self, key: &JsonValue, state: u64) -> Option<&JsonValue> {
         let values = self.values.get(key)?;
         values.iter().rev().find(|(since, _)| *since <= state).map(|(_, value)| value)
@@ -69,7 +67,7 @@ impl SeqKv {
         let oldest = self.oldest();
         let values = self.values.entry(key).or_default();
         values.push_back((self.newest, value));
-        // If a value had already been replaced in the oldest kept state, no request can read it, so drop it.
+        // Drop the values that were replaced in or before the oldest kept state, because no request can read them.
         while values.get(1).is_some_and(|(since, _)| *since <= oldest) {
             values.pop_front();
         }
@@ -133,7 +131,6 @@ mod tests {
             self.request(src, &format!(r#"{{"type":"cas","key":"k","from":{from},"to":{to}}}"#))
         }
 
-        /// The value that `src` reads, or `None` if the reply says that the key does not exist.
         fn read(&mut self, src: &str) -> Option<u64> {
             match self.request(src, READ) {
                 Reply::ReadOk { value } => value.to_string().parse().ok(),
@@ -143,7 +140,6 @@ mod tests {
         }
     }
 
-    /// A store to which `n0` has written 1, 2, 3, …, one after the other.
     fn written(seed: u64, values: u64) -> SeqKv {
         let mut store = SeqKv::new(seed);
         (1..=values).for_each(|value| store.write("n0", value));
@@ -249,8 +245,8 @@ mod tests {
 
     #[test]
     fn a_reapplied_request_adds_a_state_even_without_a_change() {
-        // The write changes nothing in the newest state. But if the store picks an older state, the write is a change
-        // there, so it is applied again to the newest state.
+        // The write repeats the newest value. If the store picks an older state, the write would change that state, so
+        // the store applies the write to the newest state instead.
         let mut newest = BTreeSet::new();
         for seed in 0..100 {
             let mut store = written(seed, 2);

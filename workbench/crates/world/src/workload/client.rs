@@ -13,7 +13,7 @@ use crate::json::fields::{Fields, is_whole_number, raw, string, value_in_words};
 use crate::json::value::{JsonValue, plain_string};
 use crate::record::history::{Failure, Kind, Value};
 
-/// The client of one process in a history. If an operation's outcome is unknown, the client is replaced with a new one.
+/// The client that executes one process's operations. It is replaced after an operation with an unknown outcome.
 pub trait Client {
     /// Starts an operation.
     fn ask(&mut self, request: &Request) -> ClientStep;
@@ -37,8 +37,7 @@ pub trait Client {
 pub enum ClientStep {
     /// Send this body to the node, with a `msg_id` added, and wait for the reply.
     Send(Json),
-    /// The operation succeeded with this result. If the result is [`Value::None`], the history records the operation's
-    /// argument instead.
+    /// The operation succeeded with this result. For [`Value::None`], the history records the operation's argument.
     Done(Value),
     /// The client crashes: the outcome is unknown.
     Crash,

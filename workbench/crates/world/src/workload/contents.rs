@@ -17,7 +17,6 @@ const MAX_WHOLE_SET: usize = 16;
 /// How many elements of a larger set are shown. A few are enough, because the set's size is more informative.
 const SAMPLE_ELEMENTS: usize = 3;
 
-/// The most keys that [`read_requests`] reads.
 const MAX_READ_KEYS: usize = 32;
 
 const KEY_DOES_NOT_EXIST: &str = "20";

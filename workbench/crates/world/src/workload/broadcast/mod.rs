@@ -1,4 +1,4 @@
-//! The workload `broadcast`: every value that one node receives reaches every node.
+//! The workload `broadcast`: every value that a client sends to one node must eventually reach every node.
 
 pub mod topology;
 

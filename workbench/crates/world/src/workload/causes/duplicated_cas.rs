@@ -18,7 +18,7 @@ use crate::json::value::JsonValue;
 use crate::text::{ID, cut};
 use crate::time::Time;
 
-/// A `cas` that succeeded, but whose node received the error reply to its duplicate first.
+/// A `cas` that took effect, although the first reply to reach its node was the rejection of the other copy.
 #[derive(Debug, Clone)]
 pub struct DuplicatedCas {
     pub node: String,

@@ -23,9 +23,9 @@ pub fn look_rounded<'a>(values: impl IntoIterator<Item = &'a JsonValue>) -> bool
     let is_shortest =
         |&(text, float): &(&str, f64)| text.contains(['.', 'e', 'E']) || text == float.to_string();
     let is_exact = |&(text, float): &(&str, f64)| text == format!("{float:.0}");
-    // An ID that is a timestamp shifted left ends in zero bits, so it can equal a float exactly without any rounding.
-    // The lowest mantissa bit of such a float is always 0. So numbers that equal floats exactly count as rounded only
-    // if at least one of the floats has that bit set.
+    // Equalling a float exactly doesn't prove rounding: an ID that is a timestamp shifted left ends in zero bits, so it
+    // can fit a float without loss. But the lowest mantissa bit of such a float is 0. So exact matches count as rounded
+    // only if at least one of the floats has that bit set.
     let uses_last_bit = |(_, float): &(&str, f64)| float.to_bits() % 2 == 1;
     !large.is_empty()
         && (large.iter().all(is_shortest)

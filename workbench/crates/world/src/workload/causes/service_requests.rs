@@ -51,8 +51,7 @@ pub enum Done {
     Swapped,
     /// The service rejected a `cas`, because the key held another value.
     Rejected,
-    /// Any other outcome. For example, the request never arrived, the reply to a read was lost, or a `cas` kept the
-    /// value.
+    /// Any other outcome, such as a lost request, a lost reply to a read, or a `cas` that didn't change the value.
     Nothing,
 }
 
@@ -123,7 +122,6 @@ fn field<'a>(body: &Fields<'a>, name: &str) -> &'a RawValue {
     body.get(name).unwrap_or(RawValue::NULL)
 }
 
-/// What a service did, and the value that it read or wrote.
 fn outcome(request: &Fields, reply: &Fields, has_arrived: bool) -> (Done, Option<JsonValue>) {
     const NO_SUCH_KEY: &str = "20";
     const ANOTHER_VALUE: &str = "22";

@@ -33,13 +33,12 @@ pub struct TooManyBytes {
 struct Sizes {
     messages: u64,
     bytes: u64,
-    /// The size of the first message.
     first: u64,
     /// The size of the largest message, and when it was sent.
     largest: (u64, Time),
 }
 
-/// Explains why the run missed `target`. `journal` is the record of the run's messages, and must be at its start.
+/// Explains why the run missed `target`. `journal` must read the run's message log from the start.
 pub fn explain(
     target: &Target,
     nodes: &NodeNames,

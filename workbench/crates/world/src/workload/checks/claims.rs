@@ -59,7 +59,7 @@ impl Reason for Conflict {
         paragraph
     }
 
-    /// Claims are not messages, so a picture has nothing to highlight.
+    /// Claims are not messages, so there is nothing to highlight in a message diagram.
     fn focus(&self) -> Focus {
         let words = format!("the claims of \"{}\"", self.shown_key());
         Focus { words, messages: FocusMessages::AskedAt(vec![]) }

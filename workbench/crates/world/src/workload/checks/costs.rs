@@ -35,7 +35,6 @@ pub struct Costs {
     without_value: u64,
     undelivered: u64,
     by_type: BTreeMap<String, u64>,
-    /// When the first message was sent.
     #[serde(skip)]
     first: Option<Time>,
 }
@@ -46,7 +45,6 @@ pub struct Costs {
 pub struct TooManyMessages {
     per_operation: f64,
     limit: f64,
-    /// The number of client operations.
     operations: usize,
     /// The number of values that the operations added.
     values: usize,
@@ -63,7 +61,7 @@ struct CostCounter {
     costs: Costs,
 }
 
-/// Explains why the run missed `target`. `journal` is the record of the run's messages, and must be at its start.
+/// Explains why the run missed `target`. `journal` must read the run's message log from the start.
 pub fn explain(
     target: &Target,
     net: &NetResults,

@@ -24,8 +24,8 @@ use crate::text::{ID, counted, joined, listed};
 use crate::time::Time;
 use crate::workload::explanation::{Explanation, Focus, FocusMessages, Paragraph, Reason};
 
-/// The search for a gap's cause starts this long before the gap. The cause can come before the last success, because
-/// replies that are already in flight still reach their clients.
+/// The search for a gap's cause starts this long before the gap. A gap starts at the last success, but its cause can be
+/// earlier, because replies that are already in flight still succeed.
 const LEAD_TIME: Duration = Duration::from_millis(100);
 
 /// The longest gap between successes.
@@ -44,7 +44,7 @@ impl Downtime {
         let times =
             successes.map(|event| event.time).filter(|time| (start..window.until).contains(time));
         let times: Vec<Time> = [start].into_iter().chain(times).chain([window.until]).collect();
-        // `max_by_key` returns the last of equal gaps, so reverse to get the first.
+        // If several gaps are equally long, `max_by_key` returns the last one. Reverse them to get the first.
         let longest = times.windows(2).rev().max_by_key(|gap| gap[1].since(gap[0]))?;
         Some(Downtime { from: longest[0], until: longest[1], window })
     }

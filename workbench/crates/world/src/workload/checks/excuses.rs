@@ -39,9 +39,9 @@ pub fn unexcused(input: &Input) -> BTreeSet<&'static str> {
             first_success[operation.node] = first_success[operation.node].min(ok.index);
         }
     }
-    // A cluster that elects a leader may have none during the first `RECOVERY` of a run. This excuse needs evidence
-    // that the nodes depend on each other. Usually the evidence is a message between servers. But nodes send no
-    // messages before their first election timeout, so an "unavailable" reply counts as evidence too.
+    // During the first `RECOVERY` of a run, a cluster may still be electing its first leader. That excuses a failure
+    // only if there is evidence that the nodes depend on each other. Usually the evidence is a message between servers.
+    // But nodes send no messages before their first election timeout, so an "unavailable" reply also counts.
     let may_have_no_leader = |failure: &Failure, from: Time| {
         let is_waiting = failure.code() == Some(ErrorCode::TemporarilyUnavailable);
         workload.may_elect_leader() && from < Time::ZERO && (depends_on_others || is_waiting)
@@ -72,7 +72,6 @@ fn is_unavailability(failure: &Failure) -> bool {
     !is_answer && !matches!(failure, Failure::Malformed { .. })
 }
 
-/// The start and end time of each partition.
 fn partitions(history: &History) -> Vec<(Time, Time)> {
     let mut partitions: Vec<(Time, Time)> = vec![];
     for event in history.events() {

@@ -1,6 +1,5 @@
-//! Explains a run with too many failed requests. A failure can be *excused* if the request went to an unreachable node.
-//! Excused failures can far outnumber the rest, so this module finds the first unexcused failure, and reports what the
-//! node did while the client waited.
+//! Explains a run with too many failed requests. A run may *excuse* (not count) failures at unreachable nodes. Those
+//! can far outnumber the rest, so this module reports the first unexcused failure, and what its node did at the time.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead};
@@ -71,8 +70,7 @@ pub fn explain(
         }
     })?;
 
-    // Another node's outage matters only if `node` sent a message. Otherwise, `node` can't have been waiting for a
-    // reply.
+    // Another node's outage matters only if `node` sent a message, and so may have been waiting for a reply.
     let mut outages = outages(history);
     outages.retain(|outage| match outage.node == node {
         true => outage.meets(invoked, failed),

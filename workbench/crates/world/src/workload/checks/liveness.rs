@@ -1,8 +1,8 @@
 //! The liveness check: once the faults have ended, a bare majority must answer in time.
 //!
-//! Safety checks accept a cluster that rejects every request. But a check can't require operations to succeed during
-//! the faults, because no protocol can guarantee that. So the faults end first, and then the majority gets a request (a
-//! *probe*) every 0.2 s. Each kind of operation must succeed once within the time limit:
+//! A cluster that rejects every request passes the safety checks. But the workbench can't require operations to succeed
+//! during the faults, because no protocol can guarantee that. So it ends the faults, and then sends the majority a
+//! request (a *probe*) every 0.2 s. Each kind of operation must succeed at least once within the time limit:
 //!
 //! ```text
 //! 4.0 s  the faults end, and only n0 and n2 can communicate
@@ -44,7 +44,6 @@ pub fn has_passed_liveness_check(history: &History) -> bool {
     Liveness::check(history).is_some_and(|liveness| liveness.is_live())
 }
 
-/// The results of the liveness check.
 #[derive(Debug)]
 pub struct Liveness {
     start: LivenessStart,

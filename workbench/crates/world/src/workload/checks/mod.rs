@@ -44,7 +44,7 @@ fn limit_edn(limit: u64, measured: u64) -> Edn {
 pub trait Check: fmt::Debug + Send + Sync + 'static {
     fn priority(&self) -> Priority;
 
-    /// The finding and its one-line description, unless the check passed.
+    /// The finding and its one-line description, or `None` if the check passed.
     fn problem(&self) -> Option<(Finding, String)>;
 
     /// The label and the text of the check's row in the summary.

@@ -1,9 +1,9 @@
-//! The liveness check that probes one node alone: in a healthy cluster, every node must answer.
+//! The liveness check that sends test requests (*probes*) to one node alone: in a healthy cluster, it must answer.
 //!
-//! A node that completes no request may be stuck. It may also be a correct follower that doesn't forward requests to
-//! the leader. To tell the two cases apart, the check then sends requests (*probes*) to the other nodes. If only the
-//! leader accepts requests, at most one node completes every probe. So if two other nodes complete every probe,
-//! followers do serve requests, and the node that was probed alone is stuck.
+//! A node that completes no probe may be stuck. It may also be a correct follower that doesn't forward requests to the
+//! leader. To tell the two cases apart, the check then probes the other nodes. If only the leader accepts requests, at
+//! most one node completes every probe. So if two other nodes complete every probe, followers do serve requests, and
+//! the node that was probed alone is stuck.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,9 +1,8 @@
 //! Checks `--write-free-reads`: a read must not make nodes write to their disks.
 //!
 //! Disk writes per operation would be a poor measure: elections raise that ratio, and batching lowers it. So the check
-//! sends one read at a time to an idle cluster. If reads go through a durable log, every read then causes a write. Up
-//! to half of the reads may coincide with a write, so that an election or a periodic save doesn't fail a correct
-//! server.
+//! sends one read at a time to an idle cluster. If reads go through a durable log, every read then causes a write. To
+//! allow for elections and periodic saves, up to half of the reads may coincide with a write.
 
 use std::io::{self, BufRead};
 
@@ -61,7 +60,6 @@ impl WriteFreeReads {
         self.reads.iter().filter(|read| read.is_ok).count()
     }
 
-    /// The successful reads that were followed by a disk write.
     fn with_writes(&self) -> impl Iterator<Item = &ProbedRead> {
         self.reads.iter().filter(|read| read.is_ok && !read.writers.is_empty())
     }

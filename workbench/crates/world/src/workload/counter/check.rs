@@ -133,7 +133,7 @@ pub fn check(history: &History, nodes: &NodeNames) -> CounterResults {
     }
 }
 
-/// The delta or the sum in an event.
+/// The integer in an event: an add's delta, or the sum that a read returned.
 pub fn whole(event: &Event) -> i64 {
     match &event.value {
         Value::Json(value) => value.as_i64().unwrap_or_default(),
@@ -141,7 +141,6 @@ pub fn whole(event: &Event) -> i64 {
     }
 }
 
-/// How many ranges are kept before neighbouring ones are joined.
 const MAX_RANGES: usize = 10_000;
 
 /// Returns every total that `sum` plus a subset of `in_doubt` can reach, as disjoint ranges in ascending order. If

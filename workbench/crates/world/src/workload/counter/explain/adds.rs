@@ -10,8 +10,7 @@ use crate::workload::counter::check::{self, Range, whole};
 /// An add that a client sent to a node.
 #[derive(Debug, Clone, Copy)]
 pub struct Add {
-    /// The amount to add. Adds of zero are tracked too: a node may write to a service for such an add, and so overwrite
-    /// the effect of another add.
+    /// The amount to add. Even an add of zero matters, because its write to a service can overwrite another add.
     pub delta: i64,
     pub invoked: Time,
     /// When the node acknowledged the add, if it did.
@@ -22,7 +21,7 @@ pub struct Add {
 pub type Adds<'a> = BTreeMap<&'a str, Vec<Add>>;
 
 impl Add {
-    /// Whether the add was invoked at or before `invoked_by`, and was not acknowledged before `not_before`.
+    /// Whether the add had been invoked by the time `invoked_by`, and was unacknowledged until at least `not_before`.
     pub fn is_open(&self, invoked_by: Time, not_before: Time) -> bool {
         let is_over = self.acknowledged.is_some_and(|acknowledged| acknowledged < not_before);
         self.invoked <= invoked_by && !is_over

@@ -6,7 +6,7 @@ use crate::record::journal::Fate;
 use crate::time::Time;
 use crate::workload::counter::check::CounterResults;
 
-/// A possible cause of a wrong sum. Its fields are observations from the run's record, or sums of observations.
+/// A possible cause of a wrong sum. Its fields hold only facts that were recorded in the run, or their totals.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "clue", rename_all = "kebab-case")]
 pub enum Clue {
@@ -96,8 +96,7 @@ pub enum Clue {
         #[serde(flatten)]
         fate: Fate,
     },
-    /// An add at another node never reached the reader. The add was invoked after the last delta that the reader
-    /// received had been sent.
+    /// An add at another node never reached the reader: all deltas that did arrive were sent before this add started.
     Untold {
         /// The node.
         node: String,
@@ -188,8 +187,7 @@ impl Clue {
         }
     }
 
-    /// How much of the sum is missing because of the event that this clue describes. Negative if the event made the sum
-    /// too high, and zero if the amount is unknown.
+    /// How much this clue's event lowered the sum. Negative if it raised the sum, and zero if the amount is unknown.
     pub fn lacking(&self) -> i128 {
         let difference = |one: &i64, other: &i64| i128::from(*one) - i128::from(*other);
         match self {

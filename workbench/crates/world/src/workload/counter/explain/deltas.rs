@@ -1,5 +1,4 @@
-//! Compares the deltas that nodes sent each other with the adds of clients. The "reader" is the node that returned a
-//! wrong sum.
+//! Compares the deltas sent between nodes with the clients' adds. The "reader" is the node that returned a wrong sum.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,8 +21,7 @@ use crate::workload::counter::check::{in_words, off_by};
 pub struct Deltas {
     /// The messages with a `delta` field, by receiver and sender.
     sent: BTreeMap<(String, String), Vec<SentDelta>>,
-    /// The nodes that were sent messages with content other than a `delta`. Such messages may carry adds in another
-    /// form.
+    /// The nodes that were sent content other than a `delta`, which may have carried adds in another form.
     got_other_messages: BTreeSet<String>,
     /// The send time of the last delivered message, by receiver and sender.
     last: BTreeMap<(String, String), Time>,
@@ -38,7 +36,6 @@ struct SentDelta {
 }
 
 impl Deltas {
-    /// Records a message between nodes.
     pub fn note(&mut self, message: MessageRef, nodes: &NodeNames) {
         let name = |end| nodes.of_endpoint(end).into_owned();
         let link = (name(message.dest), name(message.src));
@@ -61,8 +58,8 @@ impl Deltas {
         }
     }
 
-    /// Finds clues to why some adds of other nodes had not reached `reader` when it answered. If
-    /// `deduplicates` is true, assumes that the reader ignores duplicate messages.
+    /// Finds clues to why `reader` had received the wrong total from other nodes when it answered. If `deduplicates` is
+    /// true, assumes that the reader ignores duplicate messages.
     pub fn miscounted(
         &self,
         reader: &str,
@@ -127,8 +124,8 @@ impl Deltas {
         is_known.then_some(Clue::Disregarded { asked, told: received, returned, off })
     }
 
-    /// Finds a node that was cut off from `reader`. A node qualifies if the acknowledged adds that followed its last
-    /// delivered message to `reader` total exactly `shortfall`. Returns `None` unless exactly one node qualifies.
+    /// Finds a node that was cut off from `reader`. For each other node, totals the acknowledged adds since its last
+    /// message that reached `reader`. Returns a clue if exactly one node's total equals `shortfall`.
     pub fn cut_off(&self, reader: &str, shortfall: i128, adds: &Adds) -> Option<Clue> {
         let others = adds.iter().filter(|(node, _)| **node != reader);
         let mut fitting = others.filter_map(|(node, adds)| {
@@ -146,7 +143,7 @@ impl Deltas {
 }
 
 impl SentDelta {
-    /// When the delta arrived, unless that was after `by`.
+    /// When the delta arrived, or `None` if it had not arrived by the time `by`.
     fn arrived(&self, by: Time) -> Option<Time> {
         match self.fate {
             Fate::Delivered { at } if at <= by => Some(at),

@@ -47,8 +47,7 @@ impl Reason for WrongRead {
         self.clues.is_empty()
     }
 
-    /// The nodes that returned the wrong sum, and the nodes whose adds were lost or miscounted. Each node is paired
-    /// with the time of a final read.
+    /// The nodes that returned the wrong sum or whose adds were lost or miscounted, each with a final read's time.
     fn suspects(&self) -> Vec<(String, Time)> {
         let read = self.nodes.iter().map(|(_, at)| *at).max().unwrap_or_default();
         let adders = self.clues.iter().filter_map(|clue| match clue {

@@ -27,7 +27,6 @@ pub struct Keys {
     rejections: BTreeMap<String, Vec<(String, Time)>>,
 }
 
-/// A value that a key held, with its writer and the time of the write.
 #[derive(Debug, Clone)]
 struct HeldNumber {
     /// `None` if the value was not a number, or if the messages don't show it.
@@ -39,7 +38,6 @@ struct HeldNumber {
 #[derive(Default)]
 struct CountedKey {
     held: Vec<HeldNumber>,
-    /// Every value that was ever written.
     past: BTreeSet<i64>,
 }
 
@@ -51,7 +49,6 @@ struct KnownNumber {
     sent: Time,
     at: Time,
     replied: Time,
-    /// Whether the node wrote the value, rather than read it.
     wrote: bool,
 }
 
@@ -121,7 +118,6 @@ impl Keys {
         keys.filter(|keys| !keys.is_empty()).map(|keys| ReaderView { keys, answered })
     }
 
-    /// A clue for each stale value in `view`.
     pub fn stale(&self, view: &ReaderView) -> Vec<Clue> {
         let stale = view.keys.iter().filter_map(|(key, known, value)| {
             let held = self.keys.get(key)?.at(view.answered)?;
@@ -206,10 +202,11 @@ impl Keys {
         let (HeldNumber { value, by, since }, wrote) = (before.as_ref()?, (*wrote)?);
         let value = (*value)?;
         let open = || adds.iter().filter(|add| add.is_open(*sent, *at));
-        // `value` is what this write replaced. If the write equals `value` plus the delta of an add in progress (a
-        // `rival`), it is probably a correct write for that add, and lost nothing. The exception is a single rival that
-        // may have produced `value` itself, because this node wrote `value` after the rival was invoked. The match may
-        // then be a coincidence.
+        // `value` is what this write replaced. Look for a `rival` explanation: an add in progress whose delta, added to
+        // `value`, gives `wrote`. If there is one, this is probably that add's correct write, and nothing was lost.
+        //
+        // But the match may be a coincidence if there is only one rival, and this node wrote `value` after the rival
+        // was invoked. The rival may then have produced `value` itself, so keep checking.
         let mut on_top = open().filter(|add| value.checked_add(add.delta) == Some(wrote));
         let (rival, has_more) = (on_top.next(), on_top.next().is_some());
         if has_more || rival.is_some_and(|add| by != node || add.invoked > *since) {
@@ -225,9 +222,9 @@ impl Keys {
                 |add: &Add| add.invoked <= known.sent && read.checked_add(add.delta) == Some(wrote);
             open().any(is_based_on_it).then_some((read, known.sent))
         })?;
-        // If there is a rival, the match is a coincidence only if `read` plus the rival's delta equals `value`. The
-        // rival then accounts for the earlier write, so it can't account for this write too. For example, adds of 1 and
-        // 2 both read 0, and write 1 and 2. The second write looks like 1 + 1, but it is 0 + 2.
+        // The rival produced `value` only if `read` plus the rival's delta equals `value`. In that case, the rival
+        // explains the earlier write, so it can't explain this write too. For example, adds of 1 and 2 both read 0, and
+        // write 1 and 2. The second write looks like 1 + 1, but it is 0 + 2.
         if rival.is_some_and(|add| read.checked_add(add.delta) != Some(value)) {
             return None;
         }
@@ -319,7 +316,6 @@ impl ReaderView<'_> {
         self.keys.iter().any(|(other, ..)| *other == key)
     }
 
-    /// The sum of the values that the reader saw.
     pub fn sum(&self) -> Option<i64> {
         self.keys.iter().try_fold(0_i64, |sum, (_, _, value)| sum.checked_add(*value))
     }
