@@ -27,8 +27,8 @@ impl View {
         self
     }
 
-    /// Shows the end of a replicated log whose first `committed` entries are committed. `describe` returns an entry's
-    /// term and command.
+    /// Shows the last entries of a replicated log. `committed` is the number of committed entries in the whole log, and
+    /// `describe` returns an entry's term and command.
     pub fn log<'a, E, C: Serialize>(
         &mut self,
         log: &'a [E],
@@ -68,8 +68,8 @@ thread_local! {
     static IS_READ_ONLY: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Calls `show` with side effects forbidden, so that it cannot change a run. An attempted side
-/// effect panics, and `show` must catch that panic.
+/// Calls `show` with side effects forbidden, so that it can't change the run. If `show` attempts a side effect, it
+/// panics. It must catch that panic itself, or side effects would stay forbidden on this thread.
 pub(crate) fn read_only<T>(show: impl FnOnce() -> T) -> T {
     IS_READ_ONLY.set(true);
     let result = show();

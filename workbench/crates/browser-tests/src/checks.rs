@@ -6,8 +6,7 @@ use crate::{Page, Result};
 const STOPS: usize = 150;
 
 impl Page {
-    /// The elements that make the whole page scroll sideways. Content that scrolls inside its own
-    /// container is allowed.
+    /// The elements that make the whole page scroll sideways. Content that scrolls inside its own container is allowed.
     pub async fn overflows(&self) -> Result<Vec<String>> {
         self.evaluate(include_str!("checks/overflow.js")).await
     }
@@ -17,8 +16,7 @@ impl Page {
         self.evaluate(include_str!("checks/contrast.js")).await
     }
 
-    /// Problems with the tab order: focus that goes against document order, lands on a hidden
-    /// element, or has no visible indicator.
+    /// Problems with tabbing: the focus moves out of document order, lands on a hidden element, or isn't visible.
     pub async fn focus_problems(&self) -> Result<Vec<String>> {
         self.run(include_str!("checks/focus.js")).await?;
         for _ in 0..STOPS {

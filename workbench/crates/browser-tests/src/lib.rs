@@ -1,7 +1,7 @@
 //! Support for browser tests: starts Chromium, opens pages and checks what they show.
 //!
-//! chromiumoxide drives Chromium over the DevTools protocol, which provides errors, requests, key
-//! presses and emulated preferences without a separate driver.
+//! The `chromiumoxide` crate controls Chromium over the DevTools protocol. That protocol lets us observe errors and
+//! requests, press keys and emulate preferences, without a separate driver program.
 
 #![warn(missing_docs)]
 

@@ -105,7 +105,7 @@ impl Page {
         Ok(())
     }
 
-    /// Opens a file, with a `#fragment` if there is one, and waits until it is loaded.
+    /// Opens a file, and waits until it is loaded. `fragment` is either empty or starts with `#`.
     pub async fn open_file(&self, file: &Path, fragment: &str) -> Result<()> {
         let file = file.canonicalize()?;
         self.open(&format!("file://{}{fragment}", file.display())).await
@@ -145,7 +145,6 @@ impl Page {
                 self.page.evaluate(EvaluateParams { context_id, ..script.into() }).await?
             }
         };
-        // Treat `undefined` as `null`.
         Ok(serde_json::from_value(result.value().cloned().unwrap_or(Json::Null))?)
     }
 
@@ -222,7 +221,7 @@ impl Page {
         Ok(Point::new(x, y) + self.origin().await?)
     }
 
-    /// The position of the document in the window.
+    /// The position of the current document in the window. It is (0, 0), except after `enter_frame`.
     async fn origin(&self) -> Result<Point> {
         const OF_FRAME: &str = "document.querySelector('iframe').getBoundingClientRect().toJSON()";
         if self.frame.get().is_none() {
@@ -253,8 +252,7 @@ impl Page {
         Ok(())
     }
 
-    /// The errors since the last call: exceptions, errors on the console, and what the browser itself
-    /// reports, such as a missing file.
+    /// The errors since the last call: exceptions, console errors, and browser errors such as a missing file.
     pub async fn problems(&mut self) -> Result<Vec<String>> {
         self.catch_up().await?;
         let mut problems = vec![];
@@ -305,8 +303,7 @@ impl Page {
         self.picture(name, true).await?;
         // The screenshot resized the window, so restore the view.
         self.look(self.view.get()).await?;
-        // Wait for any replay on the page to adapt. Its player notices the new size in one animation frame, and redraws
-        // in the next.
+        // Wait for any replay to adapt: it notices the new size in one animation frame, and redraws in the next.
         for _ in 0..3 {
             self.run("new Promise(requestAnimationFrame)").await?;
         }

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use crate::Result;
 
 /// The names to look for in the `PATH`, in order of preference. Google Chrome comes first because Chromium has two
-/// problems on Ubuntu. Ubuntu blocks the sandbox of some Chromium builds, and its own Chromium package is a snap, which
+/// problems on Ubuntu: the system blocks the sandbox of some builds, and Ubuntu's Chromium package is a snap, which
 /// can't see files outside the home folder.
 const NAMES: [&str; 5] =
     ["google-chrome", "google-chrome-stable", "chromium", "chromium-browser", "chrome"];

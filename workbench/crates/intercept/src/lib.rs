@@ -1,9 +1,8 @@
-//! Lets a simulation answer one thread's calls to the C library.
+//! Intercepts a thread's calls to the C library, so that a simulation can supply the results.
 //!
-//! `SystemTime::now()` calls the C function `clock_gettime`, and `HashMap::new()` gets its keys from
-//! `getrandom`. If a program defines a function with such a name, the linker prefers it to the one in
-//! the C library. The technique is called symbol interposition, and madsim uses it too. Our
-//! definitions look at a thread-local flag:
+//! `SystemTime::now()` calls the C function `clock_gettime`, and `HashMap::new()` gets its keys from `getrandom`. If a
+//! program defines a function with such a name, the linker prefers it to the one in the C library. The technique is
+//! called symbol interposition, and madsim uses it too. Our definitions look at a thread-local flag:
 //!
 //! ```text
 //! SystemTime::now() ── clock_gettime ─┬─ flag is set ──── System::wall_time of this thread
@@ -37,8 +36,7 @@ use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
 
-/// Handles a thread's intercepted calls. If these methods call the C library themselves, their calls aren't
-/// intercepted.
+/// Handles a thread's intercepted calls. Interception is suspended while these methods run.
 pub trait System {
     /// The time that `Instant::now()` should return.
     fn monotonic_time(&self) -> Duration;

@@ -102,8 +102,8 @@ replace! {
         None
     }
 
-    // We replace `open64` only on Linux. In C, `mode` is a variadic argument, but here it is an ordinary one. That
-    // works on Linux, which passes both kinds of argument in the same way. Apple silicon passes them differently.
+    // We replace `open64` only on Linux. In C, `mode` is a variadic argument, but we declare it as an ordinary one.
+    // Linux passes both kinds of argument in the same way, whereas Apple silicon doesn't.
     #[cfg(target_os = "linux")]
     fn open64(path: *const c_char, flags: c_int, _mode: mode_t) -> c_int {
         if flags & libc::O_ACCMODE != libc::O_RDONLY {

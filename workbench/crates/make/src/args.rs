@@ -49,7 +49,7 @@ impl MakeArgs<'_> {
         Ok(invocation)
     }
 
-    /// A note for the user that lists the variables taken from the environment, because those are easy to forget.
+    /// A note that lists the variables taken from the environment, because the user may have forgotten setting them.
     pub fn note(&self, goal: Goal) -> Option<String> {
         let mut names: Vec<String> = self
             .inherited(goal)

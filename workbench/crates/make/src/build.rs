@@ -8,8 +8,7 @@ use crate::error::{MakeError, reject};
 /// The crates in which a simulation spends its time.
 const SIMULATOR: [&str; 3] = ["workbench-world", "workbench-runner", "common"];
 
-/// Large crates that someone who works through the book doesn't edit. We build them without incremental compilation,
-/// which makes the first build faster.
+/// Large crates that the book's readers don't edit. Building them non-incrementally speeds up the first build.
 const RARELY_REBUILT: [&str; 2] = ["workbench", "workbench-runner"];
 
 /// Makes cargo report the built files as JSON on stdout, and still print its diagnostics as usual.
@@ -23,10 +22,9 @@ pub fn simulation_of(stage: &str) -> String {
     format!("{SIMULATION_PREFIX}{stage}")
 }
 
-/// Compiler flags that turn debug assertions off in the example crate that simulates a stage. That crate consists
-/// almost entirely of generic code from other crates, so its assertions would only check the standard library. We can't
-/// use a cargo profile, because it would also turn the assertions off in the stage's library, which is in the same
-/// package.
+/// Compiler flags that turn debug assertions off in the example crate that simulates a stage. That crate is almost all
+/// generic code from other crates, so its assertions would only check the standard library. A cargo profile can't do
+/// this: it applies to a whole package, so it would also turn off the assertions in the stage's library.
 const WITHOUT_ASSERTIONS: [&str; 2] = ["-Cdebug-assertions=off", "-Coverflow-checks=on"];
 
 /// How much a simulation executable is optimised.
@@ -106,7 +104,7 @@ pub fn optimised_workbench(packages: &[&str]) -> Result<PathBuf, MakeError> {
     let packages = [&["workbench"], packages].concat();
     let mut command = cargo();
     command.arg("build").args(packages.iter().flat_map(|name| ["--package", name]));
-    // Simulations are built with `allocator` too, so cargo can reuse the same compiled libraries for both builds.
+    // Simulations are built with the `allocator` feature too, so both builds can share the same compiled libraries.
     command.args(["--bins", "--features", "allocator"]).args(JSON_MESSAGES);
     output_folder(command, &packages.join(" and "))
 }
@@ -170,8 +168,8 @@ pub fn update_lock() -> Result<(), MakeError> {
     if status.success() { Ok(()) } else { Err(MakeError::Failed(status)) }
 }
 
-/// The cargo command. `CARGO` is either a path that cargo has set, which may contain spaces, or a
-/// command with arguments, such as `cargo +nightly`.
+/// The cargo command. The variable `CARGO` may hold a path that cargo has set, which may contain spaces. It may also
+/// hold a command with arguments, such as `cargo +nightly`.
 fn cargo() -> Command {
     let cargo = std::env::var("CARGO").unwrap_or_default();
     let mut words = cargo.split_whitespace();

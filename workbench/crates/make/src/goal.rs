@@ -70,8 +70,7 @@ named! {
     }
 }
 
-/// The variable that names a puzzle for `make lab`. It isn't a variant of [`Variable`], because adding a variant would
-/// break the released API.
+/// The variable that names a puzzle for `make lab`. Adding it to [`Variable`] would break the released API.
 pub(crate) const PUZZLE: &str = "PUZZLE";
 
 impl Goal {
@@ -82,10 +81,10 @@ impl Goal {
 
     /// Whether `--draw` is the default, for this goal or the workbench's command of the same name.
     ///
-    /// `--draw` lets each seed randomise the challenge. It is the default for goals that search for a failing seed,
-    /// with two exceptions. A scenario is one fixed run, so `sweep` and `shrink` don't randomise it. `shrink` also
-    /// doesn't randomise if it is given a seed, because that seed must select the same run as it does in
-    /// `workbench test`.
+    /// With `--draw`, each seed also randomises the challenge's flags. It is the default for goals that search for a
+    /// failing seed, with two exceptions:
+    /// - `sweep` and `shrink` with a scenario, because a scenario is one fixed run.
+    /// - `shrink` with a seed, because that seed must select the same run as it does in `workbench test`.
     pub fn implies_draw(self, has_seed: bool, has_scenario: bool) -> bool {
         match self {
             Goal::Watch | Goal::Lab | Goal::Progress => true,
@@ -128,8 +127,8 @@ impl Goal {
 }
 
 impl Variable {
-    /// The name under which the variable is read from the environment. The environment must use `MODULE` and
-    /// `WORKLOAD`, because other programs may set `STAGE` and `CHALLENGE` for their own purposes.
+    /// The name under which the variable is read from the environment. The names `STAGE` and `CHALLENGE` work only on
+    /// the command line, because other programs may set them. In the environment, use `MODULE` and `WORKLOAD`.
     pub(crate) fn environment_name(self) -> &'static str {
         if self == Variable::Challenge { "WORKLOAD" } else { self.name() }
     }

@@ -1,4 +1,4 @@
-//! A parsed make command: what was typed, or what to type to reproduce a run.
+//! A parsed make command. It represents either a command that the user typed, or a command that reproduces a run.
 
 use std::fmt;
 use std::path::Path;
@@ -105,7 +105,7 @@ impl Invocation {
         }
     }
 
-    /// Whether seeds randomise the challenge. `DRAW=` decides if it is set, and [`Goal::implies_draw`] otherwise.
+    /// Whether seeds randomise the challenge: the value of `DRAW=`, or by default [`Goal::implies_draw`].
     pub fn draws(&self) -> bool {
         let implied =
             self.goal.implies_draw(self.get(Seed).is_some(), self.get(Scenario).is_some());

@@ -15,9 +15,9 @@ use crate::error::MakeError;
 /// How many seeds are run to record the profile.
 const SEEDS: &str = "100";
 
-/// The cargo setting that carries our compiler flags. We can't use `build.rustflags`, because cargo ignores it if the
-/// user has set any `target.….rustflags`. So we use a `target` key too, with a `cfg` that is always true. The `cfg` is
-/// spelt unusually so that the user's config won't have the same key: cargo may fail to merge two values of one key.
+/// The cargo setting through which we pass our compiler flags. We can't use `build.rustflags`, because cargo ignores it
+/// if the user has set any `target.….rustflags`. So we use a `target` key too, with a `cfg` that is always true. Cargo
+/// may fail to merge two values of the same key, so we spell the `cfg` in a way that the user's config is unlikely to.
 const SETTING: &str = r#"target."cfg(not(any()))".rustflags"#;
 
 /// What profile-guided optimisation needs besides cargo.
@@ -51,7 +51,7 @@ impl Pgo {
         // The path must be absolute, because cargo starts the compiler in other folders.
         let profile = std::path::absolute(program.with_extension("profdata"));
         let profile = profile.map_err(MakeError::path("find", &folder))?;
-        // Reuse the profile if it is up to date, because a new profile makes cargo rebuild everything.
+        // Reuse the profile unless the program is newer, because a new profile makes cargo rebuild everything.
         if modified(&profile) < modified(&program) && !self.record(&program, flags, &profile)? {
             return Ok(None);
         }

@@ -62,8 +62,7 @@ fn main() {
 }
 
 /// Pins this process and its children to one core. The children then take turns every few milliseconds, so background
-/// load affects them equally. Pinning also stops our sweeps from using several cores, which the other simulators don't
-/// do.
+/// load affects them equally. Pinning also limits our simulator to one core, like madsim and turmoil.
 #[cfg(target_os = "linux")]
 fn keep_to_one_core() {
     use nix::sched::{CpuSet, sched_getcpu, sched_setaffinity};
@@ -147,8 +146,8 @@ fn sweep(program: &str, challenge: &str, seeds: u32, flags: &str) -> Command {
     command
 }
 
-/// Repeats the commands concurrently for `time`, and times them. A command's result is `None` if the command fails. For
-/// example, a build of an old commit fails on a challenge that was added later.
+/// Runs the commands concurrently, repeating each one until `time` has passed, and returns their timings. A result is
+/// `None` if its command fails, as a build of an old commit does on a challenge that was added later.
 fn in_turns(commands: Vec<Command>, time: Duration) -> Vec<Option<Timed>> {
     let end = Instant::now() + time;
     let start = |command| thread::spawn(move || repeat(command, end));

@@ -1,4 +1,4 @@
-//! A new stage's `Cargo.toml`: a copy that is edited as text, to keep its comments and layout.
+//! A new stage's `Cargo.toml`. It starts as a copy of another one, and is edited as text to keep comments and layout.
 
 use std::ops::Range;
 
@@ -84,8 +84,8 @@ impl Manifest {
         self.add(&path, flags.end, &format!(",{pair}"));
     }
 
-    /// Inserts `text` at byte offset `at`, but only if `path` is missing and the insertion creates it. TOML has several
-    /// syntaxes for a table, so callers try one `text` for each syntax.
+    /// Tries to create the key `path` by inserting `text` at byte offset `at`. Does nothing if the key exists, or if
+    /// the insertion wouldn't create it. TOML has several syntaxes for a table, so callers try one `text` for each.
     fn add(&mut self, path: &str, at: usize, text: &str) {
         if self.span(path).is_none() {
             let changed = Manifest([&self.0[..at], text, &self.0[at..]].concat());

@@ -10,7 +10,6 @@ const WORKSPACE_FOLDERS: [&str; 6] =
 const CARGO_NAMES: [&str; 9] =
     ["alloc", "build", "core", "deps", "examples", "incremental", "proc-macro", "std", "test"];
 
-/// Rust's keywords, which cannot be a crate's name.
 const KEYWORDS: &str = "abstract as async await become box break const continue crate do dyn else enum \
     extern false final fn for gen if impl in let loop macro match mod move mut override priv pub \
     ref return self static struct super trait true try type typeof unsafe unsized use virtual where \

@@ -41,7 +41,6 @@ impl NewStage<'_> {
         let (stage, solution) = (NewStage { from, challenge, ..*self }, solution.as_ref());
         stage.check(workspace, solution)?;
         stage.copy(workspace, solution).inspect_err(|_| {
-            // A stage is created completely, or not at all.
             let _ = fs::remove_dir_all(workspace.root().join(self.name));
         })?;
         Ok(stage.next_steps(workspace, solution))
@@ -172,8 +171,7 @@ pub(crate) fn files(folder: &Path) -> Result<Vec<PathBuf>, MakeError> {
     Ok(files)
 }
 
-/// Renames the crate `old` in Rust paths that start with it. For example, renaming `echo` changes `echo::Server` but
-/// not `workload::echo::X`.
+/// Renames the crate `old` at the start of Rust paths. Renaming `echo` changes `echo::Server`, but not `a::echo::X`.
 pub(crate) fn rename(source: &str, old: &str, new: &str) -> String {
     let path = format!("{old}::");
     let is_part = |c: char| c.is_alphanumeric() || c == '_' || c == ':';

@@ -33,7 +33,7 @@ pub fn remove(workspace: &Workspace, name: &str) -> Result<String, MakeError> {
     })
 }
 
-/// Moves the stage's folder out of the way, if there is one. Returns its new path.
+/// Moves the stage's folder, if it has one, into `REMOVED_STAGES`. Returns the folder's new path.
 fn move_to_backup(root: &Path, name: &str) -> Result<Option<String>, MakeError> {
     let folder = root.join(name);
     if !folder.exists() {

@@ -1,4 +1,4 @@
-//! The inputs of a goal's recipe: make's variables, which are checked against the workspace, and a builder.
+//! The inputs of a goal's recipe: make's variables, the workspace that they are checked against, and a builder.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -31,8 +31,7 @@ pub trait Builder {
     /// The workbench or the simulation that was built last.
     fn last_built(&self) -> Option<PathBuf>;
 
-    /// Updates `Cargo.lock` for the current stages. An error is printed but isn't fatal, because the next build updates
-    /// the file too.
+    /// Updates `Cargo.lock` for the current stages. Errors are only printed, because the next build updates it anyway.
     fn update_lock(&self);
 }
 
@@ -50,7 +49,7 @@ pub struct Context<'a> {
     pub builder: &'a dyn Builder,
 }
 
-/// What `make run` starts as nodes.
+/// The program that `make run` starts for each node.
 pub(super) enum NodeProgram {
     OfPackage(String),
     At(PathBuf),

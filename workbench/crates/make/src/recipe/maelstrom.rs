@@ -94,8 +94,9 @@ fn print_note(note: &str) {
     let _ = writeln!(io::stderr(), "{note}");
 }
 
-/// Removes a flag that takes a list, such as `--nemesis`, if a later flag overrides it, because Maelstrom would still
-/// validate the overridden list. Also applies and removes the `--reset-…` flags, which Maelstrom doesn't know.
+/// If a flag that takes a list, such as `--nemesis`, appears several times, keeps only the last one. Maelstrom would
+/// otherwise validate the earlier lists too. Also applies the `--reset-…` flags and removes them, because Maelstrom
+/// doesn't know them.
 fn without_replaced_lists(words: Vec<String>) -> Vec<String> {
     let mut kept = vec![];
     for word in words {

@@ -82,7 +82,7 @@ fn report(make: &Context) -> Result<Command, MakeError> {
     Ok(command)
 }
 
-/// Any workbench or simulation executable has the `prune` command, so this reuses the latest one to avoid a build.
+/// The command for `make prune`. Any workbench or simulation can prune, so we avoid a build by using the latest one.
 fn prune(make: &Context) -> Result<Command, MakeError> {
     if !make.workspace.root().join("store").is_dir() {
         return reject("there is no store/ folder: no run has been stored here");

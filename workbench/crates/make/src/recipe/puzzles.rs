@@ -9,11 +9,9 @@ use crate::error::{MakeError, reject};
 use crate::goal::{Goal, PUZZLE, Variable};
 use crate::invocation::Invocation;
 
-/// The package that serves the puzzles.
 const PACKAGE: &str = "book-puzzles";
 
-/// Whether `make lab` opens the puzzles. It does if `PUZZLE=` is set, or if none of the variables that apply only to
-/// stages is set.
+/// Whether `make lab` should open the puzzles: either `PUZZLE=` is set, or no stage-specific variable is set.
 pub(super) fn are_requested(lab: &Invocation) -> bool {
     lab.puzzle().is_some() || stage_variable(lab).is_none()
 }

@@ -110,7 +110,7 @@ pub(super) fn progress(make: &Context) -> Result<Command, MakeError> {
     Ok(command)
 }
 
-/// `--seeds`, if `SEEDS=` is given. Otherwise the workbench chooses the number for each challenge.
+/// The flag `--seeds`, if `SEEDS=` is set. Without the flag, the workbench chooses a number for each challenge.
 pub(super) fn seeds(asked: &Invocation) -> impl Iterator<Item = &str> {
     asked.get(Seeds).into_iter().flat_map(|seeds| ["--seeds", seeds])
 }
@@ -120,7 +120,7 @@ pub(super) fn page_flags(asked: &Invocation) -> impl Iterator<Item = &str> {
     ["--port", asked.get_or(Port, "3001")].into_iter().chain(host)
 }
 
-/// `--scenario`, or else the challenge's flags.
+/// The flag `--scenario` if `SCENARIO=` is set, and otherwise the challenge's flags.
 pub(super) fn scenario_or_challenge(make: &Context) -> Result<Vec<String>, MakeError> {
     let Some(scenario) = make.asked.get(Scenario) else { return challenge_flags(make) };
     if make.asked.draws() {

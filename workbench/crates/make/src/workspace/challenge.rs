@@ -8,9 +8,8 @@ pub struct Challenge {
     pub name: String,
     /// The flags of `workbench test`, separated by spaces. Flags that set targets, such as `--max-latency`, come last.
     pub flags: String,
-    /// For a user's stage: the challenge that its flags refer to, as in `$(broadcast-3c)`. If they refer to none, this
-    /// is the stage's `previous` stage. If there is no `previous` either, this is the stage's own name. `None` for the
-    /// tutorial's challenges.
+    /// What a user's stage is based on. This is the challenge that its flags refer to, as in `$(broadcast-3c)`, or else
+    /// its `previous` stage, or else its own name. `None` for the tutorial's challenges.
     pub began_as: Option<String>,
 }
 

@@ -15,7 +15,8 @@ pub(super) struct Definition {
     pub is_addition: bool,
     /// The stage that `make diff` and `make compare` compare this stage with.
     pub previous: Option<String>,
-    /// Why the definition is invalid, if it is. Only commands that need its flags fail, so other stages keep working.
+    /// Why the definition is invalid, if it is. The error is deferred until a command needs this definition's flags, so
+    /// that other stages keep working.
     pub mistake: Option<String>,
 }
 

@@ -28,7 +28,7 @@ pub(super) fn read(root: &Path) -> Result<Vec<Definition>, MakeError> {
     parse(&read_text(&path)?, &path, &|stage| StageCrate::is_shadowed(root, stage))
 }
 
-/// Parses the text of the file. Errors name `path`.
+/// Parses the text of `challenges.mk`. `path` is used only in error messages.
 pub(super) fn parse(
     text: &str,
     path: &Path,

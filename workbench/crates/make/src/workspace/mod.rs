@@ -86,10 +86,10 @@ impl Workspace {
 
     /// Rewrites the names in each definition's `references` and `previous` to the names under which stages are listed.
     ///
-    /// The book's `stage-counter` is normally listed as `counter`. If the user has a stage called `counter` too, the
-    /// book's stage is listed as `stage-counter`. A reference to `counter` then means the user's stage, with two
-    /// exceptions. In the definition of the user's `counter` itself, and in the tutorial's definitions, it means the
-    /// book's stage.
+    /// The book's `stage-counter` is normally listed as `counter`. If the user also has a stage called `counter`, the
+    /// book's stage is listed as `stage-counter` instead. A reference to `counter` then means:
+    /// - the book's stage, if it is in one of the tutorial's definitions or in the user's `counter` itself,
+    /// - the user's stage, anywhere else.
     fn resolve_names(&mut self) {
         let in_book = |name: &str| StageCrate::in_book(name).exists(&self.root);
         let names = self.definitions.iter().map(|one| one.name.as_str());
@@ -161,8 +161,8 @@ impl Workspace {
         self.names(&|one| self.has_folder(one) && one.is_own())
     }
 
-    /// The name of the last tutorial stage that must pass under any message loss. This is the stage just before the
-    /// first one with `--liveness`, because no server passes a liveness check reliably while messages are lost.
+    /// The name of the last tutorial stage that must pass however many messages are lost. That is the stage just before
+    /// the first one with `--liveness`, because no server reliably passes a liveness check while messages are lost.
     pub fn last_stage(&self) -> Option<&str> {
         let checks_liveness = |name| {
             let flags = self.flags(name, FlagsFor::Workbench { draws: false });
@@ -228,8 +228,7 @@ impl Workspace {
     /// the challenge that it refers to. If that challenge no longer exists, the stage's flags are the unexpanded
     /// reference, `$(…)`.
     ///
-    /// Fails if a line refers to an unknown challenge, or adds targets to an unknown challenge. The error gives the
-    /// line's number.
+    /// Fails with a line number if a line refers to an unknown challenge, or adds targets to one.
     pub fn challenges(&self) -> Result<Vec<Challenge>, MakeError> {
         let mut left: Vec<&Definition> =
             self.definitions.iter().filter(|one| one.mistake.is_none()).collect();
@@ -272,8 +271,8 @@ impl Workspace {
         }
     }
 
-    /// A stable name for a challenge. If `name` is a user's stage whose flags are just `$(other)`, this returns
-    /// `other`, because the user may give the stage another challenge later. Otherwise it returns `name`.
+    /// A name for the challenge that stays valid if the user later gives a stage another challenge. If `name` is a
+    /// user's stage whose flags are just `$(other)`, this returns `other`. Otherwise it returns `name`.
     pub fn lasting_name<'a>(&'a self, name: &'a str) -> &'a str {
         let has_targets = self.find(&format!("{name}{TARGETS}")).is_some();
         match self.find(name).map(|one| (&one.references[..], &one.flags[..])) {

@@ -2,8 +2,7 @@
 
 const MAX_EDITS: usize = 2;
 
-/// The edit distance between the letters and digits of `typed` and `meant`, ignoring case. None if the distance is
-/// too large for a typo.
+/// The edit distance between two names, ignoring case and punctuation. `None` if it is too large for a typo.
 pub(super) fn typos(typed: &str, meant: &str) -> Option<usize> {
     let letters = |name: &str| -> Vec<char> {
         name.to_lowercase().chars().filter(|letter| letter.is_alphanumeric()).collect()

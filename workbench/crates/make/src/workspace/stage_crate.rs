@@ -16,7 +16,7 @@ pub(crate) const BOOK_STAGES: &str = "book/stages";
 /// The prefix of the package name of each stage in `BOOK_STAGES`.
 pub(crate) const PACKAGE_PREFIX: &str = "stage-";
 
-/// The server that answers only `init`. A stage that starts from scratch is a copy of it, and is compared with it.
+/// A server that answers only `init`. A stage that starts from scratch is copied from this one, and compared with it.
 pub(crate) const STARTER: &str = "starter";
 const STARTER_FOLDER: &str = "workbench/starter";
 
@@ -31,8 +31,8 @@ pub struct StageCrate {
 }
 
 impl StageCrate {
-    /// The crate of a stage in the workspace `root`, whether it exists or not. A folder at the top level takes
-    /// precedence over one in `book/stages`. A stage of the book is also found by the name of its package.
+    /// The crate of a stage in the workspace `root`, whether or not that crate exists. A top-level folder takes
+    /// precedence over one in `book/stages`. For a stage of the book, `stage` may also be the package name.
     pub fn find(root: &Path, stage: &str) -> StageCrate {
         let top_level = StageCrate::top_level(stage);
         let in_book = StageCrate::in_book(stage.strip_prefix(PACKAGE_PREFIX).unwrap_or(stage));

@@ -15,7 +15,7 @@ pub(super) fn notes(definitions: &[Definition], root: &Path) -> Vec<String> {
     unused(definitions).map(note).collect()
 }
 
-/// Marks a challenge as invalid if an unused line was meant for it.
+/// Marks a challenge as invalid if an unused line looks like a misspelt attempt to add flags or targets to it.
 pub(super) fn reject_misspelt(definitions: &mut [Definition], root: &Path) {
     let mistakes: Vec<(String, String)> = unused(definitions)
         .filter_map(|line| {

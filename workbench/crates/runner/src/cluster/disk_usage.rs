@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::time::SystemTime;
 
-/// A disk's size, and evidence of its writes. Two samples differ if the disk was written in between.
+/// A sample of a disk's size and write activity. Two samples differ if the disk was written between them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct DiskUsage {
     pub bytes: u64,

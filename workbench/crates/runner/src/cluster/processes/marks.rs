@@ -23,8 +23,8 @@ pub struct Marks {
     pub limits: Vec<RangeInclusive<u64>>,
 }
 
-/// The file lock limits that mark a run's nodes, one per node. They are derived from the random
-/// hexadecimal digits at the end of the run's `mark`.
+/// The range of file lock limits that mark a run's nodes, one limit per node. `mark` is a string that identifies the
+/// run, and the range is derived from the random hexadecimal digits at its end.
 pub fn limits_of_run(mark: &str) -> RangeInclusive<u64> {
     const NODES: u64 = (1 << 16) - 1;
     let digits = mark.rsplit('-').next().unwrap_or(mark);
@@ -112,8 +112,8 @@ impl Marks {
             .collect()
     }
 
-    /// Whether any of the groups still has a process, tested with a null signal. Always false except on macOS, because
-    /// on Linux the signal also succeeds for zombies, which have already exited.
+    /// Whether any of the groups still has a process, which we test by sending a null signal. This check is only for
+    /// macOS, and returns false elsewhere. On Linux, the signal also succeeds for zombies, which have already exited.
     fn has_living_group(&self) -> bool {
         cfg!(target_vendor = "apple")
             && self.groups.iter().any(|&group| test_kill_process_group(group).is_ok())
@@ -140,7 +140,6 @@ fn processes() -> impl Iterator<Item = Pid> {
     entries.filter_map(|entry| Pid::from_raw(entry.file_name().to_str()?.parse().ok()?))
 }
 
-/// The state of a process, unless it has exited.
 fn living(process: Pid) -> Option<Stat> {
     Stat::read(format!("/proc/{process}")).filter(|stat| !stat.has_exited())
 }

@@ -46,7 +46,7 @@ use super::recent_lines::Pending;
 use super::{Backlogged, NodeEvent, RESTARTED};
 use crate::console::Console;
 
-/// How many bytes may wait to be read by one node.
+/// The maximum number of unread bytes that may be queued for one node's stdin.
 const MAX_BACKLOG_BYTES: usize = 64 * 1024 * 1024;
 
 /// How long nodes have to exit after the end of their input.
@@ -83,7 +83,7 @@ pub struct Folders {
     pub logs: PathBuf,
     /// Each node gets a subfolder of this folder. Subfolders that stay empty are removed.
     pub disks: PathBuf,
-    /// Whether nodes run in their own folders. If not, they share one, which is also in `disks`.
+    /// Whether each node's working directory is its own subfolder. If not, the nodes share one working directory.
     pub run_in_own: bool,
 }
 
@@ -141,7 +141,7 @@ impl Processes {
             std::path::absolute(&folders.disks).map_err(Error::path("find", &folders.disks))?;
         open_files::raise_limit(Processes::max_open_files(names.count()) + 48);
         let mut own_starvation = StarvationMeter::default();
-        // Take a baseline sample, so that starvation before this run isn't counted.
+        // Take a baseline sample, so that time spent waiting for a CPU before this run isn't counted.
         own_starvation.of_this_thread();
         let (sender, events) = channel();
         let shared_folder = match working_directory::needs_temporary_folder(program) {
@@ -214,7 +214,7 @@ impl Processes {
         let file = File::options().create(true).append(true).open(&path);
         let mut file = file.map_err(Error::path("create", &path))?;
         if self.restarts[node] > 0 {
-            // A full disk must not stop the node.
+            // Ignore the error, so that a full disk doesn't prevent the restart.
             let _ = writeln!(file, "{RESTARTED}");
         }
         Ok(StderrLog {
@@ -256,8 +256,8 @@ impl Processes {
         let marks = self.marks(nodes);
         marks.kill();
         for group in marks.groups {
-            // Without `/proc`, `marks.kill()` may not have waited. `NOWAIT` leaves the exit status
-            // for the supervisor task. An error means that the supervisor has already taken it.
+            // Wait here too, because `marks.kill()` may not wait on systems without `/proc`. `NOWAIT` leaves the exit
+            // status for the task that supervises the node. An error means that this task has already collected it.
             let _ = waitid(WaitId::Pid(group), WaitIdOptions::EXITED | WaitIdOptions::NOWAIT);
             if let Some(reaper) = &mut self.reaper {
                 reaper.forget(group.as_raw_pid());
@@ -373,7 +373,7 @@ impl Processes {
         }
     }
 
-    /// A node's unfinished line on stdout.
+    /// A node's unfinished line on stdout, if the line has waited too long for its newline.
     pub fn pending(&self, node: usize) -> Option<Pending> {
         self.nodes[node].stdout.overdue()
     }
