@@ -59,7 +59,7 @@ impl TestArguments {
                     Folders { logs: store.node_logs(), disks: store.node_disks(), run_in_own };
                 Processes::start(&node, &options.nodes, folders, logs).map(Cluster::Processes)
             };
-            // Real processes aren't deterministic, so there is no second run to compare with.
+            // No caveats: they come from a determinism check, and real processes aren't expected to be deterministic.
             let caveats = Box::new(|_: &Store, _| vec![]);
             let prepared = PreparedRun::new(&options, console);
             let ended = prepared.run(&mut ctrl_c, Watchdog::default(), start, caveats).await;

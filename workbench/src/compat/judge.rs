@@ -1,5 +1,4 @@
-//! The old API for judging a run. Its replacement is [`run`](crate::run), whose functions take a [`FinishedRun`]
-//! instead of separate arguments for the run's parts.
+//! The old API for judging a run. Its replacement, [`run`](crate::run), bundles a run's parts in a [`FinishedRun`].
 
 use std::borrow::Cow;
 

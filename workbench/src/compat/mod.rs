@@ -1,5 +1,5 @@
-//! Paths and names from earlier releases, which keep old programs compiling. Only `tests/released` imports them. New
-//! code should import from `world`, `runner` or the item's current module.
+//! Paths and names from earlier releases, which keep old programs compiling. In this repository, only `tests/released`
+//! uses them. New code should import from `world`, `runner` or the item's current module.
 
 #![allow(missing_docs, reason = "each item is documented under its current name")]
 

@@ -11,8 +11,8 @@ use super::HttpResponse;
 use super::guard::Guard;
 use super::request::{Incoming, RequestHead};
 
-/// The maximum number of open connections. At the limit, a new connection evicts the oldest connection, because
-/// browsers open connections in advance and leave them idle.
+/// The maximum number of open connections. At the limit, the oldest connection is closed to make room for a new one.
+/// The oldest is probably unused, because browsers open connections in advance and leave them idle.
 const CONNECTIONS: usize = 64;
 
 /// How long to wait after `accept` fails, for example because too many files are open.
@@ -90,7 +90,6 @@ impl Site {
         Ok(change(&incoming.body(head)?))
     }
 
-    /// The methods that the request's path allows.
     fn methods(&self, head: &RequestHead) -> &'static [&'static str] {
         if self.post_handlers.contains_key(head.path.as_str()) { &["POST"] } else { READING }
     }

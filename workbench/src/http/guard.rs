@@ -81,7 +81,6 @@ impl Guard {
     }
 }
 
-/// Tells the user how to allow `name` as a host name for this server.
 fn how_to_allow(name: &str) -> String {
     format!(
         "If you forward its port, and {name} is the name in your browser's address bar, restart the server with \

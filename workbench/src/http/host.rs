@@ -6,8 +6,7 @@ use std::str::FromStr;
 
 use world::error::Error;
 
-/// A machine's name or address, without a port. It is normalised as in a browser: names are in
-/// lower case, and IPv6 addresses are in brackets.
+/// A host's name or address, without a port. As in a browser, names are lower case and IPv6 addresses are in brackets.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HostName(String);
 

@@ -2,8 +2,8 @@
 //!
 //! The server's own pages can read everything that it serves, and can request changes. Other sites can do neither.
 //!
-//! The only HTTP library used is httparse, which is also hyper's parser. hyper and axum would add several seconds to a
-//! user's first build. The small server crates that we tried can't limit a body's size or a request's duration.
+//! The only HTTP library used is httparse, the parser that hyper uses. Using hyper or axum would add several seconds to
+//! a user's first build, and the small server crates that we tried can't limit a body's size or a request's duration.
 
 mod connection;
 mod guard;
@@ -84,8 +84,8 @@ impl LocalServer {
         &self.guard.token
     }
 
-    /// Handles `POST` requests to `path`. `change` receives the body, of at most 256 KiB. The page
-    /// must send the [token](Self::token):
+    /// Handles `POST` requests to `path`. `change` receives the body, of at most 256 KiB. The page must send the
+    /// [token](Self::token):
     ///
     /// ```js
     /// fetch(path, { method: "POST", headers: { "X-Token": token }, body: JSON.stringify(what) })

@@ -7,8 +7,8 @@ use std::time::Duration;
 /// How long a write to the client may take.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Headers that are sent with every response. They turn off caching and content sniffing, and hide the referrer from
-/// other sites. They also stop other sites from loading the response, framing it or keeping a reference to its window.
+/// Headers for every response. They turn off caching and content sniffing, and hide the referrer from other sites. They
+/// also stop other sites from loading or framing the response, or keeping a reference to a window that shows it.
 const HEADERS: &str = "\
 Cache-Control: no-store\r
 Connection: close\r

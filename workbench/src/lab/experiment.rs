@@ -1,5 +1,4 @@
-//! An *experiment* is a scenario in the form that the lab's page edits. This module converts experiments to scenarios
-//! and back.
+//! Converts between scenarios (scripted runs) and *experiments*, the form of a scenario that the lab's page edits.
 
 use std::time::Duration;
 
@@ -34,10 +33,10 @@ const NAME: &str = "the scenario";
 /// A cluster's settings, and the requests and faults that are applied to it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Experiment {
-    /// The scenario's top-level keys, with values as on a command line. Two extra entries store the steps that change a
-    /// clock or hold back a link's messages (see `extra_steps`).
+    /// The scenario's top-level keys, with values as on a command line. The list also holds two entries that aren't
+    /// such keys: the steps that change a clock, and the steps that hold back a link's messages (see `extra_steps`).
     pub settings: Vec<(String, String)>,
-    /// The order of the final operations. By default, the seed decides.
+    /// The order in which the clients start their final operations. By default, the seed decides.
     pub final_order: Option<Vec<usize>>,
     /// The requests and faults. Steps with the same time happen in this order.
     pub steps: Vec<LabStep>,
@@ -54,8 +53,7 @@ impl Experiment {
         if options.nodes.count() > NODES {
             options.nodes = NodeNames::numbered(NODES);
         }
-        // Drop the cost targets, which only suit long runs. Don't count failed requests to a node that is down, because
-        // such a node can't reply.
+        // Drop the cost targets, which only suit long runs. Don't count requests to a node that is down as failures.
         let max_failures = options.targets.max_failures;
         options.targets = Targets { max_failures, excuse_outages: true, ..Targets::default() };
         // Remove the liveness check too, because it adds faults and requests that the user didn't ask for.
@@ -181,8 +179,8 @@ impl Translator<'_> {
                     Assignment::Node(node) => (node, None),
                     Assignment::Turn(worker) => (worker % nodes.count(), Some(worker)),
                 };
-                // Some workloads, such as broadcast, number their values in the order of the requests. Omit such a
-                // value, because it would change if the user reordered the steps.
+                // In workloads such as broadcast, the value is derived from the request's position among the requests.
+                // Omit such a value, because it would change if the user reordered the steps.
                 let value = value.clone().filter(|_| workload.values().is_none());
                 Intervention::Ask { node: name(node), worker, op: (*f).to_owned(), value }
             }

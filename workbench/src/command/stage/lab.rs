@@ -1,4 +1,5 @@
-//! The hidden `lab` command of a stage's `simulate` example, which answers one request from the lab's page.
+//! The hidden `lab` command of a stage's `simulate` example. It answers one request from the lab, the web page on which
+//! the user scripts a run by hand.
 //!
 //! Each request runs in a new process, because a node that blocks its thread can only be stopped by ending the process.
 
@@ -12,11 +13,10 @@ use world::error::{Error, NO_VERDICT};
 use crate::command::own_stdout::OwnStdout;
 use crate::lab::Question;
 
-/// The time limit for an answer. It is long enough for the simulation to detect a blocked node first, and to name that
-/// node in its error.
+/// The time limit for an answer. It leaves the simulation enough time to detect and name a blocked node first.
 const TIME_LIMIT: Duration = Duration::from_secs(15);
 
-/// Reads a question from stdin, and prints the answer or the error to stdout. Servers log to stderr.
+/// Reads the request, a `Question`, from stdin. Prints the answer or the error to stdout.
 pub(super) fn answer(program: &Program) -> Result<u8, Error> {
     exit_after_time_limit()?;
     let stdout = OwnStdout::take()?;
@@ -29,7 +29,7 @@ pub(super) fn answer(program: &Program) -> Result<u8, Error> {
     }
 }
 
-/// Makes this process exit after `TIME_LIMIT`. Enforcing the limit here works even if `make watch` has died.
+/// Makes this process exit after `TIME_LIMIT`. The process enforces the limit itself, in case `make watch` has died.
 fn exit_after_time_limit() -> Result<(), Error> {
     let started = thread::Builder::new().name("time limit".into()).spawn(|| {
         thread::sleep(TIME_LIMIT);

@@ -1,4 +1,4 @@
-//! The commands of a stage's `simulate` example, which runs its server in virtual time.
+//! The commands of a stage's `simulate` example, which runs the stage's server in virtual time.
 
 mod lab;
 mod shrink;
@@ -68,7 +68,7 @@ pub fn simulate<H: Handler>() -> ExitCode {
     Program::of::<H>().main(simulate_program)
 }
 
-/// Like [`simulate`], but not generic, so that changing a stage doesn't recompile this function.
+/// The non-generic part of [`simulate`]. It is separate so that editing a stage doesn't recompile it.
 pub fn simulate_program(program: Program) -> ExitCode {
     match parse() {
         Ok(SimulateCommand::Test(arguments)) => exit(test(program, arguments.options)),

@@ -41,8 +41,8 @@ impl ShrinkArguments {
     ///
     /// Fails if there is no failure to shrink. Without `--seed`, the first 1,000 seeds are searched for one.
     ///
-    /// Ctrl-C ends the search early, and the smallest run so far is used. If simulating that run again would be slow,
-    /// this method only stores the run's scenario, and then fails.
+    /// Ctrl-C ends shrinking early, and the smallest run so far is used. The story requires simulating that run again.
+    /// If that would be slow, this method stores the run's scenario instead, and fails with `Error::Interrupted`.
     pub fn run(&self, program: &Program) -> Result<Options, Error> {
         let ShrinkArguments { options, .. } = self;
         options.check()?;

@@ -15,7 +15,7 @@ use world::error::Error;
 pub struct Finished {
     pub status: ExitStatus,
     pub stdout: String,
-    /// The end of stderr. If stderr was longer than [`MAX_STDERR`] bytes, its start may be missing.
+    /// The program's stderr. If it was longer than [`MAX_STDERR`] bytes, its start may be missing.
     pub stderr: String,
 }
 
@@ -47,8 +47,7 @@ pub async fn run_with_input(command: &mut Command, input: &[u8]) -> Result<Finis
     run_to_string(command, input, |_| {}, pending()).await
 }
 
-/// Like [`run`], but also passes each line of stderr to `on_stderr`. When `interrupt` completes, sends SIGINT (Ctrl-C)
-/// to the program.
+/// Like [`run`], but passes each line of stderr to `on_stderr`, and sends SIGINT when `interrupt` completes.
 pub async fn run_observed(
     command: &mut Command,
     on_stderr: impl FnMut(&str),
@@ -131,7 +130,7 @@ async fn communicate(
     };
     let forward_interrupt = async {
         interrupt.await;
-        // The child hasn't been reaped, so its PID can't have been reused.
+        // Signalling by PID is safe here: the child hasn't been reaped yet, so its PID can't have been reused.
         if let Some(id) = child.id().and_then(|id| Pid::from_raw(id as i32)) {
             let _ = kill_process(id, Signal::INT);
         }

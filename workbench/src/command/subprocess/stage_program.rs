@@ -85,7 +85,8 @@ impl StageProgram {
     }
 }
 
-/// Like [`StageProgram::sweep`], for any program with an `outcomes` command. `command` builds that command from flags.
+/// Like [`StageProgram::sweep`], for any program with an `outcomes` subcommand. The closure `command` receives the
+/// flags, and builds the command line that runs that subcommand.
 pub async fn read_outcomes(
     command: impl FnOnce(&[String]) -> Command,
     flags: &[String],

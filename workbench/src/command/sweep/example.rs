@@ -1,5 +1,5 @@
-//! The failure that a sweep uses as its example. The failure is printed at once, shrunk while the sweep continues, and
-//! stored as the run that the sweep's page replays.
+//! A sweep's *example*: the one failure that the sweep explains in detail. It is printed as soon as it is found, shrunk
+//! while the sweep continues, and stored so that the sweep's report can replay it.
 
 use std::fs;
 use std::sync::Arc;
@@ -220,8 +220,7 @@ impl<'a> SweepExample<'a> {
         command.inspect_err(|error| print_stderr(&error.to_string())).ok().flatten()
     }
 
-    /// Simulates and stores the smallest run. Returns `None` if the run is valid this time, which can happen if the
-    /// server isn't deterministic.
+    /// Simulates and stores the smallest run. Returns `None` if it is now valid, as with a nondeterministic server.
     fn simulate_smallest(
         &self,
         SmallestSimulation { shrunk, is_quick }: &SmallestSimulation,

@@ -1,5 +1,4 @@
-//! The `sweep` command, which runs many seeds and prints a summary. Both `workbench sweep` and a stage's `simulate`
-//! example use this module.
+//! The `sweep` command of both the workbench and a stage's `simulate` example: runs many seeds and prints a summary.
 
 mod example;
 
@@ -148,8 +147,8 @@ pub(super) fn sweep(
     if interrupt.is_requested() { Err(Error::Interrupted) } else { Ok(tally.exit_status()) }
 }
 
-/// Checks the nodes before the sweep, and fails if it finds a problem that would make every run fail. May return a note
-/// for the user about how the simulation runs the nodes, for example in separate processes.
+/// Fails before the sweep starts if the nodes have a problem that would make every run fail. May return a note for the
+/// user, for example that the simulation runs the nodes in separate processes.
 fn check_nodes(
     nodes: &Nodes,
     options: &Options,
@@ -162,8 +161,8 @@ fn check_nodes(
         Nodes::Simulated(program) => {
             let (program, options, seeds) = (program.clone(), options.clone(), seeds.clone());
             interrupt.run(move || {
-                // `check_server` only finds problems if the run kills nodes. With random faults, not every run does,
-                // but twenty seeds are enough to find such a run.
+                // `check_server` only finds problems with a seed whose run kills nodes. Random faults don't always
+                // include a kill, so try twenty seeds, which is enough to find one that does.
                 let notes =
                     seeds.take(20).map(|seed| Ok(check_server(&program, &options, seed)?.note));
                 notes.filter_map(Result::<_, Error>::transpose).next().transpose()
@@ -185,7 +184,7 @@ fn advice(
     // Warn if runs aren't deterministic, because their verdicts then mean little.
     let caveats = match Caveat::blocked(tally.slept()) {
         Some(blocked) => vec![blocked],
-        // The first verdict other than "valid" is "unknown". Skip the check, because repeating that run may be slow.
+        // The first seed that isn't valid has an unknown verdict. Repeating its run may be slow, so skip the check.
         None if tally.first_failing() != tally.first_invalid() => vec![],
         None => {
             let seed = tally.first_invalid().unwrap_or(options.seeds(1).start);
@@ -241,8 +240,8 @@ fn tally(
             break;
         }
         let next = sweep.next(POLL);
-        // With real processes, report a failure as soon as it occurs. In a simulation, report failures in seed order
-        // (below), so that the output is deterministic.
+        // With real processes, report a failure as soon as it occurs. Simulated failures are reported below instead, in
+        // seed order, so that the output is deterministic.
         if let Some((outcome, run)) = first_failure.take() {
             example.offer(&outcome, Some(run), &status)?;
         }

@@ -122,7 +122,7 @@ impl WatchArguments {
             WatchSubject::Program(_) => None,
         };
         if self.lab && io::stdin().is_terminal() && browser::has_display() {
-            // Without a browser, the address is still printed.
+            // Ignore a failure to open the browser, because the page's address is printed anyway.
             browser::open(format!("http://{}", server.address()));
         }
         let first = options.seed.unwrap_or(1);
@@ -189,8 +189,8 @@ impl WatchArguments {
                 "name a challenge, as in `--challenge broadcast-3c`: `workbench challenges` lists them".into(),
             ));
         }
-        // A round runs both a sweep and single runs, which must agree on whether to randomise the settings. Only a
-        // sweep has `--draw` by default, so decide here and pass the flag explicitly.
+        // After each change, `watch` runs both a sweep and single runs, which must agree on whether to randomise the
+        // settings (`--draw`). Only a sweep does so by default, so decide here and pass the flag explicitly.
         let is_implied = Goal::Sweep.implies_draw(has(&flags, "--seed"), has(&flags, "--scenario"));
         let draws = is_implied && !self.no_draw;
         if draws && self.challenge.is_none() {

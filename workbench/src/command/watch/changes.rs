@@ -42,7 +42,7 @@ pub struct FileChanges {
     roots: Vec<PathBuf>,
     /// Decides which files and subfolders to watch inside the folders in `roots`.
     counts: Filter,
-    /// Folders in which only scripts are watched, so that files written by a node don't start a round.
+    /// Folders in which only scripts are watched, so that files written by a node don't count as changes.
     script_folders: Vec<PathBuf>,
     /// Individual files to watch: the workspace's settings and the inputs of the last build.
     files: BTreeSet<OsString>,
@@ -177,8 +177,8 @@ fn build_inputs(dep_info: &Path) -> Vec<OsString> {
     inputs.flat_map(with_manifest).map(OsString::from).collect()
 }
 
-/// Collects the files in `roots`, and the files up to `depth` levels below each folder in `roots`. Inside a folder,
-/// entries that `counts` rejects are skipped. Follows links, but searches each folder only once.
+/// Collects the files that `roots` names, and the files up to `depth` levels below the folders that it names. Skips
+/// folder entries for which `counts` returns false. Follows links, but searches each folder only once.
 fn search(roots: &[PathBuf], counts: Filter, depth: usize) -> SourceFiles {
     let with_metadata = |path: PathBuf| fs::metadata(&path).ok().map(|metadata| (path, metadata));
     let (mut files, mut searched) = (SourceFiles::new(), BTreeSet::new());
@@ -219,7 +219,7 @@ pub fn is_script(path: &Path) -> bool {
     path.extension().is_some_and(|extension| SCRIPTS.iter().any(|script| extension == *script))
 }
 
-/// Whether an entry is a script, or a folder to search for scripts. Skips generated files and installed packages.
+/// Whether a path is a script, or a folder to search for scripts. Generated files and installed packages are neither.
 fn may_hold_scripts(path: &Path, metadata: &Metadata) -> bool {
     !is_by_product(path)
         && if metadata.is_dir() { !path.ends_with("node_modules") } else { is_script(path) }
@@ -243,7 +243,6 @@ mod tests {
 
     use super::*;
 
-    /// Appends a line to a file, creating the file if necessary.
     fn edit(root: &Path, file: &str) {
         let path = root.join(file);
         fs::create_dir_all(path.parent().unwrap()).unwrap();

@@ -24,12 +24,12 @@ pub struct Curriculum {
     pub draws: bool,
 }
 
-/// The flags and the challenge of one round.
+/// The flags and the challenge of one round. A round is the work that `watch` does after each change.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RoundSetup {
     /// The complete flags of the round's runs.
     pub flags: Vec<String>,
-    /// The name of the tutorial challenge that the flags match, if any. Any extra flags follow the name, as in
+    /// The tutorial challenge that the flags match, if any, followed by any extra flags:
     /// `broadcast-3b with --loss 0.2`.
     pub challenge: Option<String>,
     pub next: Option<NextChallenge>,
@@ -38,8 +38,7 @@ pub struct RoundSetup {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NextChallenge {
     pub name: String,
-    /// The command that starts this challenge. `None` if this challenge has the same workload as the current one,
-    /// because the user can then continue with the same server.
+    /// The command that starts this challenge. `None` if it has the current workload, and so needs no new server.
     pub command: Option<String>,
 }
 
@@ -57,10 +56,10 @@ impl Curriculum {
         let current =
             current.ok_or_else(|| Error::Asked(format!("there is no challenge `{name}`")))?;
         let listed = challenge_of(&challenges, &current.flags);
-        // Choose the challenge to name in commands that reproduce a run. The user may change a stage's own challenge
-        // later, so prefer the equivalent tutorial challenge. Equal flags don't make the two equivalent, because
-        // `--draw` doesn't vary flags that a stage lists itself. The stage must also refer to the tutorial challenge by
-        // name.
+        // Commands that reproduce a run name a challenge. The user may edit a stage's own challenge later, so name the
+        // equivalent tutorial challenge if there is one. The two are equivalent only if their flags are equal and the
+        // stage refers to the tutorial challenge by name. If the stage spells out the same flags instead, its runs
+        // differ, because `--draw` doesn't vary flags that a stage lists itself.
         let is_same = |listed: &&Challenge| {
             listed.flags == current.flags && current.began_as.as_ref() == Some(&listed.name)
         };
@@ -93,7 +92,7 @@ impl Curriculum {
         without_flags(words, &["--seed", "--reproduce-with"], &[]).into_iter()
     }
 
-    /// Returns `word`, with `challenge` added if `word` is the make command that reproduces a run.
+    /// If `word` is the make command that reproduces a run, adds `challenge` to it. Returns other words unchanged.
     fn with_challenge(&self, word: &str, challenge: &str) -> String {
         match Invocation::read(word) {
             Some(command) if command.get(Variable::Stage) == self.stage.as_deref() => {

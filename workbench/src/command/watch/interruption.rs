@@ -1,4 +1,5 @@
-//! Handles Ctrl-C during a round. A round that is shrinking shows the smallest run so far before it ends.
+//! Handles Ctrl-C during a round, which is the work that `watch` does after each change. If the round is shrinking a
+//! failing run, it shows the smallest run so far before it ends.
 
 use std::cell::Cell;
 

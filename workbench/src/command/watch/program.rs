@@ -70,8 +70,7 @@ impl WatchedProgram {
         self.candidates().into_iter().chain(arguments).chain(self.watched.clone()).collect()
     }
 
-    /// The folders that contain the program or a file in its arguments, if that file is a script. These folders are
-    /// watched because a script may import other scripts near it.
+    /// The folders of the scripts on the node's command line. They are watched because scripts may import nearby files.
     pub fn script_folders(&self) -> Vec<PathBuf> {
         let arguments = self.node.arguments.iter().flat_map(|argument| files_in(argument));
         // Don't search the PATH here: a script there, such as a wrapper for `python3`, isn't part of the node.
@@ -108,13 +107,13 @@ impl WatchedProgram {
         self.folder.join("store")
     }
 
-    /// Prepares for a round by removing the `latest` link and the temporary files of killed commands. Stored runs are
-    /// kept, so that the user can run an earlier scenario against a fix.
+    /// Prepares for the next sweep by removing the `latest` link and the temporary files of killed commands. Stored
+    /// runs are kept, so that the user can run an earlier scenario against a fix.
     pub fn clean(&self) -> Result<(), Error> {
         // Ignore the error, because the link doesn't exist before the first round.
         let _ = fs::remove_file(self.store().join("latest"));
         let temporary = self.temporary();
-        // This can fail if a dying node is still creating files. The next round then removes those files.
+        // This can fail if a dying node is still creating files. The next call then removes those files.
         let _ = fs::remove_dir_all(&temporary);
         fs::create_dir_all(&temporary).map_err(Error::path("create", &temporary))
     }
@@ -131,7 +130,7 @@ impl WatchedProgram {
         command.env("TMPDIR", self.temporary());
         command.arg(name).args(flags);
         if name == "outcomes" && !has(flags, "--draw") {
-            // `outcomes` implies `--draw`, but `test` and `shrink --seed` don't. All three must produce the same run.
+            // Unlike `test` and `shrink --seed`, `outcomes` implies `--draw`. Turn it off so that their runs match.
             command.arg("--no-draw");
         }
         command.arg("--bin").arg(&self.node.file);
@@ -148,8 +147,8 @@ impl Drop for WatchedProgram {
         for folder in [self.store(), self.temporary()] {
             let _ = fs::remove_dir_all(folder);
         }
-        // `remove_dir` fails if a smallest scenario was saved in this folder. That is intended: we have printed a
-        // command that uses the scenario, so the file must stay.
+        // `remove_dir` deliberately fails if the smallest failing run's scenario was saved in this folder. The file
+        // must stay, because we have printed a command that uses it.
         let _ = fs::remove_dir(&self.folder);
     }
 }

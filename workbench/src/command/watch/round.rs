@@ -1,8 +1,8 @@
-//! One round of watching.
+//! One *round*: the work that `watch` does after each change to a Rust stage or to a program given with `--bin`.
 //!
-//! A round sweeps until the first failure, reports and shrinks that failure, and then judges the remaining seeds. A
-//! stage's round first builds the stage and shows the run of one seed. A program's round starts with the sweep, because
-//! a run of real processes is slow.
+//! A round sweeps until the first failure, reports and shrinks that failure, and then judges the remaining seeds. For a
+//! stage, the round first builds it and shows the run of one seed. For a program, the round starts with the sweep,
+//! because waiting for a single run of real processes would take too long.
 
 use std::fs;
 use std::ops::ControlFlow;
@@ -142,8 +142,7 @@ impl<O: Observer> Round<'_, O> {
             explained = self.explain(&failing).await?;
             explained.text.insert_str(0, warnings);
             if failing.is_endless {
-                // This run was stopped because it would never have finished. Skip the remaining seeds, which would
-                // probably be just as slow.
+                // The run would never have finished. Skip the remaining seeds, which would probably be just as slow.
                 return Ok(explained);
             }
             self.observer.explained(&explained);
@@ -229,8 +228,7 @@ impl<O: Observer> Round<'_, O> {
         }
     }
 
-    /// Ends a program's round when every run was valid. The sweep stores no runs, so this method runs the first seed
-    /// again to get a report.
+    /// Ends a program's round if every run was valid. The sweep stores no runs, so reruns the first seed for a report.
     async fn show_valid_run(&self, swept: &Swept) -> Result<RoundOutcome, Error> {
         let (seed, took) = (self.first, format!("Swept in {:.0} s.", swept.took.as_secs_f64()));
         let without_run =
@@ -376,7 +374,7 @@ fn story(shown: &Finished) -> String {
     }
     // Skip the first paragraph, which only introduces the run.
     let why = stderr.split_once("\n\n").map_or(stderr.as_str(), |(_, why)| why);
-    // Omit the command that repeats the run, because the next round or Ctrl-C removes a file that the command needs.
+    // Omit the command that repeats the run. It needs a file that is removed by the next round or on Ctrl-C.
     let why = why.rsplit_once(RUN_AGAIN).map_or(why, |(why, _)| why);
     let why = why.split_inclusive('\n').filter(|line| status_message(line).is_none());
     format!("{stdout}{}", why.collect::<String>())

@@ -1,4 +1,4 @@
-//! The result of a round, and the observer that follows its progress.
+//! The result of a round (the work that `watch` does after each change), and the observer that follows its progress.
 
 use std::time::Duration;
 
@@ -10,8 +10,8 @@ use world::text::counted;
 pub struct RoundOutcome {
     pub kind: RoundKind,
     pub headline: String,
-    /// The compiler's output, followed by an account of the smallest failing run, or by the costs of the valid runs.
-    /// May contain colour codes.
+    /// The compiler's output, followed by either a description of the smallest failing run or, if all runs are valid,
+    /// their costs (messages and latencies). May contain colour codes.
     pub text: String,
     /// The HTML report of the run to show, if there is one.
     pub report: Option<Vec<u8>>,

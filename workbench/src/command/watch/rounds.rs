@@ -1,4 +1,5 @@
-//! The loop of `watch`: starts a round after each change, and shows it in the terminal and on the page.
+//! The main loop of `watch`. After each change, it starts a *round* (build, sweep and shrink), and shows the round in
+//! the terminal and on the page.
 
 use std::future::pending;
 use std::io::{self, IsTerminal};
@@ -27,8 +28,7 @@ use crate::command::{process_sweep, progress};
 use crate::http::LocalServer;
 use crate::options::Options;
 
-/// The backoff before the first retry of a program that could not be started. The backoff doubles with each retry, up
-/// to [`MAX_BACKOFF`].
+/// The backoff before retrying a program that could not be started. It doubles each time, up to [`MAX_BACKOFF`].
 const FIRST_BACKOFF: Duration = Duration::from_millis(250);
 const MAX_BACKOFF: Duration = Duration::from_secs(4);
 
@@ -97,8 +97,7 @@ impl Watch {
                         return Ok(0);
                     }
                     changed = changes.next() => {
-                        // Name the file. If a node writes to a watched file, the round keeps restarting, and the user
-                        // needs to see why.
+                        // Name the file, so that the user can tell if a node's own writes keep restarting the round.
                         if matches!(self.subject, WatchSubject::Program(_)) {
                             print_headline(&format!("{} has changed.", quoted(changed.display())))?;
                         }

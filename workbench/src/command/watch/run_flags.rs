@@ -1,8 +1,7 @@
 //! Lets `workbench watch` accept the flags of `workbench test`.
 //!
 //! These flags can't be parsed into [`Options`] yet, because they extend a challenge's flags, and the challenge can
-//! change during `watch`. Clap only separates the flags from the other arguments, and this module turns them back into
-//! command-line words.
+//! change during `watch`. So clap only picks the flags out, and this module turns them back into command-line words.
 
 use clap::builder::Resettable::Reset;
 use clap::parser::ValueSource;
@@ -54,7 +53,7 @@ impl FromArgMatches for RunFlags {
 /// Each occurrence of a flag: its position on the command line, and its words.
 fn occurrences(flag: &Arg, matches: &ArgMatches) -> Vec<(Option<usize>, Vec<String>)> {
     let (id, name) = (flag.get_id().as_str(), format!("--{}", flag.get_long().unwrap_or_default()));
-    // A plain switch is just its name. A switch that accepts a value, as in `--strict=false`, is handled below.
+    // Emit only the name of a plain switch. A switch that accepts a value, as in `--strict=false`, is handled below.
     if !flag.get_action().takes_values() && !flag.is_require_equals_set() {
         return vec![(matches.index_of(id), vec![name])];
     }

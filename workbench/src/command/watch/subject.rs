@@ -18,8 +18,8 @@ use crate::options::words::without_flags;
 /// The crate that every stage depends on.
 const COMMON: &str = "common";
 
-/// The folder for the runs of each stage's last round. It is outside `store/` because Maelstrom's start page expects
-/// the subfolders there to be named after times, and would fail on a stage's name.
+/// Holds a subfolder for each watched stage, with its latest runs. This folder is outside `store/` because Maelstrom's
+/// start page expects the subfolders there to be named after times, and would fail on a stage's name.
 pub(super) const STORE: &str = "target/watch";
 
 #[derive(Debug)]

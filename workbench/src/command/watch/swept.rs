@@ -1,4 +1,4 @@
-//! The state of a round's sweep. The sweep pauses whenever it finds a failure to explain.
+//! The state of the sweep that `watch` runs after a change. It pauses to *explain* (shrink and report) a failure.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -31,7 +31,7 @@ impl Swept {
         self.judged.contains(&seed)
     }
 
-    /// Whether the sweep should stop: either a new failure needs explaining, or too many runs had a message storm or
+    /// Whether to stop the sweep, because a new failure needs explaining or too many runs had a message storm or
     /// stalled.
     pub fn is_enough(&self) -> bool {
         self.tally.says_enough() || self.is_unexplained

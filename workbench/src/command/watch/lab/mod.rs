@@ -1,4 +1,5 @@
-//! The lab's server in `make watch`. It answers the page's requests, and reruns the saved experiments after each build.
+//! The server side of the lab, the page of `make watch` on which the user scripts runs (*experiments*) by hand. It
+//! answers the page's requests, and reruns the saved experiments after each build.
 
 mod experiment_store;
 mod reruns;

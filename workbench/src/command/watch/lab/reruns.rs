@@ -45,7 +45,7 @@ impl Rerun {
     }
 }
 
-/// A summary such as `3 of 4 experiments end as before; late-copy is now valid.`, if there are any experiments.
+/// A summary such as `3 of 4 experiments end as before; late-copy is now valid.` Returns `None` if `now` is empty.
 pub fn news(before: &[Rerun], now: &[Rerun]) -> Option<String> {
     let changes = now.iter().filter_map(|rerun| {
         let (name, ending) = (&rerun.name, rerun.ending());

@@ -33,7 +33,7 @@ struct Shown {
     version: u64,
     /// The stage and its challenge.
     title: String,
-    /// What the round is doing, or `None` when the round is over.
+    /// What the round (the work that follows a change to the source) is doing, or `None` when the round is over.
     doing: Option<String>,
     /// The last round's result, or `None` until the first round has one.
     kind: Option<RoundKind>,
@@ -48,7 +48,7 @@ struct Shown {
     smallest: Option<String>,
     /// The command that runs `smallest` without the lab.
     run_smallest: String,
-    /// Whether the page has a lab. Only a stage has a lab, because a program can't be simulated.
+    /// Whether the page has a lab. The lab needs a simulation, so a program given with `--bin` has none.
     has_lab: bool,
     /// Whether the page shows the lab at first.
     begins_in_lab: bool,
@@ -61,7 +61,7 @@ struct Shown {
 }
 
 impl WatchPage {
-    /// Serves the page. The receiver gets each challenge that the user wants to continue to.
+    /// Serves the page. When the user asks to continue to the next challenge, the returned receiver gets its name.
     ///
     /// Fails if a thread cannot be started.
     pub fn serve(
@@ -71,7 +71,7 @@ impl WatchPage {
         WatchPage::start(server, Shown { has_lab: true, begins_in_lab, ..Shown::default() })
     }
 
-    /// Like [`serve`](WatchPage::serve), for a program that can't be simulated, and so has no lab.
+    /// Like [`serve`](WatchPage::serve), but without the lab. Use this for a program given with `--bin`.
     pub fn serve_without_lab(
         server: LocalServer,
     ) -> Result<(WatchPage, mpsc::Receiver<String>), Error> {
