@@ -27,11 +27,12 @@ pub struct SweepNumbers {
     pub findings: BTreeMap<String, u64>,
     /// Messages per operation.
     pub msgs_per_op: Option<Spread>,
-    /// The time from the last heal until every node had every value, in milliseconds, for runs that converged.
+    /// How long each run took to converge, in milliseconds, for the runs that did. A run converges when every node has
+    /// every value. A value's time counts from its broadcast or from the end of the last partition, whichever is later.
     pub converged_millis: Option<Spread>,
     /// The number of runs that never converged.
     pub never_converged: u64,
-    /// Each run's median stable latency, in milliseconds. That is the time until a value appears in all later reads.
+    /// Each run's median stable latency (the time until a value appears in all later reads), in milliseconds.
     pub stable_median_millis: Option<Spread>,
     /// The longest stable latency of each run, in milliseconds.
     pub stable_max_millis: Option<Spread>,

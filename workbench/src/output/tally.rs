@@ -99,8 +99,8 @@ impl Tally {
         self.smallest = Some(smallest);
     }
 
-    /// Whether the sweep should stop early, because several runs had a message storm or a stall. Each such run takes
-    /// seconds, and more of them would show nothing new.
+    /// Whether the sweep should stop early, because several runs had a message storm or a blocked thread. Each such run
+    /// takes seconds, and more of them would show nothing new.
     pub fn says_enough(&self) -> bool {
         const ENOUGH: u64 = 3;
         self.endless >= ENOUGH
@@ -208,13 +208,12 @@ impl Tally {
         rows
     }
 
-    /// A phrase for each warning, such as `4 runs with invalid output`.
     pub(crate) fn warnings(&self) -> Vec<String> {
         let groups = self.groups.warned().into_iter();
         groups.map(|group| format!("{} with {}", counted(group.runs, "run"), group.with)).collect()
     }
 
-    /// Adds a row on why the valid runs may have passed, if they all had the same kind of faults.
+    /// Adds a row about the valid runs and why they may have passed, but only if they all had the same kind of faults.
     fn passed(&self, rows: &mut Rows) {
         let (runs, _) = self.counts();
         if let [group] = self.groups.passed()[..] {

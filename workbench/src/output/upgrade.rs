@@ -1,7 +1,7 @@
-//! Converts files of earlier versions to the current JSON, so that other code reads only one format.
+//! Converts files from earlier versions of the workbench to the current JSON, so that other code reads only one format.
 //!
-//! The first version wrote no `summary.json` or `sweep.json`, and used other names for some fields.
-//! Fields that are missing from its `run.json` are taken from `results.json`.
+//! The *first version* is the oldest file format. It had no `summary.json` or `sweep.json`, and used other names for
+//! some fields. Fields that are missing from its `run.json` are taken from `results.json`.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead};
@@ -121,15 +121,14 @@ pub fn run(text: &str, store: &Store) -> Result<Option<Json>, Error> {
     })))
 }
 
-/// Whether a `run.json` without the key `plan-source` describes a scenario. Earlier versions recorded this only in
-/// the introduction, as in `echo on 1 node: a scenario of 2 steps`.
+/// Whether a `run.json` without the key `plan-source` describes a scenario. Earlier versions recorded this only in the
+/// run's one-line description, as in `echo on 1 node: a scenario of 2 steps`.
 pub fn is_scenario(introduction: &str) -> bool {
     introduction.contains(": a scenario of ")
 }
 
-/// The required availability, parsed from the run's command. The command doesn't contain this value if a challenge set
-/// it. In that case, returns a value that leads to the same verdict: `total` if the availability check failed, and
-/// `None` otherwise.
+/// The required availability, parsed from the run's command. If a challenge set the requirement, the command doesn't
+/// show it. Then returns a value that gives the same verdict: `total` if the availability check failed, or else `None`.
 fn demanded(command: &str, results: &FirstResults) -> Option<String> {
     let value = command
         .rsplit_once("--availability")
@@ -173,8 +172,8 @@ pub fn is_first_version(store: &Store) -> Result<bool, Error> {
     store.read("run.json", |file| Ok(is_first(&read_value(file)?)))
 }
 
-/// Upgrades a `history.json`. The first version recorded neither how many of a read's values had
-/// never been broadcast, nor the kind of a malformed reply.
+/// Upgrades a `history.json` by adding two things that the first version didn't record: how many of a read's values had
+/// never been broadcast, and the kind of a malformed reply.
 pub fn history(file: impl BufRead) -> io::Result<String> {
     let mut events = vec![];
     let mut broadcast = 0;
@@ -244,7 +243,6 @@ mod tests {
     use crate::output::reread::read_stored_history;
     use crate::output::run_info::RunInfo;
 
-    /// Stores a run in the format of the first version.
     fn store(command: &str, results: &Json, history: &str) -> (tempfile::TempDir, Store) {
         let folder = tempfile::tempdir().unwrap();
         let run = json!({

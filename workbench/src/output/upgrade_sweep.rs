@@ -1,4 +1,4 @@
-//! Builds the `sweep.json` that the first version didn't write, from a sweep's `runs.jsonl`.
+//! Builds the missing `sweep.json` for a sweep in the oldest file format (the *first version*), from its `runs.jsonl`.
 
 use std::io::{self, BufRead};
 

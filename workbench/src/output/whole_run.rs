@@ -11,12 +11,14 @@ use super::run_info::RunInfo;
 use super::run_numbers::RunNumbers;
 use crate::store::Store;
 
-/// The file with the run's first conflict, if it had one. A conflict is two claims that give a key different values.
+/// The file with the run's first conflict, if it had one. Nodes log *claims*, such as who leads a term, and two claims
+/// conflict if they give the same key different values.
 pub(crate) const CONFLICT: &str = "conflict.json";
 
 /// Reads a stored run's settings and history, and checks that its journal (the log of all messages) is complete.
 ///
-/// Fails if a file is missing or damaged. A truncated file is detected from the counts in the other files.
+/// Fails if a file is missing or damaged. To detect a truncated file, counts its entries and compares the count with
+/// the count that another file recorded.
 pub fn read_whole_run(store: &Store) -> Result<(RunInfo, History), Error> {
     let info = read_with_whole_journal(store)?;
     let history = read_stored_history(store, &info.nodes, info.workload)?;

@@ -22,23 +22,22 @@ use std::collections::BTreeMap;
 use runner::cluster::processes::Processes;
 use runner::cluster::usage::{Limits, Usage};
 
-/// The share of the processors that runs may use. The rest is headroom for bursts and for starting nodes.
+/// The share of the processors that runs may use. The rest is headroom for bursts, and for nodes that are starting.
 const PROCESSOR_SHARE: f64 = 0.6;
 
-/// The share of the available memory, threads and files that runs may use. The rest is headroom for nodes that grow.
+/// The share of the available memory, threads and files that runs may use. The rest is headroom, as usage may grow.
 const OTHER_SHARE: f64 = 0.5;
 
 /// The maximum number of runs per processor, however little they use.
 const RUNS_PER_PROCESSOR: usize = 48;
 
-/// How many nodes may be starting at once, per processor.
 const STARTING_PER_PROCESSOR: usize = 5;
 
 /// How many processors a run is assumed to use, until the first run has been measured.
 const FIRST_ESTIMATE: f64 = 0.3;
 
 /// A run's estimated processor usage is capped at this share of the budget. A JVM keeps every processor busy at
-/// start-up, and then uses almost none. Without the cap, runs of a JVM program could only start one at a time.
+/// start-up, and then uses almost none. Without the cap, runs of JVM nodes could only execute one at a time.
 const MAX_ESTIMATED_SHARE: f64 = 0.6;
 
 /// A run is starved if one of its threads waits for a processor for at least this fraction of the time. The run's clock
@@ -174,8 +173,8 @@ impl Admission {
     pub fn remove(&mut self, ticket: Ticket) {
         self.waiting.remove(&ticket);
         let ended = self.running.remove(&ticket);
-        // If a run ended before its first measurement, count it as cheap. Don't do so until some run has been measured,
-        // because this system may be unable to measure runs at all.
+        // If a run ended before its first measurement, count it as cheap. But do so only after some other run has been
+        // measured, because a missing measurement may also mean that this system can't measure runs at all.
         let can_measure = self.estimate.memory_per_node.is_some();
         if can_measure && ended.is_some_and(|run| run.is_set_up && run.usage.is_none()) {
             self.estimate.add_processors(0.0);
@@ -202,7 +201,6 @@ mod tests {
 
     const PLENTY: f64 = 1e12;
 
-    /// Two processors, and plenty of everything else.
     fn machine() -> Admission {
         Admission::with_budget(2, [1.25, PLENTY, PLENTY, PLENTY])
     }

@@ -1,4 +1,4 @@
-//! One run of real processes that prints nothing and leaves no files.
+//! Executes one run of real processes, without printing anything or leaving any files.
 
 use std::fs::File;
 use std::io::Read;
@@ -23,15 +23,12 @@ use crate::options::Options;
 use crate::run::check;
 use crate::simulation::memory_journal::InMemory;
 
-/// How much of each node's log is kept, in bytes.
 const MAX_LOG_BYTES: u64 = 4_000_000;
 
-/// Runs a seed on this thread, and judges the run.
+/// Runs a seed on this thread, and judges the run. Fails if the nodes can't be started.
 ///
 /// Calls `observe` periodically, passing whether the nodes are set up and any new measurement of their resource usage.
 /// If `observe` returns false, the run is interrupted.
-///
-/// Fails if the nodes can't be started.
 pub fn attempt(
     command: &NodeCommand,
     options: &Options,

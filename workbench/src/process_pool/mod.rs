@@ -9,8 +9,8 @@
 //!       └── reserving more capacity ───┴── after the last attempt ──> unknown
 //! ```
 //!
-//! `admission` decides whether there is capacity, and `attempt` performs one run. `spoiled` decides
-//! whether the machine's load may have caused a failure; such a run is called *spoiled*.
+//! `admission` decides whether there is capacity, and `attempt` performs one run. `spoiled` decides whether the
+//! machine's load may have made a run fail. Such a run is called *spoiled*.
 
 mod admission;
 mod attempt;
@@ -39,10 +39,10 @@ const POLL: Duration = Duration::from_millis(20);
 /// The share of the machine that each retry of a spoiled run reserves. The last retry runs alone.
 const RESERVED_SHARES: [f64; 2] = [0.25, 1.0];
 
-/// Runs a program as the nodes of many clusters. Clones share the machine, and are cancelled together.
+/// Runs many clusters of the same node program. Clones of a pool share the machine, and are cancelled together.
 ///
-/// The pool works only in the `workbench` executable. Each run starts a second copy of the current executable, and
-/// relies on that copy to clean up the run's processes.
+/// The pool works only in the `workbench` executable, because each run starts a second copy of the current executable
+/// to clean up the run's processes.
 #[derive(Clone)]
 pub(crate) struct ProcessPool {
     command: Arc<NodeCommand>,
@@ -113,8 +113,7 @@ impl ProcessPool {
         self.scopes.iter().any(|scope| scope.is_cancelled.load(Ordering::SeqCst))
     }
 
-    /// Starts one cluster and stops it right after set-up. This detects a program that would fail to start in every
-    /// run.
+    /// Starts one cluster and stops it right after set-up, to detect a program that would fail to start in every run.
     ///
     /// Fails if the set-up fails, or if `is_interrupted` returns true before the set-up has finished. A set-up error
     /// quotes the node's last output.
@@ -132,9 +131,8 @@ impl ProcessPool {
         if has_started { Ok(()) } else { run.outcome.map(drop) }
     }
 
-    /// Waits for capacity, then runs a seed and judges it. Repeats the run if the machine's load may have made it fail.
-    ///
-    /// Fails if the program can't be started, or if the run is cancelled.
+    /// Waits for capacity, then runs a seed and judges it. Retries if the machine's load may have made the run fail.
+    /// Returns an error if the program can't be started, or if the run is cancelled.
     pub fn run_seed(&self, options: &Options, seed: u64) -> Result<ProcessRun, Error> {
         let _counted: Vec<_> = self.scopes.iter().map(|scope| scope.runs.clone()).collect();
         let options = options.for_seed(seed);
@@ -153,7 +151,6 @@ impl ProcessPool {
         attempt
     }
 
-    /// Makes one attempt, which reserves at least `share` of the machine.
     fn run_once(&self, options: &Options, seed: u64, share: f64) -> Result<ProcessRun, Error> {
         let reservation = self.wait_for_capacity(options.nodes.count(), share)?;
         let run = attempt(&self.command, options, seed, |is_set_up, usage| {

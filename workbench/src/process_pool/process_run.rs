@@ -39,7 +39,6 @@ impl ProcessRun {
         !is_valid && !self.is_spoiled
     }
 
-    /// Converts this to a [`FinishedRun`] that keeps the journal in memory.
     pub fn finished(self) -> FinishedRun<'static> {
         FinishedRun {
             info: self.info(),

@@ -5,12 +5,12 @@
 //! some operations and sent retries. So availability, liveness and targets can't be judged. The workload's own check
 //! still applies: to a node, a delay looks like a slow network, and a slow network never excuses a wrong result.
 //!
-//! A backlog of messages in the workbench is worse, because the run's clock keeps running. Clients
-//! time out, and values that are still queued appear to be lost, so nothing can be judged.
+//! A backlog of undelivered messages in the workbench is worse than such a delay, because the run's clock keeps
+//! running. Clients time out, and values that are still queued appear to be lost, so nothing can be judged.
 //!
-//! Even a load that is too light to count as a delay raises latencies. So a latency target is not judged if the run
-//! would have met it without waiting for a processor. For example, suppose that the target is 400 ms and a thread
-//! waited 10% of the time. Load may then explain a latency of 440 ms, but not a latency of 500 ms.
+//! Even a load that is too light to count as a delay raises latencies. So a missed latency target doesn't count if the
+//! time spent waiting for a processor could explain the miss. For example, suppose that the target is 400 ms and a
+//! thread waited 10% of the time. Load may then explain a latency of 440 ms, but not a latency of 500 ms.
 
 use std::io;
 
@@ -57,8 +57,8 @@ fn cannot_judge(what: &str, cause: &str) -> Error {
     Error::System { doing: "judge the run".into(), source: io::Error::other(why) }
 }
 
-/// Returns the error that replaces `outcome`, if load may have caused the outcome. `starved` is the fraction of the
-/// time that one of the run's threads waited for a processor, in the worst measurement interval.
+/// If load may have caused `outcome`, returns an error to replace it. `starved` is the fraction of the time that one of
+/// the run's threads waited for a processor, in the worst measurement interval.
 pub(super) fn by_load(
     outcome: &Result<Results, Error>,
     delay: Option<Delay>,
@@ -73,7 +73,7 @@ pub(super) fn by_load(
             let percent = starved * 100.0;
             cannot_judge(&format!("it waited for a processor {percent:.0}% of the time"), STOPPED)
         }),
-        // Only a timeout is excused. A node that exits or sends a wrong reply has a bug under any load.
+        // Load can explain only a timeout. A node that exits or sends a wrong reply has a bug under any load.
         (Err(Error::Node { what, .. }), Some(delay)) if failure::is_timeout(what) => {
             Some(withdrawn_verdict(delay))
         }
@@ -81,7 +81,7 @@ pub(super) fn by_load(
     }
 }
 
-/// Whether the run is invalid only because of latencies that waiting for a processor may explain.
+/// Whether the run is invalid only because it missed latency targets, and waiting for a processor may explain that.
 fn is_barely_too_slow(results: &Results, starved: f64) -> bool {
     let checks = [results.workload.verdict(), results.stats.verdict, results.availability.verdict];
     let mut missed = results.targets.iter().filter(|target| target.verdict() == Verdict::Invalid);
@@ -95,14 +95,14 @@ fn is_met_without_waiting(target: &Target, starved: f64) -> bool {
     latency.is_some_and(|latency| latency * (1.0 - starved) <= target.limit)
 }
 
-/// Whether the system may have run out of files, processes or memory.
+/// Whether `error` may mean that the system ran out of files, processes or memory.
 pub(super) fn is_shortage(error: &Error) -> bool {
     match error {
         Error::System { source, .. } => matches!(
             Errno::from_io_error(source),
             Some(Errno::MFILE | Errno::NFILE | Errno::AGAIN | Errno::NOMEM)
         ),
-        // The kernel kills a process with this signal when memory runs out.
+        // The kernel sends SIGKILL to a process when memory runs out.
         Error::Node { what, .. } => failure::is_sigkill(what),
         _ => false,
     }

@@ -1,5 +1,4 @@
-//! A diagram's time axis. It has ticks at round times. It also labels each instant that is widened to show the order of
-//! its events.
+//! A diagram's time axis: ticks at round times, and a label for each instant that is widened to order its events.
 
 use world::time::Time;
 

@@ -22,8 +22,7 @@ const MIN_MESSAGES: usize = 40;
 /// If a request has no reply, messages up to this long after it count as its effects.
 const UNANSWERED: Duration = Duration::from_millis(100);
 
-/// The maximum number of client requests and replies to show for a violation. The limit leaves space for the messages
-/// that caused the violation.
+/// The maximum number of client requests and replies to show for a violation, so that its causes fit too.
 const MAX_CLIENT_MESSAGES: usize = 24;
 
 /// Chooses the most informative window of a run. If only some messages matter, also returns a `Subject` to select them.
@@ -42,7 +41,7 @@ pub fn busiest_window(
     window_of(message_window, explanation, violation.as_ref())
 }
 
-/// Like [`busiest_window`], but the caller supplies the violation, which `explanation` need not cover.
+/// Like [`busiest_window`], but the caller supplies the violation. It may be one that `explanation` doesn't mention.
 pub(crate) fn window_of(
     message_window: &MessageWindow,
     explanation: &Explanation,
@@ -129,8 +128,8 @@ fn with_causes(
     (Window { from, to: last + margin(from, last) }, subject)
 }
 
-/// For the first value that the explanation reports as missing, the time of the earliest kill that erased the value. No
-/// message shows such a loss, so the caller must extend the window to include this time.
+/// The time of the earliest kill that erased the first value that `explanation` reports as missing. No message shows
+/// such a loss, so the caller must extend the window to include this time.
 fn fatal_kill(explanation: &Explanation) -> Option<Time> {
     let missing = *explanation.of::<MissingValue>().first()?;
     missing.lacking.iter().filter_map(|lacking| Some(lacking.kill.as_ref()?.from)).min()
@@ -208,7 +207,6 @@ fn end(messages: &[DiagramMessage], first: Time) -> Time {
     }
 }
 
-/// The length of the empty margin at the end of a window.
 fn margin(first: Time, last: Time) -> Duration {
     (last.since(first) / 20).max(Duration::from_millis(10))
 }

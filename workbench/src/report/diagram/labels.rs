@@ -4,7 +4,6 @@ use super::layout::Point;
 
 /// The approximate width of a character.
 const CHARACTER: f64 = 6.8;
-/// The height of a line of text.
 const HEIGHT: f64 = 13.0;
 
 /// Tracks which parts of the picture are occupied.
@@ -23,7 +22,7 @@ struct Rectangle {
 }
 
 impl LabelPlacer {
-    /// Keeps labels off a circle or square around `centre`.
+    /// Reserves a square around `centre`, so that no label covers it.
     pub fn take(&mut self, centre: Point, radius: f64) {
         self.taken.push(Rectangle::around(centre, 2.0 * radius, 2.0 * radius));
     }
@@ -68,7 +67,6 @@ impl LabelPlacer {
     }
 }
 
-/// The approximate width of `text` as a label.
 pub fn width(text: &str) -> f64 {
     text.chars().count() as f64 * CHARACTER + 3.0
 }

@@ -1,4 +1,5 @@
-//! Computes the position of everything in a diagram, in SVG units.
+//! Computes the position of everything in a diagram, in SVG units. A *lane* is the lifeline of a node or service, and a
+//! *wall* is the dashed line between two lanes that a partition separates.
 
 use world::endpoint::Endpoint;
 use world::record::journal::Fate;
@@ -120,22 +121,18 @@ impl<'a> Layout<'a> {
         self.right() + RIGHT.max(10.0 + self.names)
     }
 
-    /// The left edge of the window.
     pub fn left(&self) -> f64 {
         LEFT.max(26.0 + self.names)
     }
 
-    /// The right edge of the window.
     pub fn right(&self) -> f64 {
         self.left() + self.moments.width()
     }
 
-    /// The top of the lifeline area.
     pub fn top(&self) -> f64 {
         self.top
     }
 
-    /// The bottom of the lifeline area.
     pub fn bottom(&self) -> f64 {
         self.row(self.lanes.count().saturating_sub(1)) + 30.0
     }
@@ -168,7 +165,7 @@ impl<'a> Layout<'a> {
         })
     }
 
-    /// The position and label of each node event in the picture. A node event is a conflicting claim or a crash.
+    /// The position and label of each node event in the picture: a crash, or a claim that conflicts with another claim.
     pub fn node_events(&self) -> Vec<(Point, String)> {
         let message_window = self.selection.message_window;
         let events = message_window
@@ -200,8 +197,8 @@ impl<'a> Layout<'a> {
         Band { partition, left, right, walls }
     }
 
-    /// The x coordinate at which a partition heals. If the partition drops messages at the instant of healing, the
-    /// coordinate is at the end of the last such message.
+    /// The x coordinate at which a partition heals. If the partition still drops messages at that instant, returns the
+    /// point where the last of those messages ends.
     fn healed(&self, partition: &PartitionRecord, until: Time) -> f64 {
         let dropped = Fate::Dropped { at: until, partition: partition.number };
         let messages = self.selection.messages.iter().enumerate();

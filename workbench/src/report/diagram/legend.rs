@@ -93,7 +93,6 @@ pub fn of(message: &DiagramMessage, shape: &Shape) -> (Sign, Option<Sign>) {
 }
 
 impl Sign {
-    /// The symbol's description in the legend.
     pub fn meaning(self) -> Cow<'static, str> {
         Cow::Borrowed(match self {
             Sign::Value(f) => return Cow::Owned(format!("a client {f}s a value")),
@@ -116,7 +115,6 @@ impl Sign {
         })
     }
 
-    /// The symbol's CSS class.
     pub fn class(self) -> &'static str {
         match self {
             Sign::Value(_) | Sign::Request => "request",

@@ -32,10 +32,9 @@ pub const MAX_MESSAGES: usize = 60;
 /// Draws `message_window` as an SVG, with a lifeline for each of `nodes`, or for every node if
 /// `nodes` is empty. Unknown nodes are ignored.
 ///
-/// Time runs from left to right, to scale. A moment with several events is widened and shaded, and
-/// shows them in causal order. A partition is a shaded band with a dashed wall between its sides.
-/// Messages to and from nodes without a lifeline are omitted. Only the first [`MAX_MESSAGES`]
-/// messages are drawn, and the picture says how many are missing.
+/// Time runs from left to right, to scale. A moment with several events is widened and shaded, and shows them in causal
+/// order. A partition is a shaded band with a dashed wall between its sides. Messages to and from nodes without a
+/// lifeline are omitted. Only the first [`MAX_MESSAGES`] messages are drawn, and the picture says how many are missing.
 ///
 /// The SVG works as a standalone file, in light and dark mode. If a page embeds it, it follows that page's theme
 /// (`--fg`, `--bg` and mdBook's classes). It has no element IDs, so several diagrams on one page can't clash. It has no

@@ -1,8 +1,7 @@
 //! Maps time to the x axis. The axis is to scale, except that moments with several events are widened.
 //!
-//! In a simulation without latency, a message arrives the instant it is sent, so a whole cascade
-//! can happen at one moment. Such a moment is widened into steps, with each effect to the right of
-//! its cause.
+//! In a simulation without latency, a message arrives the instant it is sent, so a whole cascade can happen at one
+//! moment. Such a moment is widened into steps, with each effect to the right of its cause.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -114,7 +113,6 @@ impl Moments {
     }
 }
 
-/// All times in the window at which anything happens.
 fn times(selection: &Selection) -> BTreeSet<Time> {
     let ends = selection.messages.iter().filter_map(|message| message.fate.time());
     let starts = selection.messages.iter().map(|message| message.sent);
@@ -258,8 +256,8 @@ impl Slots {
         *taken - 1
     }
 
-    /// Takes a step's first free slot for a message from `from` to `to`. The slot comes after the slots of the sender's
-    /// client requests and replies, because those are drawn on the sender's lifeline.
+    /// Takes a step's first free slot for a message from `from` to `to`. The sender's exchanges with clients get the
+    /// first slots, because they are drawn on the sender's lifeline, where this message starts.
     fn begin(&mut self, step: usize, from: Endpoint, to: Endpoint) -> usize {
         let still = self.0.get(&(step, Some((from, from)))).copied().unwrap_or_default();
         let behind = if from == to { 0 } else { still };

@@ -21,7 +21,7 @@ pub struct Selection<'a> {
     pub message_window: &'a MessageWindow,
     /// The nodes that have a lifeline, in ascending order.
     pub nodes: BTreeSet<usize>,
-    /// The services that have a lifeline, because they send or receive a message.
+    /// The services that have a lifeline. A service has one only if it sends or receives one of `messages`.
     pub services: BTreeSet<Service>,
     /// The messages, in the order of sending.
     pub messages: Vec<DiagramMessage<'a>>,
@@ -88,7 +88,7 @@ impl<'a> Selection<'a> {
         let found = messages.len();
         if found > MAX_MESSAGES {
             let next = messages[MAX_MESSAGES].message.sent;
-            // Keep either all or none of the messages that were sent at one instant, unless too few would remain.
+            // Avoid showing only some of the messages that were sent at one instant, unless too few would then remain.
             let whole = messages.partition_point(|message| message.sent < next);
             let is_whole = whole >= MAX_MESSAGES / 2;
             messages.truncate(if is_whole { whole } else { MAX_MESSAGES });

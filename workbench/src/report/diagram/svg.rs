@@ -302,7 +302,7 @@ impl Picture {
         }
     }
 
-    /// Labels a dropped message with its receiver's name, just beyond the cross, if there is room.
+    /// Labels a dropped message with its receiver's name, just beyond the cross that ends its line, if there is room.
     fn receiver(
         &mut self,
         layout: &Layout,

@@ -9,7 +9,6 @@ use world::text::{counted, cut};
 use super::selection::{DiagramMessage, Selection};
 use crate::output::run_info::RunInfo;
 
-/// The maximum length of a label, in characters.
 const LABEL: usize = 20;
 
 /// Lines that say what the picture shows and what it omits.
@@ -41,11 +40,11 @@ pub fn headline(selection: &Selection) -> Vec<String> {
     lines
 }
 
-/// A message's label. Messages to and from services have their own format: see `service_label`. For other messages, the
-/// label is the first of these that exists: the client's payload, the broadcast values, and the type.
+/// A message's label: the client's payload if it has one, or else its broadcast values, or else its type. Messages to
+/// and from services have their own format: see `service_label`.
 ///
 /// `value` is the broadcast value that the diagram is about. If a message carries more than three values, the label
-/// shows only `value` and counts the rest. If the message doesn't carry `value`, the label shows its first two values.
+/// shows only `value`, or the first two values if `value` isn't among them, and counts the rest.
 pub fn label(message: &DiagramMessage, value: Option<usize>) -> String {
     if message.service().is_some() {
         return service_label(message);

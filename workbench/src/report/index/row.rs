@@ -35,7 +35,6 @@ pub struct IndexRow {
     pub numbers: [Number; 4],
 }
 
-/// A numeric cell.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Number {
     /// The column's label, for layouts without a table header.
@@ -49,7 +48,7 @@ pub struct Number {
 pub const LABELS: [&str; 4] = ["operations", "msgs per op", "stable latency", "lost"];
 
 impl IndexRow {
-    /// The row of a folder in the store `root`.
+    /// Builds the row for `store`, the folder of one run or sweep. `root` is the folder that contains all runs.
     pub fn new(root: &Path, store: &Store) -> IndexRow {
         let folder = store.path().strip_prefix(root).unwrap_or(store.path());
         let name = folder.file_name().unwrap_or_default().to_string_lossy();

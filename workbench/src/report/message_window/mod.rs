@@ -1,4 +1,4 @@
-//! What a picture of a run shows: its nodes, its partitions, and the messages of a window of time.
+//! The data for a picture of a run: the nodes, the partitions, and the messages in a window of time.
 
 mod revealed;
 mod volume;
@@ -66,7 +66,7 @@ pub struct MessageWindow {
     pub subject: Option<Subject>,
     /// The recorded state of simulated nodes: their disks, their logs, and the state that their servers expose.
     pub(crate) states: Vec<NodeTrack>,
-    /// Two claims of different values for the same key, if the run has such a conflict.
+    /// The run's conflict, if any: two claims that nodes have logged, which give the same key different values.
     pub(super) conflict: Option<Conflict>,
     /// The parts of the run's first violation that a replay highlights.
     pub(super) evidence: Evidence,
@@ -108,9 +108,7 @@ pub struct StateBefore {
 }
 
 impl MessageWindow {
-    /// Reads a window of a run, keeping the first `most` messages.
-    ///
-    /// Fails if the run's journal cannot be read.
+    /// Reads a window of a run, keeping the first `most` messages. Fails if the run's message journal cannot be read.
     pub fn of(run: &FinishedRun, window: Window, most: usize) -> Result<MessageWindow, Error> {
         MessageWindow::limited(run, window, Volume::any_size(most))
     }
@@ -147,9 +145,8 @@ impl MessageWindow {
         MessageWindow { evidence: evidence.unwrap_or_default(), ..self }
     }
 
-    /// Like [`MessageWindow::of`], but from a journal alone, so without disks or node states.
-    ///
-    /// Fails as [`read_messages`] does.
+    /// Like [`MessageWindow::of`], but reads only a journal, so the result has no disks or node states. Fails as
+    /// [`read_messages`] does.
     pub fn read(
         info: RunInfo,
         window: Window,
@@ -162,7 +159,7 @@ impl MessageWindow {
         Ok(message_window)
     }
 
-    /// An empty window that will keep its first messages, up to `limit`.
+    /// Creates an empty window. Messages that are added to it are kept until `limit` is reached.
     pub(super) fn new(info: RunInfo, window: Window, limit: Volume) -> MessageWindow {
         let past = StateBefore {
             told: vec![BTreeSet::new(); info.nodes.count()],
@@ -228,7 +225,7 @@ impl MessageWindow {
     }
 
     /// The time of the last known event. This may be after the history's last event, because nodes can still send
-    /// messages, make claims and crash.
+    /// messages, log claims and crash after the last operation.
     pub(super) fn end(&self) -> Time {
         /// Pictures round times down, so this margin keeps the last event inside the window.
         const MARGIN: Duration = Duration::from_millis(1);
@@ -251,8 +248,7 @@ impl MessageWindow {
         Window { from, to: self.left_out_from.map_or(to, |sent| sent.min(to)) }
     }
 
-    /// Extracts a smaller window for a diagram, without node state. Returns `None` if `self` may be missing some of the
-    /// smaller window's messages.
+    /// Extracts a smaller window for a diagram, without node state. `None` if some of its messages may be missing.
     pub(super) fn part(&self, window: Window) -> Option<MessageWindow> {
         let is_inside = self.window.from <= window.from && window.to <= self.window.to;
         if !is_inside || self.left_out_from.is_some_and(|sent| sent <= window.to) {

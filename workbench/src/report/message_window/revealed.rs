@@ -31,7 +31,7 @@ pub(crate) struct Revealed {
     nodes: Vec<Seen>,
 }
 
-/// What one node has returned to clients since its last start.
+/// What one node has returned to clients since it last started.
 #[derive(Debug, Default)]
 struct Seen {
     contents: Contents,

@@ -1,4 +1,4 @@
-//! Estimates how much space messages take in a replay.
+//! Estimates how much space messages take in a replay, the report's animation of a run.
 
 use std::ops::AddAssign;
 

@@ -7,7 +7,6 @@ use world::workload::explanation::{Bar, Bars};
 
 /// The width of the picture in SVG units, chosen to fit a phone.
 const WIDTH: f64 = 400.0;
-/// The width of the label column.
 const WORDS: f64 = 140.0;
 
 const ROW: f64 = 20.0;

@@ -1,4 +1,4 @@
-//! The history table. Its rows are embedded as JSON, and a script displays the rows that the reader selects.
+//! The history table. Its rows are embedded as JSON, and a script displays the rows that the user selects.
 
 use std::io;
 
@@ -25,7 +25,7 @@ pub struct HistoryTable {
     pub left_out: usize,
     /// How many values, replies or errors were truncated.
     pub cut: usize,
-    /// The length that they were truncated to.
+    /// The length to which values, replies and errors were truncated.
     pub length: usize,
 }
 

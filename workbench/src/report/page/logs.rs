@@ -9,10 +9,8 @@ use world::text::{counted, escape_control, prefix};
 
 use crate::store::Store;
 
-/// How many lines of a log are shown.
 const LINES: usize = 100;
 
-/// How many characters of a line are shown.
 const WIDTH: usize = 400;
 
 /// How many bytes are read from the end of each log, unless `ALL_BYTES` allows fewer.
@@ -41,9 +39,7 @@ pub struct Log {
 }
 
 impl Logs {
-    /// Reads the ends of the logs of a run.
-    ///
-    /// Fails if a log cannot be read. A missing log counts as empty.
+    /// Reads the end of each node's log. A missing log counts as empty. Fails if a log cannot be read.
     pub fn read(store: &Store, nodes: &NodeNames) -> io::Result<Logs> {
         let mut logs = Logs { logs: vec![], silent: 0 };
         let most = BYTES.min(ALL_BYTES / nodes.count() as u64);

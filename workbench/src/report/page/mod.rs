@@ -1,7 +1,7 @@
 //! `report.html`: a self-contained page about a run, which works offline and without a server.
 //!
-//! All node output is either escaped by a template (askama), or embedded as JSON that can't start a
-//! tag. In addition, the page's Content Security Policy allows only its own scripts.
+//! All node output is either escaped by a template (askama), or embedded as JSON that can't start an HTML tag. In
+//! addition, the page's Content Security Policy allows only its own scripts.
 
 pub(crate) mod bars;
 mod history;
@@ -125,15 +125,13 @@ struct Page<'a> {
     logs: Logs,
 }
 
-/// Renders the page.
-///
-/// Fails if a log cannot be read.
+/// Renders the page. Fails if a log cannot be read.
 pub fn page(content: &Content) -> io::Result<String> {
     page_with(content, &History::new(), &Rejections::default(), None)
 }
 
-/// Renders the page, with `rejections` below the verdict and `story` below the explanations. `history` is needed for
-/// the replay's captions about holds. A hold is a fault that delays the messages on a link.
+/// Renders the page, with `rejections` below the verdict and `story` below the explanations. The replay needs `history`
+/// for its captions about *holds*, which are faults that delay the messages on a link.
 pub(super) fn page_with(
     content: &Content,
     history: &History,
@@ -231,7 +229,7 @@ pub(super) fn player(
         },
     ));
     captions.sort_compact_by_key(|caption| caption.at);
-    // Start at the first violation, which is what the reader came to see.
+    // Start at the first violation, because that is what the user most wants to see.
     let at = Violation::explained(info, explanation).map(|violation| violation.start);
     Replay { trace, label, at, clock: None, captions: &captions }.html()
 }

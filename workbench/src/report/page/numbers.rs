@@ -33,7 +33,6 @@ pub struct Table {
 /// The maximum number of rows in the tables of partitions, outages and protocol violations.
 const MAX_LISTED: usize = 100;
 
-/// How many characters of a node's output are shown.
 const MAX_LINE_CHARS: usize = 300;
 
 pub fn tiles(
@@ -198,8 +197,7 @@ fn whole(time: Time) -> String {
     time.to_string().replace(' ', "\u{a0}")
 }
 
-/// The table of protocol violations: malformed replies, invalid lines, unexpected replies and
-/// unexpected values in reads.
+/// The table of protocol violations: malformed or unexpected replies, invalid lines, and unexpected values in reads.
 fn violations(results: &Results) -> Table {
     let text = |text: &str| truncate(text, MAX_LINE_CHARS);
     let mut rows = vec![];

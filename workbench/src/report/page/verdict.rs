@@ -7,15 +7,13 @@ use world::workload::Results;
 use crate::output::run_info::{RunInfo, RunOutcome};
 use crate::report::verdict_sign::VerdictSign;
 
-/// How the run ended, for the top of the page.
 #[derive(Debug)]
 pub struct VerdictWords {
     pub sign: VerdictSign,
     /// A one-line explanation of the verdict.
     pub headline: String,
     pub points: Vec<String>,
-    /// If an error ended the run, the error's first line is the headline. This field has the other lines, which may
-    /// include the nodes' last output.
+    /// If an error ended the run, its text after the first line (the headline). May include the nodes' last output.
     pub details: String,
 }
 
@@ -81,7 +79,7 @@ fn points(results: &Results) -> Vec<String> {
     points
 }
 
-/// Describes how many operations failed. If the availability check failed, they are counted as that check counts them.
+/// Describes how many operations failed. If the availability check failed, uses that check's way of counting.
 fn failures(results: &Results) -> Option<String> {
     let (stats, operations) = (&results.stats, results.net.operations);
     let (failed, excused, judgement) = if results.availability.verdict == Verdict::Invalid {
@@ -114,5 +112,4 @@ fn incomplete(incomplete: &[(String, Vec<usize>)]) -> Option<String> {
     (!incomplete.is_empty()).then_some(words)
 }
 
-/// The maximum number of nodes that a sentence names.
 const MAX_NODES: usize = 8;

@@ -43,7 +43,7 @@ pub struct Frame<'a> {
     pub note: String,
     /// The label of the vertical axis, with its unit.
     pub unit: &'a str,
-    /// The ticks of the vertical axis. The axis ends with the last of them.
+    /// The ticks of the vertical axis, which ends at the last tick.
     pub ticks: Vec<Tick>,
     pub legend: Vec<(Mark, String)>,
     pub content: Vec<Item>,
@@ -301,7 +301,6 @@ impl Frame<'_> {
     }
 }
 
-/// The opacity of a fault's shading.
 const SHADE: f64 = 0.16;
 
 impl Item {
@@ -338,8 +337,7 @@ const COLOURS: [(RGBColor, &str, RGBColor); 8] = [
     (colour::AMBER, "amber", RGBColor(0xE6, 0x9F, 0x00)),
 ];
 
-/// A style sheet that overrides the SVG's colour attributes. It follows the reader's system theme
-/// or, inside an mdBook, the book's theme.
+/// A style sheet that overrides the SVG's colours. It follows the system's theme or, in an mdBook, the book's theme.
 fn style() -> String {
     let hex = |RGBColor(red, green, blue): RGBColor| format!("#{red:02X}{green:02X}{blue:02X}");
     let (mut rules, mut light, mut dark) = (String::new(), String::new(), String::new());
