@@ -39,8 +39,7 @@ pub struct Traffic {
     pub delivered: Series,
     /// Messages that a partition stopped, that the network lost, or whose receiver was down.
     pub dropped: Series,
-    /// The number of messages that were sent before the main phase, such as `init`. The series above don't include
-    /// these set-up messages.
+    /// The number of messages sent before the main phase, such as `init`. The series above don't include them.
     pub set_up: u64,
     /// Messages that were still in flight when the run ended.
     pub under_way: u64,
@@ -119,8 +118,8 @@ impl Traffic {
         }
     }
 
-    /// Finds how far before `at` a time window can start, if its messages must fit into `limit`. The result is the
-    /// start of an interval. Returns `at` if the interval that contains `at` exceeds the limit by itself.
+    /// The earliest start for a time window that reaches `at` and whose messages fit into `limit`. The result is the
+    /// start of an interval, or `at` itself if the interval that contains `at` already exceeds the limit.
     pub(super) fn shortly_before(&self, at: Time, limit: Volume) -> Time {
         let index = ((at.seconds() / self.stretch) as usize).min(self.stretches - 1);
         let volumes = self.volumes[..=index].iter().enumerate().rev();

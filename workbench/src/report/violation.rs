@@ -67,8 +67,8 @@ pub(crate) struct Evidence {
     pub symptoms: Vec<Symptom>,
     /// The lost value, if the violation is that reads are missing a value.
     pub missing: Option<usize>,
-    /// The final reads that reveal the violation but are not among the symptoms. The symptoms may include only the
-    /// writes that caused the violation.
+    /// The final reads that reveal the violation but are not among the symptoms. They are listed separately because,
+    /// for some violations, the symptoms are only the writes that caused it.
     pub final_reads: Vec<Symptom>,
 }
 
@@ -146,8 +146,8 @@ impl Violation {
         self.symptoms_with(self.operations(info, history).into_iter().map(Symptom::of).collect())
     }
 
-    /// What a replay highlights. Normally, that is the violation's symptoms. If a value was lost, the replay highlights
-    /// each node's last read instead, provided that the read is missing the value.
+    /// What a replay highlights. Normally, that is the violation's symptoms. If a value was lost, the replay instead
+    /// highlights the last read at each node, but only the reads that are missing the value.
     pub fn evidence(&self, info: &RunInfo, history: &History) -> Evidence {
         let FocusMessages::Value(value) = self.focus.messages else {
             let reveals = |&(operation, invoked, completed): &Pair| {
@@ -226,7 +226,7 @@ pub(crate) fn leading_messages(
     for (index, symptom) in symptoms.iter().enumerate() {
         let (remaining, before) = (symptoms.len() - index, chosen.len());
         let limit = before + (max - before) / remaining;
-        // For the last symptom only, also search before its operation was invoked, because the cause may be older.
+        // Only the search for the last symptom goes back past the operation's invocation, in case the cause is older.
         let since = symptom.invoked.filter(|_| remaining > 1);
         let mut involved = BTreeSet::new();
         involved.insert(Endpoint::Node(symptom.node));

@@ -13,8 +13,8 @@ use super::FinishedRun;
 /// How long a correct node may wait before it forwards a value, for example to collect a batch.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// Blames a run's missing values on a forgotten topology, if a restarted node acknowledged a broadcast but never
-/// contacted another node.
+/// Returns a sentence that explains a run's missing values by a forgotten topology. The evidence is a restarted node
+/// that acknowledged a broadcast but never contacted another node.
 ///
 /// Returns `None` if the run contradicts this explanation: either some restarted node did contact another node, or a
 /// node that had not yet been restarted also acknowledged a broadcast without contacting anyone.

@@ -1,9 +1,9 @@
 //! Messages that a node rejected or could not send.
 //!
-//! A client's failed request appears in the history, but a failure between nodes does not. The sender of an RPC gets an
-//! error reply, which it may ignore. A message from `Node::send` gets no reply, so `common` only logs a line. This
-//! module recognises those replies and log lines, so that the summary of a failing run can show them. Real and
-//! simulated nodes log the same text.
+//! A client's failed request appears in the history, but a failure between nodes does not. If a node rejects an RPC,
+//! the sender gets an error reply, which it may ignore. If it rejects a message from `Node::send`, there is no `msg_id`
+//! to reply to, so `common` only logs a line. This module recognises those replies and log lines, so that the summary
+//! of a failing run can show them. Real and simulated nodes log the same text.
 
 use common::{ErrorCode, excerpt};
 use serde::Deserialize;

@@ -132,8 +132,8 @@ impl Case {
         case
     }
 
-    /// Moves each operation to the time and node at which a run actually invoked it. The time and node differ from the
-    /// plan if a worker was busy, so that the operation waited or went to another node.
+    /// Moves each operation to the time and node at which a run actually invoked it. A run deviates from the plan when
+    /// a worker is busy: the operation then waits, or goes to another node.
     pub(super) fn with_operations_as(&self, invocations: &[(Time, usize)]) -> Case {
         let mut operations = self.operations();
         operations.truncate(invocations.len());
@@ -194,7 +194,7 @@ impl Case {
         });
         let mut case = self.with_faults(faults).with_timeline(steps);
         case.options.nodes = nodes;
-        // Operations are assigned to nodes, so worker i belongs to node i.
+        // No operation is assigned to a worker, so worker i belongs to node i and is renumbered in the same way.
         let order = case.scenario.final_order.take();
         case.scenario.final_order = order.map(|order| order.into_iter().filter_map(kept).collect());
         let cuts = |span: &Span| match &span[0].action {

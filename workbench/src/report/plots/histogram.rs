@@ -26,7 +26,7 @@ pub struct Histogram {
 const VALID: Mark = Mark { shape: MarkShape::Ring, colour: colour::BLUE };
 const FAILING: Mark = Mark { shape: MarkShape::Dot, colour: colour::VERMILION };
 
-/// A plot has about this many bars.
+/// The approximate number of bars in a plot.
 const BARS: f64 = 25.0;
 
 /// Draws filled bars for failing runs, and stacks outlined bars for valid runs on top. Returns `None` if all values are

@@ -35,7 +35,6 @@ pub fn plot(info: &RunInfo, traffic: &Traffic) -> io::Result<Plot> {
             content.push(Item::Area(mark.colour, area));
         }
         content.push(Item::Line(mark.colour, line.clone()));
-        // Draw marks only where the rate is above zero.
         let marked = line.into_iter().filter(|&(_, rate)| rate > 0.0);
         content.extend(marked.map(|place| Item::Mark(mark, place)));
     }

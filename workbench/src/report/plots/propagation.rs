@@ -28,7 +28,6 @@ pub fn plot(info: &RunInfo, propagation: &Propagation) -> io::Result<Plot> {
         }
     }
     let slowest = reached.iter().map(|&(_, took)| took).fold(0.0, f64::max);
-    // Label the axis in milliseconds or in seconds, whichever is easier to read.
     let (unit, factor) = if slowest < 1.0 {
         ("until every node had it (ms)", 1000.0)
     } else {

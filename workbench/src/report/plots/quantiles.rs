@@ -13,7 +13,6 @@ use crate::output::run_info::RunInfo;
 use crate::report::operations::ShownOperation;
 use crate::report::ticks::round_up;
 
-/// The quantiles, and how each is marked.
 const QUANTILES: [(f64, &str, Mark); 4] = [
     (1.0, "the longest", Mark { shape: MarkShape::Triangle, colour: colour::VERMILION }),
     (0.99, "0.99", Mark { shape: MarkShape::Diamond, colour: colour::PURPLE }),

@@ -97,7 +97,7 @@ impl Replay<'_> {
     }
 }
 
-/// Appends formatted text. Writing to a `String` cannot fail, so there is no error to return.
+/// Appends formatted text. Writing to a `String` cannot fail.
 fn put(html: &mut String, text: std::fmt::Arguments) {
     let _ = html.write_fmt(text);
 }

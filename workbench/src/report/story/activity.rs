@@ -31,8 +31,8 @@ pub fn positions(message_window: &MessageWindow) -> impl Fn(&Activity) -> (Time,
         causes.filter_map(|message| Some((message.id, message.delivered()?))).collect();
     move |entry| {
         let cause = entry.last_message.filter(|id| arrivals.get(id) == Some(&entry.time));
-        // A kill is listed at its planned time, but takes effect at the next whole millisecond.
-        // Activity in between must still appear before the kill.
+        // The story lists a kill at its planned time, but the kill takes effect at the next whole millisecond. What the
+        // node does between those two times must still appear before the kill.
         match (killed(info, entry).filter(|killed| *killed <= entry.time), cause) {
             (Some(killed), _) => (killed, Rank::BeforeFaults),
             (None, Some(id)) => (entry.time, Rank::Message(id)),

@@ -1,4 +1,4 @@
-//! The story's lines about claims, in which a node asserts a key's value. Only the first claim of each value is shown.
+//! The story's lines about claims, in which a node asserts a key's value. Repeats of a key and value are omitted.
 
 use std::collections::BTreeSet;
 

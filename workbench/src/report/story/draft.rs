@@ -39,14 +39,13 @@ const MAX_LINES: usize = 40;
 /// election takes several events.
 const MAX_FOLDED_LINES: usize = 60;
 
-/// A symptom is an event in which the violation becomes visible. For each of the last `ESSENTIAL_MESSAGES` symptoms,
-/// abridging always keeps the `ESSENTIAL_MESSAGES` messages before that symptom.
+/// Abridging always keeps this many messages before a symptom (an event in which the violation becomes visible). If
+/// there are more than this many symptoms, the rule applies only to the last ones.
 const ESSENTIAL_MESSAGES: usize = 3;
 
 /// The maximum length of the text for a crash or a fault. A partition of very many nodes can exceed it.
 const MAX_FAULT_CHARS: usize = 300;
 
-/// The inputs of a story.
 struct Source<'a> {
     message_window: &'a MessageWindow,
     history: &'a History,
@@ -55,8 +54,8 @@ struct Source<'a> {
     /// The operations that are part of the violation, each by the index of its invocation.
     failing: Vec<usize>,
     symptoms: Vec<Symptom>,
-    /// Whether the violation is a missing value. A value goes missing because a message wasn't delivered, so the story
-    /// doesn't highlight the messages just before the symptoms.
+    /// Whether the violation is a missing value. Its cause is an undelivered message, which may be much earlier than
+    /// the symptoms. So the story doesn't highlight the messages just before them.
     is_about_value: bool,
     /// The keys of the transactions that are part of the violation.
     txn_keys: Vec<String>,
@@ -112,7 +111,8 @@ impl<'a> Source<'a> {
         messages.retain(|message| message.is_between_servers());
         messages.sort_compact_by_key(|message| (message.sent, message.id));
         let results = (info.outcome == RunOutcome::Invalid).then(|| failing_results(info, history));
-        // Pass an empty journal: it would add causes, but the history is enough to identify the failing operations.
+        // The journal (the record of all messages) would only add causes to the explanation. The history is enough to
+        // identify the failing operations, so pass an empty journal.
         let explanation = results
             .as_ref()
             .and_then(|results| results.explain(&info.nodes, history, io::empty()).ok());
@@ -146,7 +146,8 @@ impl<'a> Source<'a> {
         self.period.as_ref().is_none_or(|period| period.contains(time))
     }
 
-    /// The most detailed draft that fits the line limit or, if none fits, the draft that folds the most events.
+    /// Chooses a style. A run with few messages gets a plain draft. For other runs, this returns the first candidate
+    /// draft that fits the line limit or, if none fits, the draft that folds the most events.
     fn best_draft(&self) -> Draft {
         if messages::listed_until(&self.messages, self.history).is_some() {
             return self.draft(Style::Plain, None);
@@ -243,8 +244,8 @@ impl<'a> Source<'a> {
         rules: &FoldRules,
     ) -> (Vec<Line>, Option<String>) {
         let (all, nodes) = (&self.messages, &self.message_window.info.nodes);
-        // If every message before the final phase is listed anyway, don't highlight the messages that led to an
-        // operation. Keep only the other symptoms: conflicting claims and crashes.
+        // If all messages before the final phase are listed anyway, there is no need to highlight the messages that led
+        // to an operation. Highlight only the messages that led to a conflicting claim or a crash.
         let is_listed = messages::listed_until(all, self.history).is_some();
         let mut symptoms = if self.is_about_value { vec![] } else { self.symptoms.clone() };
         symptoms.retain(|symptom| !is_listed || symptom.invoked.is_none());
@@ -309,7 +310,7 @@ fn sides_or_links(
     }
 }
 
-/// The lines for partitions, holds, outages, disk damage from kills, and clock faults.
+/// The lines for partitions, faults that hold back messages, outages, disk damage from kills, and clock faults.
 fn faults(
     RunInfo { nodes, partitions, outages, .. }: &RunInfo,
     history: &History,
@@ -336,7 +337,6 @@ fn faults(
     faults.into_iter().map(line).collect()
 }
 
-/// The line for the node failure that ended the run, if any.
 fn crash_line(info: &RunInfo) -> Option<Line> {
     let RunOutcome::NoVerdict(error) = &info.outcome else { return None };
     let text = cut(error.lines().next()?, MAX_FAULT_CHARS);

@@ -242,7 +242,6 @@ fn mishap(message: &Message) -> Option<String> {
     }
 }
 
-/// Why a message did not arrive, or `None` if it was delivered.
 fn loss(message: &Message) -> Option<&'static str> {
     match message.fate {
         Fate::Delivered { .. } => None,

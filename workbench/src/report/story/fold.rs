@@ -28,7 +28,7 @@ pub enum Folding {
 pub struct Repeats {
     pub count: usize,
     until: Time,
-    /// The words that have changed since the first event, taken from the latest repeat that differs from that event.
+    /// The words in which a repeat differs from the first event, taken from the latest repeat that differs at all.
     /// `None` if all repeats are identical to the first event.
     difference: Option<String>,
 }
@@ -86,7 +86,7 @@ impl FoldRules {
             blank_counters(described.iter().map(|(stream, ..)| stream), &mut essences);
         }
         let mut folded: Vec<(T, Repeats)> = vec![];
-        // For each stream's latest fold: its index in `folded`, its first text, and the key that a repeat must match.
+        // Each stream's latest fold: its index in `folded`, the text of its first event, and the key for a repeat.
         let mut latest = BTreeMap::<&K, (usize, &str, _)>::new();
         for ((event, (stream, time, text)), essence) in
             events.into_iter().zip(&described).zip(essences)
@@ -122,9 +122,8 @@ fn is_number(token: &str) -> bool {
     token.starts_with(|character: char| character.is_ascii_digit())
 }
 
-/// Replaces counters with empty tokens, so that comparisons ignore them. The events of a stream are grouped if they
-/// differ only in their numbers. Within a group, a number is a counter if it differs in more than 75% of the pairs of
-/// consecutive events.
+/// Replaces counters with empty tokens, so that comparisons ignore them. Events of one stream that differ only in their
+/// numbers form a group. A number is a counter if it changes in more than 75% of the group's consecutive pairs.
 fn blank_counters<K: Ord>(streams: impl Iterator<Item = K>, events: &mut [Vec<&str>]) {
     let mut groups = BTreeMap::<_, Vec<usize>>::new();
     for (index, (stream, tokens)) in streams.zip(events.iter()).enumerate() {

@@ -50,7 +50,7 @@ impl<'a> Interruptions<'a> {
     /// a node and the incarnation that the kill ended. The result is the first of these lists that isn't empty:
     ///
     /// 1. The kills that interrupt one of the violation's operations.
-    /// 2. For each node involved in the violation, its last kill before the violation.
+    /// 2. For each node involved in the violation, its last kill before the violation, or else its first kill.
     /// 3. The same for each of the other nodes.
     pub fn relevant_kills(&self) -> Vec<(usize, usize)> {
         let nodes = 0..self.info.nodes.count();

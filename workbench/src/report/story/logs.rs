@@ -33,8 +33,8 @@ impl<'a> LogLines<'a> {
         }))
     }
 
-    /// Returns the most relevant lines, and a note about the omitted lines. At most `max_lines` are returned, or
-    /// `MIN_LINES` if that is higher. `position` gives an entry's time and rank.
+    /// Returns the most relevant lines, and a note about the omitted lines. The limit is `max_lines` or `MIN_LINES`,
+    /// whichever is higher. `position` gives an entry's time and rank.
     pub fn lines(
         self,
         max_lines: usize,
@@ -48,8 +48,7 @@ impl<'a> LogLines<'a> {
             };
             symptoms.iter().map(to).min()
         };
-        // Many libraries log every message. Such log lines have the lowest priority, because the story shows messages
-        // anyway.
+        // Many libraries log every message. Such lines have the lowest priority, as the story shows messages anyway.
         let is_message = |text: &str| text.contains("\"msg_id\"") || text.contains("\"body\"");
         let mut entries: Vec<_> = self.0.into_iter().enumerate().collect();
         entries.sort_compact_by_key(|(_, ((entry, text), _))| {

@@ -20,9 +20,9 @@ use super::quote::{Quoter, unquoted};
 use crate::report::message_window::{Message, MessageWindow};
 use crate::run::rejections::Rejection;
 
-/// A story lists every message between servers if there are at most this many, not counting the final phase. With more
-/// messages, a plain story lists only undelivered and duplicated messages, slow messages if there are few, and the last
-/// messages before the violation.
+/// A story lists every message between servers if there are at most this many, not counting the final phase. Otherwise,
+/// a plain story lists only the messages that were undelivered or duplicated, and the last ones before the violation.
+/// It also lists the slow messages, if there are at most this many.
 pub const MAX_MESSAGES: usize = 12;
 
 /// If no body is longer than this, a plain story shows the bodies as JSON.

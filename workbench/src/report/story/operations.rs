@@ -51,8 +51,8 @@ pub fn lines(
             None => "no reply before the run ends".into(),
             Some(Event { failure: Some(failure), kind, .. }) => describe(failure, *kind, invoked.f),
             Some(Event { kind: Kind::Info, .. }) => "the client crashes and restarts".into(),
-            // Show a reply that echoes the request as "ok". The exception is a reply that contains `null`: it looks
-            // like an echo, but says that a read found nothing.
+            // Show a reply that echoes the request as "ok", unless it contains `null`. An unchanged `null` means that a
+            // read found nothing, which is worth showing.
             Some(event) if event.value == invoked.value && !request.contains("null") => "ok".into(),
             Some(event) => quoter.quote(&words(event)),
         };

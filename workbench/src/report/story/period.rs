@@ -1,8 +1,8 @@
-//! Limits a story to the relevant period, if the failed check is one that runs after the main phase, such as the
-//! downtime check.
+//! Limits a story to the relevant period, if the run fails a check that runs after the main phase, such as the downtime
+//! check.
 //!
-//! Such a check sends *probe* requests, which shrinking can't remove. So even the smallest run has up to a hundred
-//! operations. The story omits most probes, and keeps the main phase, all faults, and the moment of the violation.
+//! Such a check sends extra requests, called *probes*. Shrinking can't remove them, so even the smallest run has up to
+//! a hundred operations. The story omits most probes, and keeps the main phase, all faults, and the violation.
 
 use std::ops::Range;
 use std::time::Duration;

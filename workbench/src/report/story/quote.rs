@@ -1,7 +1,7 @@
 //! Shortens long values without hiding the differences between them.
 //!
-//! A small object or list keeps all its elements. A large object, a large list or a long text keeps only its start, its
-//! end, and the parts where it first differs from the most similar values in the story:
+//! A small object or list keeps all its elements. A large object, a large list or a long text keeps only its start and
+//! its end. It is also compared with the most similar values in the story, and keeps the first difference from each:
 //!
 //! ```text
 //! [0, 1, … 15 more, 17, … 30 more, 48, 49]

@@ -11,10 +11,8 @@ use crate::output::sweep_info::SweepInfo;
 use crate::report::plots::histogram::Histogram;
 use crate::report::verdict_sign::VerdictSign;
 
-/// How many failing runs are listed.
 const MAX_LISTED: usize = 50;
 
-/// How many characters of a reason are shown.
 const MAX_REASON_CHARS: usize = 200;
 
 /// The data about a sweep's runs that its page needs.

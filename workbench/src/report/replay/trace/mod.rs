@@ -1,8 +1,8 @@
 //! The trace of a run: the input of the replay player, as compact JSON.
 //!
-//! A trace is an object with the fields below. Times are in units of 100 µs since the start of the main
-//! phase, rounded down. A list marked "differences" is delta-encoded: it holds the first number, and then
-//! each number minus the previous one. The same window always produces the same bytes.
+//! A trace covers a *window*, which is a time range of the run. The same window always produces the same bytes. The
+//! trace is an object with the fields below. Times are in units of 100 µs since the start of the main phase, rounded
+//! down. A list marked "differences" holds the first number, and then each number minus the previous one.
 //!
 //! | field | what |
 //! |---|---|
@@ -18,20 +18,19 @@
 //! | `route` | for each message, ordered by end time: the index of its route |
 //! | `ended` | for each message: when it was delivered, dropped or lost; differences |
 //! | `flight` | for each message: how long it was in flight |
-//! | `fate` | one letter per message: `d`elivered, dropped at a `p`artition, `l`ost (`--loss`), `m`issed by a node that was down, `u`nder way when the run ended (its end time is the trace's) |
+//! | `fate` | one letter per message: `d`elivered, dropped at a `p`artition, `l`ost (`--loss`), `m`issed by a node that was down, `u`nder way when the run ended (such a message ends when the trace ends) |
 //! | `duplicates` | the messages that are second copies (`--duplicate`); differences |
 //! | `fields` | the values that fill each message's shape, concatenated |
 //! | `values` | the values that clients had broadcast by the end; differences |
 //! | `told` | for each node: the values that it had received before the window; differences |
 //! | `copies` | for each value: the indexes of the messages that carry it to a node; differences |
-//! | `logs` | the logs that clients have seen, if any. Each log's name maps to a list of `[message, node, offset, content]`, one for the first time that a node returned each entry. `message` is -1 before the window, `node` is -1 for an acknowledged send, and `content` is `null` for a committed offset |
+//! | `logs` | the logs that clients have seen, if any. Each log's name maps to a list of `[message, node, offset, content]`. An entry is listed once per node, at the first `message` in which that node returned it. `message` is -1 before the window, `node` is -1 for an acknowledged send, and `content` is `null` for a committed offset |
 //! | `states` | the known state of nodes, disks and services, if any: objects with `of` (a node or a service, as in `routes`), `kind`, `changes` and `after`; see `states.rs` |
-//! | `violation` | the run's first violation, if it is complete in the window; see `violation.rs` |
+//! | `violation` | the run's first violation, if its last symptom is in the window; see `violation.rs` |
 //! | `left_out` | how many later messages were omitted |
 //!
-//! A value that JavaScript would alter, such as a number of 20 digits, is stored as `{"": "its
-//! text"}`. A body without a usable shape has the shape `[]` and one value: its text, truncated if
-//! it is very long.
+//! A value that JavaScript would alter, such as a number of 20 digits, is stored as `{"": "its text"}`. A body without
+//! a usable shape has the shape `[]` and one value: the body's text, truncated if it is very long.
 
 mod states;
 mod units;
@@ -202,7 +201,7 @@ pub fn trace(message_window: &MessageWindow) -> String {
 }
 
 impl Trace<'_> {
-    /// Adds the broadcast values, which nodes had received each value before the window, and which messages carry it.
+    /// Fills in `values`, `told` and `copies`, which describe how the broadcast values spread.
     fn add_values(&mut self, message_window: &MessageWindow, messages: &[&Message]) {
         let mut values = message_window.past.values.clone();
         let mut copies = BTreeMap::<usize, Vec<i64>>::new();
@@ -283,7 +282,6 @@ fn letter(fate: Fate) -> char {
     }
 }
 
-/// Delta encoding: the first number, and then each number minus the previous one.
 fn differences(numbers: impl IntoIterator<Item = i64>) -> Vec<i64> {
     let before = |last: &mut i64, number: i64| Some(number - std::mem::replace(last, number));
     numbers.into_iter().scan(0, before).collect()

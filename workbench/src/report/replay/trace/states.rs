@@ -30,8 +30,7 @@ use world::time::Time;
 use super::units::units;
 use crate::report::message_window::{Message, MessageWindow};
 
-/// The size limit for all tracks of one kind. The tracks share it equally, and a track that has used up its share shows
-/// an unknown value from then on.
+/// The size limit for all tracks of one kind, split equally. Once a track has used up its share, its value is unknown.
 const MAX_BYTES_PER_KIND: usize = 2 * 1024 * 1024;
 
 /// The entry in `after` for a change that comes before all messages of its instant.

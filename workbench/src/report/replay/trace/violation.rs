@@ -5,7 +5,7 @@
 //! | mark | additional field |
 //! |---|---|
 //! | the end of an operation | `invoked`, the time of its request |
-//! | one of two conflicting claims | `claim`, the key and the value, both as text |
+//! | one of two conflicting claims about a key's value | `claim`, the key and the value, both as text |
 //! | a crash | none |
 //!
 //! If the marked operations are reads that are missing a value, the violation's field `missing` is that value.
