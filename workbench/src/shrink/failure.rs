@@ -20,7 +20,7 @@ pub enum FailureKind {
 }
 
 impl FailureKind {
-    /// The failure in these results, if they are invalid. The workload's own findings take priority over other checks.
+    /// The failure in these results, if they are invalid. The workload's findings take priority over other failures.
     pub fn of(results: &Results) -> Option<FailureKind> {
         let is_missed = |is_about_failures: bool| {
             let mut missed =
@@ -46,8 +46,8 @@ impl FailureKind {
         [Finding::NEVER_OK, Finding::FAILURES].map(FailureKind::Found).contains(&self)
     }
 
-    /// Whether the failure disappears when the run is judged as a scenario, for which the checks are more lenient. Such
-    /// a run can't be shrunk. `as_scenario` must return the results of the lenient checks.
+    /// Whether the failure disappears when the run is judged as a scenario. The checks for a scenario are more lenient,
+    /// and shrinking uses them, so such a run can't be shrunk. `as_scenario` must return the results of those checks.
     pub(crate) fn is_excused_in_scenario(self, as_scenario: impl FnOnce() -> Results) -> bool {
         self.is_statistical() && FailureKind::of(&as_scenario()).is_none()
     }

@@ -1,4 +1,4 @@
-//! The interface through which the search runs its candidates.
+//! The interface through which the shrinking search runs its candidates (simpler versions of a failing case).
 
 use world::checker::Verdict;
 use world::error::Error;

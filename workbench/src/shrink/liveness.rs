@@ -1,4 +1,4 @@
-//! Shrinks runs that end with a liveness check.
+//! Shrinks runs that end with a liveness check, which tests that the cluster makes progress after the faults end.
 //!
 //! If the liveness check or a later check failed, the case keeps that check. The check's steps are not part of the
 //! scenario: the event loop generates them in each attempt, so shrinking can't remove them. If the run failed for any
@@ -38,7 +38,7 @@ impl FailureKind {
 const MIN_NODES: usize = 3;
 
 impl Case {
-    /// Removes the checks after the main phase that `failure` doesn't need. If it needs none of them, they are replaced
+    /// Keeps only those checks after the main phase that `failure` needs. If it needs none, the checks are replaced
     /// with ordinary steps, whose requests are copied from `history`. Returns `None` if nothing changes.
     pub(super) fn with_fewer_checks(
         &self,
@@ -52,8 +52,7 @@ impl Case {
         // Set the kind of link failure explicitly, so that the scenario file records it.
         case.options.added_mut().minority_links =
             self.options.downtime_check(self.seed).map(|check| check.links());
-        // The check that reads don't write to disk also reports `NO_PROGRESS`, if every read was rejected. In that
-        // case, keep that check.
+        // The `WRITES_ON_READ` check reports `NO_PROGRESS` if every read was rejected. If so, keep that check.
         let has_rejected_reads =
             finding == Finding::NO_PROGRESS && DiskWrites::find(history).is_some();
         case.options.keep_steady_state_check(Some(if has_rejected_reads {

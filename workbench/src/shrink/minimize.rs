@@ -65,7 +65,6 @@ pub fn thin_out<T: Clone, E>(
     Ok(items)
 }
 
-/// Like `Iterator::find`, with a predicate that can fail.
 fn try_find<T, E>(
     items: impl Iterator<Item = T>,
     mut is_found: impl FnMut(&T) -> Result<bool, E>,

@@ -1,9 +1,9 @@
 //! Shrinking: reduces a failing run to the smallest one it can find that fails in the same way.
 //!
-//! The run's plan is first written out as a scenario, which can be edited. Each attempt removes or simplifies
-//! something, and simulates the result in virtual time. The change is kept only if the run still has the same
-//! [`FailureKind`], so the result is always a run that was seen to fail. As an exception, `passes::interruptions` may
-//! switch from one kind of transaction anomaly to another.
+//! The run's plan is first written out as a scenario, which can be edited. A scenario with its flags and seed is a
+//! *case*. Each attempt removes or simplifies something in the case, and simulates the result in virtual time. The
+//! change is kept only if the run still has the same [`FailureKind`], so the result is always a run that was seen to
+//! fail. As an exception, `passes::interruptions` may switch from one kind of transaction anomaly to another.
 //!
 //! The first attempts are the coarsest: they remove a whole kind of fault, or a node with all of its
 //! operations. Then single operations, faults and slow messages are removed by delta debugging: try a part of the list,
@@ -107,8 +107,8 @@ impl Shrunk {
         self.failure == MISSED_TARGETS
     }
 
-    /// The options of the smallest run. `options` and `seed` describe the original run. In the returned options, the
-    /// command that reproduces the run is the command that shrinks the original run again.
+    /// The options of the smallest run. `options` and `seed` describe the original run. The returned options tell the
+    /// user to reproduce the smallest run by shrinking the original run again.
     ///
     /// Fails if the shrunk scenario cannot be parsed, which would be a bug.
     pub fn options(&self, options: &Options, seed: u64) -> Result<Options, Error> {

@@ -73,8 +73,7 @@ impl<J: Judge> Search<J> {
         }
     }
 
-    /// Runs `case` unless it is already the best, and keeps it if it fails in the same way. Returns
-    /// whether it was kept.
+    /// Runs `case` unless it is already the best, and keeps it if it fails in the same way. Returns true if it is kept.
     pub(super) fn keep_if_fails(&mut self, case: Case) -> Result<bool, Over> {
         self.try_run(case, &[])
     }

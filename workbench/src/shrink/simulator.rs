@@ -19,8 +19,8 @@ use runner::virtual_time::SimulatedRun;
 /// If a node runs in its own process, each switch to that process is charged to the budget as this many messages.
 const MESSAGES_PER_TURN: u64 = 30;
 
-/// Building a candidate copies the best case, which takes time too. So every `STEPS_PER_OPERATION` copied steps count
-/// as one operation in the budget of operations.
+/// How many copied steps count as one operation in the budget of operations. Steps are charged because building a
+/// candidate copies the best case, which takes time too.
 const STEPS_PER_OPERATION: usize = 10;
 
 pub struct Simulator<'a> {

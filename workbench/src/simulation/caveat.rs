@@ -1,4 +1,4 @@
-//! Detects unreliable simulations. A seed must reproduce its run, and no node may block the run or outlive it.
+//! Detects unreliable simulations: a seed that doesn't reproduce its run, or a node that blocks or outlives the run.
 
 use std::fmt;
 use std::io::{self, BufRead, Cursor, Write};
@@ -97,8 +97,8 @@ pub fn caveats(program: &Program, options: &Options, seed: u64) -> Result<Vec<Ca
     compare(program, options, seed, Cursor::new(written))
 }
 
-/// Simulates a seed again, and compares the run with the `journal` of the first run. The second run doesn't call the
-/// servers' `show` method, so the comparison also detects a `show` method with side effects.
+/// Simulates a seed again, and compares the run with the `journal` of the first run. The second run doesn't call
+/// `show`, the method that exposes a server's state, so the comparison also detects any side effects of that method.
 ///
 /// Fails if the run cannot be started, or stalls.
 pub fn compare(

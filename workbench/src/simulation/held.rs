@@ -23,8 +23,8 @@ use super::caveat::{Caveat, compare, repeat};
 use crate::options::Options;
 use crate::run::FinishedRun;
 
-/// The minimum budget for probes, in bytes. Half the journal's size is added to this minimum, so that probing takes a
-/// bounded share of a run's time.
+/// The budget for probes, in bytes, is this constant plus half the journal's size. Probing therefore takes a bounded
+/// share of a run's time.
 const BASE_BUDGET: usize = 32 * 1024;
 
 #[derive(Default)]

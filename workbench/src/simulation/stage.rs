@@ -1,4 +1,5 @@
-//! Runs a stage's challenge in virtual time, for the stage's tests.
+//! Simulates a *stage* (a server that solves one challenge) in virtual time, for the stage's tests. A *challenge* is
+//! the set of workbench flags with which the stage is tested.
 
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
@@ -54,8 +55,7 @@ impl Stage {
 
     /// Simulates a cluster of servers of type `H`. The `flags` may differ from the stage's own flags.
     ///
-    /// Panics if the flags are invalid or the run has no verdict. The message says how to reproduce
-    /// the run.
+    /// Panics if the flags are invalid or the run has no verdict. The message says how to reproduce the run.
     pub fn simulate<H: Handler>(&self, flags: &str, seed: u64) -> Simulated {
         let name = &self.name;
         let command = format!("cargo run --example simulate-{name} -- test {flags} --seed {seed}");

@@ -55,9 +55,9 @@ pub fn warnings(program: &Program, caveats: &[Caveat]) -> Vec<String> {
 /// The remark to print if a node has called a service, such as `lin-kv`. Returns `None` unless the run is known to test
 /// consensus.
 ///
-/// Consensus challenges are recognised by their liveness check. Atomic commit challenges have that check too, but they
-/// are meant to use services, so they get no remark. They differ in that they set `--excuse-outages` and don't set
-/// `--churn`. A scenario could come from either kind of challenge, so it gets no remark either.
+/// A run is taken to test consensus if it has a liveness check, with two exceptions. Atomic commit challenges, which
+/// set `--excuse-outages` without `--churn`, are meant to use services, so they get no remark. A scenario without
+/// `--churn` could test either consensus or atomic commit, so it gets no remark either.
 pub fn remark_on_service_call(options: &Options) -> Option<String> {
     let may_be_atomic_commit = options.targets.excuse_outages || options.scenario.is_some();
     let is_about_consensus = options.added().churn || !may_be_atomic_commit;

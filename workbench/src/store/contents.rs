@@ -46,8 +46,8 @@ impl Store {
         Ok(found.map(|path| path.strip_prefix(&self.path).unwrap_or(&path).to_owned()))
     }
 
-    /// Removes the folder. `runs.jsonl` and `node-logs` identify the folder as the workbench's, so most other files are
-    /// removed first. If the removal is interrupted, the folder is then still recognised, and can be removed later.
+    /// Removes the folder. Most files are removed before `runs.jsonl` and `node-logs`, which show that the workbench
+    /// created the folder. So if the removal is interrupted, the folder is still recognised and can be removed later.
     pub fn remove(&self) -> Result<(), Error> {
         for name in FILES.iter().filter(|name| **name != "runs.jsonl") {
             let _ = fs::remove_file(self.path.join(name));

@@ -38,8 +38,7 @@ impl Store {
         fs::metadata(self.path.join(name)).map_or(0, |file| file.len())
     }
 
-    /// Creates a file that grows during the run. It has a temporary name until it is
-    /// [complete](Store::complete).
+    /// Creates a file that grows during the run. It has a temporary name until it is [complete](Store::complete).
     pub fn stream(&self, name: &str) -> Result<BufWriter<File>, Error> {
         let path = self.unfinished(name);
         self.create_file(&path).map(BufWriter::new).map_err(Error::path("create", &path))
@@ -90,8 +89,8 @@ impl Store {
         })
     }
 
-    /// Replaces several files together. The files that `write` produces are renamed only once all
-    /// are complete. If a write fails, or the program exits first, the old files stay.
+    /// Replaces several files together. The files that the closure `write` produces get their final names only once all
+    /// of them are complete. If a write fails, or the program exits before then, the old files stay.
     pub fn replace<T>(&self, write: impl FnOnce() -> Result<T, Error>) -> Result<T, Error> {
         *self.writing.replacement.lock() = Some(Replacement::default());
         let written = write();
@@ -199,7 +198,7 @@ mod tests {
         let read = |name: &str| fs::read_to_string(store.path().join(name)).unwrap();
         write("run.json", "old").unwrap();
         write("results.json", "old").unwrap();
-        // A report that fails to render is only a warning, so the closure may ignore a failed write.
+        // The closure may ignore a failed write, because a failure to render the report causes only a warning.
         for is_error in [true, false] {
             let replaced = store.replace(|| {
                 write("run.json", "new")?;

@@ -16,7 +16,7 @@ pub fn folder_name(time: DateTime<Local>) -> String {
 
 /// Parses a run's start time from its folder name. Returns `None` for any other name.
 ///
-/// Earlier versions wrote no offset, and appended a number if two runs started in the same
+/// Earlier versions of the workbench wrote no offset, and appended a number if two runs started in the same
 /// millisecond: `20261122T183509.123-2`.
 pub fn began(name: &str) -> Option<DateTime<Utc>> {
     let (time, rest) = name.split_at_checked(LOCAL_BYTES)?;

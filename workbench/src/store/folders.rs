@@ -1,4 +1,4 @@
-//! Finds the runs and sweeps in a store.
+//! Finds the runs and sweeps in a store, the folder where they save their files.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};

@@ -1,4 +1,4 @@
-//! Locks on files and folders. They are released when their process exits, even if it crashes.
+//! Locks on files and folders. A lock is released when the process that holds it exits, even if it crashes.
 
 use std::fs::File;
 use std::io;

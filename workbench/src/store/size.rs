@@ -14,7 +14,7 @@ use super::Store;
 /// A store larger than this gets a hint to prune it.
 const LARGE_BYTES: u64 = 1_000_000_000;
 
-/// The default of `--keep`.
+/// How many runs and sweeps pruning keeps: the default of `--keep`.
 pub(crate) const DEFAULT_KEPT_RUNS: usize = 20;
 
 #[derive(Debug, Clone, PartialEq, Eq)]

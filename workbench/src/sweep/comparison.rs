@@ -1,4 +1,4 @@
-//! Compares two stages on the same seeds: a table of statistics, and the seeds whose verdicts differ.
+//! Compares two stages (servers) on the same seeds: a table of statistics, and the seeds whose verdicts differ.
 
 use std::collections::BTreeMap;
 use std::fmt::{Display, Write};
@@ -71,7 +71,7 @@ impl Comparison {
         rows.iter().map(line).collect()
     }
 
-    /// The rows of the comparison. Rows about lost values and convergence appear only for workloads that spread values.
+    /// Rows about lost values and convergence appear only for workloads that replicate values, such as broadcast.
     fn rows(&self) -> Vec<(&'static str, [String; 2])> {
         let mut rows = vec![("Valid", self.each(|runs| runs.share(SeedOutcome::is_valid)))];
         for (label, verdict) in [("Unknown", Some(Verdict::Unknown)), ("Without verdict", None)] {

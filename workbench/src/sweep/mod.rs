@@ -153,9 +153,8 @@ fn converged(
     let heal = recording.partitions.last().map_or(Some(Time::ZERO), |cut| cut.until)?;
     match outages.iter().filter_map(|outage| outage.until).max() {
         None => propagation.converged_after(heal),
-        // With outages, the final reads decide whether the nodes converged. Message deliveries alone would mislead, for
-        // two reasons. A kill may erase a value that was already delivered. And a value that was never acknowledged may
-        // never reach the other nodes, which is not a failure.
+        // With outages, the final reads decide whether the nodes converged. Message deliveries alone would mislead: a
+        // kill may erase a value that was already delivered, and an unacknowledged value need not reach every node.
         Some(back) => {
             values.incomplete.is_empty().then(|| propagation.slowest_after(heal.max(back)))
         }

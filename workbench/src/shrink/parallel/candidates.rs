@@ -1,8 +1,8 @@
 //! Generates the candidates for a round: simpler versions of the best case.
 //!
-//! Most candidates come from a *dry run* of a pass: every attempt is recorded and reported as passing, so the pass
-//! lists everything that it would try. The others are [`guesses`], and combinations of the last round's successful
-//! edits.
+//! Most candidates come from a *dry run* of a shrinking pass. A dry run records each case that the pass tries, and
+//! tells the pass that the case didn't fail. The pass therefore lists everything that it would try. The other
+//! candidates are [`guesses`], and combinations of the last round's successful edits.
 
 use std::cmp::Reverse;
 
@@ -134,7 +134,6 @@ impl<'a> Candidates<'a> {
         self.admissible(guesses::steadier(&self.search.best))
     }
 
-    /// The cases that a dry run of `pass` lists for `case`.
     fn list(&self, case: &Case, pass: Pass<DryRun>) -> Vec<Case> {
         let mut search = Search::new(DryRun::default(), case.clone(), self.search.failure);
         search.invocations.clone_from(&self.search.invocations);
@@ -153,7 +152,7 @@ impl<'a> Candidates<'a> {
             && has_concurrent_operations(new)
     }
 
-    /// Whether servers sent any messages. Otherwise latency makes no difference.
+    /// Whether servers sent any messages. If they sent none, latency makes no difference.
     fn uses_network(&self) -> bool {
         self.run.info.traffic.servers.sent > 0
     }

@@ -22,7 +22,7 @@ pub struct Clue {
     pub at: Time,
 }
 
-/// A clue for each of the run's first violations. If the run ended early, the only clue is its last operation.
+/// A clue for each of the run's first few violations. If the run ended early, the only clue is its last operation.
 pub fn clues(run: &FinishedRun) -> Vec<Clue> {
     if run.results.is_none() {
         let last = invocations(&run.history).into_iter().enumerate().next_back();

@@ -1,4 +1,4 @@
-//! Runs the cases of a round, all at once.
+//! Runs a *round*: a batch of cases that the shrinking search tries in parallel.
 
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
@@ -15,7 +15,6 @@ use crate::shrink::failure::FailureKind;
 /// How long [`Executor::next`] waits at most, so that its caller can react to Ctrl-C.
 const POLL: Duration = Duration::from_millis(100);
 
-/// Runs many cases at once.
 pub(super) trait Executor {
     type Run: CaseRun;
 

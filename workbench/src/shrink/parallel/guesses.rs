@@ -1,8 +1,8 @@
 //! Guesses: small cases that are built directly from the explanation of a failure.
 //!
 //! Delta debugging takes several rounds to find the one operation that matters, but the explanation often names it:
-//! "value 17 was lost, and its copies were dropped at 1.3 s". So one guess is that broadcast alone, inside the
-//! partition that was active at 1.3 s. A wrong guess costs one run.
+//! "value 17 was lost, and its copies were dropped at 1.3 s". One guess is then a case with only the broadcast of 17
+//! and the partition that was active at 1.3 s. A wrong guess costs one run.
 
 use std::time::Duration;
 
@@ -23,7 +23,7 @@ const RACE_LATENCY: Duration = Duration::from_millis(50);
 /// How many nearby operations a guess adds to the operations that its clue names. Each count is tried in turn.
 const NEIGHBOURS: [usize; 3] = [0, 2, 6];
 
-/// The last guess is an [`excerpt`] of the run. It includes this many nearby operations.
+/// How many nearby operations the last guess, an [`excerpt`] of the run, includes.
 const EXCERPT: usize = 16;
 
 /// The guesses for a clue, the most likely first. The operations of `case` must be assigned to nodes, and be
@@ -81,7 +81,8 @@ fn suspects(case: &Case, clue: &Clue, count: usize, is_wanted: fn(&str) -> bool)
     positions.into_iter().filter_map(|position| operations.get(position).cloned()).collect()
 }
 
-/// The step that starts the partition that is active at `time`, or else a partition that starts within [`MARGIN`].
+/// The step that started the partition that is active at `time`. If no partition is active, returns the first partition
+/// step within [`MARGIN`] after `time`.
 fn partition_at(case: &Case, time: Time) -> Option<&Step> {
     let changes = case.scenario.steps.iter();
     let changes = changes.filter(|step| matches!(step.action, Action::Partition(_) | Action::Heal));

@@ -1,8 +1,9 @@
 //! Shrinking with real processes, whose runs are slow and not deterministic.
 //!
-//! A real run lasts for its time limit plus ten seconds of recovery, but it mostly waits, so dozens fit on a
-//! machine at once. The search's duration therefore depends on the number of *rounds*. Each round runs many
-//! simplifications of the best case in parallel, and the simplest one that fails becomes the next best case:
+//! A real run lasts for its time limit plus ten seconds of recovery. It is idle for most of that time, so a machine can
+//! execute dozens of runs at once. The search therefore works in *rounds*, and its duration depends on their number.
+//! Each round runs many simplifications of the best case in parallel, and the simplest one that fails becomes the next
+//! best case:
 //!
 //! ```text
 //! round   best case                               runs
@@ -95,7 +96,8 @@ pub(crate) fn shrink_processes(
     )
 }
 
-/// Whether a run fails with its seed, but would pass as a scenario: see [`TOO_FEW_SUCCESSES`](super::TOO_FEW_SUCCESSES).
+/// Whether a run fails only because too few operations succeeded, and would pass the more lenient checks for a
+/// scenario. See [`TOO_FEW_SUCCESSES`](super::TOO_FEW_SUCCESSES).
 pub(crate) fn has_only_too_few_successes(run: &ProcessRun) -> bool {
     let as_scenario = || check_scenario(&run.recording, &run.options);
     run.failure().is_some_and(|failure| failure.is_excused_in_scenario(as_scenario))

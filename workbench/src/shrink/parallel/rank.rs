@@ -28,7 +28,7 @@ pub struct Size {
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Clutter {
     has_tight_timing: bool,
-    /// How many operations belong to a worker instead of a node.
+    /// How many operations are assigned to a client worker instead of a specific node.
     unpinned: usize,
     settings: usize,
     end: Time,

@@ -20,22 +20,19 @@ const MAX_ROUNDS: usize = 40;
 /// The search also stops trying new candidates after this many consecutive rounds without a smaller case.
 const MAX_IDLE: usize = 5;
 
-/// After this many rounds without a smaller case, the search skips candidates that have less clutter than the best case
-/// but the same size.
+/// After this many rounds without a smaller case, the search skips candidates that are tidier but not smaller.
 const MAX_TIDYING: usize = 2;
 
 /// How long a round continues after a smaller case has failed, so that runs of a similar length can finish.
 const GRACE: Duration = Duration::from_secs(3);
 
-/// If failures are flaky, a round repeats this many of the best cases. It also runs each candidate up to this many
-/// times.
+/// If failures are flaky, a round repeats this many of the best cases, and runs each candidate up to this many times.
 const HEDGE: usize = 3;
 
-/// If the best case has more operations than this, it will probably be replaced soon. It is then repeated only in
-/// rounds with fewer than `WIDTH` candidates.
+/// A best case with more operations than this will probably be replaced soon, so it is repeated only in rounds that
+/// have fewer than `WIDTH` candidates.
 const FEW_OPERATIONS: usize = 12;
 
-/// The progress of a search.
 pub struct Progress<'a> {
     pub best: &'a Case,
     /// The number of the current round, starting at 1.
@@ -46,18 +43,15 @@ pub struct Progress<'a> {
     pub runs: usize,
 }
 
-/// A parallel search in progress.
 pub(super) struct Rounds<R> {
     failure: FailureKind,
     pub trials: Trials<R>,
-    /// The edits that produced other failing candidates in the last round. The next round applies them to the best
-    /// case.
+    /// The edits that produced the last round's other failing candidates. The next round applies them to the best case.
     edits: Vec<Edit>,
     /// How many rounds have started.
     pub rounds: usize,
     /// How many rounds have ended since a smaller case was last found.
     idle: usize,
-    /// How many runs have ended.
     pub runs: usize,
 }
 
@@ -91,9 +85,9 @@ impl<R: CaseRun> Rounds<R> {
         }
     }
 
-    /// If any case was flaky, runs a last round, because the best case may have ranked first only by chance. The round
-    /// repeats the best case and the simplest case. The simplest case wins, unless the best case fails clearly more
-    /// often.
+    /// Runs a last round if any case was flaky, because the best case may have ranked first only by chance. The ranking
+    /// also considers reliability, so the best case may not be the simplest. The round repeats both cases, and the
+    /// simplest wins unless the best fails clearly more often.
     fn confirm(
         &mut self,
         executor: &mut impl Executor<Run = R>,

@@ -16,8 +16,7 @@ const BROADCAST: &str = "-w broadcast --node-count 5 --time-limit 20 --rate 10 -
 const COUNTER: &str =
     "-w g-counter --node-count 3 --time-limit 1 --rate 200 --latency 5 --latency-dist uniform";
 
-/// A simulated run. To imitate a flaky failure, a run can be marked as *lucky*: it then passes whatever its results
-/// are.
+/// A simulated run. To imitate a flaky failure, a run can be marked as *lucky*: it then passes whatever its results.
 struct FakeRun {
     run: JudgedRun,
     is_lucky: bool,

@@ -126,7 +126,8 @@ impl<R> Trials<R> {
         self.failing.iter().take_while(|trial| trial.missing_repeats() > 0)
     }
 
-    /// The simplest flaky case. `None` if the best case is smaller, or is the same size and failed in every repeat.
+    /// The simplest flaky case. Returns `None` if the best case is smaller than that case, or if the best case has the
+    /// same size and has failed in all its runs, including a full set of repeats.
     pub fn flaky(&self) -> Option<&Trial<R>> {
         let flaky = self.failing.iter().filter(|trial| trial.is_flaky);
         let flaky = flaky.min_by_key(|trial| (trial.size, &trial.clutter))?;

@@ -53,7 +53,7 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Tries to remove single nodes from each kill and pause.
+    /// Tries to make each kill and pause affect fewer nodes, by sparing one node at a time.
     pub fn spare_nodes(&mut self) -> Result<(), Over> {
         for place in 0..self.best.scenario.steps.len() {
             for node in (0..self.best.options.nodes.count()).rev() {

@@ -8,7 +8,7 @@ use crate::shrink::case::Case;
 use crate::shrink::judge::Judge;
 use crate::shrink::search::{Over, Search};
 
-/// A second, a tenth and a hundredth, in nanoseconds.
+/// The units to which times are rounded: 1 s, 100 ms and 10 ms, in nanoseconds.
 const UNITS: [i64; 3] = [1_000_000_000, 100_000_000, 10_000_000];
 
 impl Case {

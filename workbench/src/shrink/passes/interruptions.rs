@@ -54,7 +54,8 @@ struct PlannedOutage {
 }
 
 impl<J: Judge> Search<J> {
-    /// Tries to replace a [chaotic](Case::is_chaotic) run with regular rounds. Failing that, tries a constant latency.
+    /// Tries to replace a [chaotic](Case::is_chaotic) run with regular rounds. If they don't reproduce the failure,
+    /// tries the run with a constant latency.
     pub fn isolate_interruptions(&mut self) -> Result<(), Over> {
         let (interruptions, operations) = (self.interruptions(), self.best.operations());
         let mut constant = self.best.with_operations_at_nodes();
@@ -117,7 +118,8 @@ impl Case {
             && self.options.conditions().draws_latencies()
     }
 
-    /// Replaces the steps with rounds of these operations. A round's number determines its timing.
+    /// Replaces the steps with rounds of `operations`. Rounds are numbered from `first_round`, and a round's number
+    /// determines when its outage and its operations start.
     fn in_rounds(
         &self,
         operations: &[Step],

@@ -62,15 +62,14 @@ impl<J: Judge> Search<J> {
         self.keep_first_that_fails(all.iter().map(|delays| case.with_delays(delays)))
     }
 
-    /// The best run's explicit latencies. Returns none while latencies are still random. A random latency is tied to a
-    /// position on a link, and in another run a different message may have that position.
+    /// The best run's explicit latencies, or none if its latencies are still random. Random latencies can't be reused:
+    /// each belongs to the nth message on a link, and in another run the nth message may be a different one.
     fn named_delays(&self) -> Vec<Delay> {
         if self.best.options.conditions().draws_latencies() { vec![] } else { self.delays.clone() }
     }
 
-    /// Whether shrinking may increase latencies. That is not allowed if the failure is about failed requests or
-    /// liveness, because more latency could make a request time out, which would cause the same failure for a different
-    /// reason.
+    /// Whether shrinking may increase latencies. It may not if the failure is about failed requests or liveness: more
+    /// latency could make a request time out, and so cause the same failure for a different reason.
     pub fn may_slow_down(&self) -> bool {
         !self.failure.is_statistical() && !self.failure.is_after_faults()
     }

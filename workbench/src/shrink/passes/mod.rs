@@ -18,7 +18,7 @@ use crate::shrink::case::Case;
 use crate::shrink::judge::Judge;
 use crate::shrink::search::{Over, Search};
 
-/// The maximum number of times that the refinements are repeated.
+/// The maximum number of times that the passes in `REFINEMENTS` are repeated.
 const MAX_CYCLES: usize = 8;
 
 /// Tries simpler versions of the best run, and keeps those that fail.
@@ -60,7 +60,6 @@ impl<J: Judge> Search<J> {
         self.try_all(first.faults, MAX_CYCLES)
     }
 
-    /// Removes the checks after the main phase that the failure doesn't need, or converts them to ordinary steps.
     fn replace_liveness_check(&mut self, history: &History) -> Result<(), Over> {
         let case = self.best.with_fewer_checks(self.failure, history);
         self.keep_first_that_fails(case)

@@ -8,7 +8,7 @@ use crate::shrink::minimize::{minimize, thin_out};
 use crate::shrink::search::{Over, Search};
 
 impl<J: Judge> Search<J> {
-    /// Assigns operations to nodes instead of workers, which is necessary before a node can be removed.
+    /// Assigns operations to nodes instead of client workers, which is necessary before a node can be removed.
     pub fn pin_operations(&mut self) -> Result<(), Over> {
         let as_planned = self.best.with_operations_at_nodes();
         if as_planned != self.best && !self.keep_if_fails_as_slow(as_planned)? {
@@ -31,9 +31,9 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Finds the last operation that the failure needs, and removes the operations after it. Binary search works for
-    /// this, because later operations can't affect earlier ones. Then makes one quick pass to remove earlier
-    /// operations. Each remaining message keeps its latency.
+    /// Removes the operations after the last one that the failure needs. Binary search can find that operation, because
+    /// later operations can't affect earlier ones. Then makes one quick pass to remove earlier operations. Each
+    /// remaining message keeps its latency.
     pub fn narrow_to_failure(&mut self) -> Result<(), Over> {
         let (operations, spans) = (self.best.operations(), self.best.spans());
         let mut fails = |part: &[Step]| self.keep_if_fails_as_slow(self.best.with(part, &spans));
@@ -64,9 +64,9 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Looks for the failure in short excerpts of the run `whole`. Each excerpt is tried with another seed, both with
-    /// all its operations at once and with its original timing. This helps if delta debugging can remove hardly any
-    /// operation, which happens when each removal changes all later random numbers.
+    /// Looks for the failure in short excerpts of the run `whole`. Each excerpt gets a different seed, and is tried
+    /// twice: with all its operations at once, and with its original timing. This helps when delta debugging can remove
+    /// hardly any operation, because each removal changes all later random numbers.
     pub fn start_with_a_part_of(&mut self, whole: &Case) -> Result<(), Over> {
         const LENGTH: usize = 24;
         const TRIES: u64 = 60;
