@@ -20,7 +20,7 @@ pub enum FailureKind {
 }
 
 impl FailureKind {
-    /// The failure in these results, if they are invalid. The workload's own findings take priority over other checks.
+    /// The failure in these results, if they are invalid. The workload's findings take priority over other failures.
     pub fn of(results: &Results) -> Option<FailureKind> {
         let is_missed = |is_about_failures: bool| {
             let mut missed =
@@ -46,14 +46,14 @@ impl FailureKind {
         [Finding::NEVER_OK, Finding::FAILURES].map(FailureKind::Found).contains(&self)
     }
 
-    /// Whether the failure disappears under the more lenient checks for scenarios. If it does, the run can't be shrunk.
-    /// `as_scenario` must return the results of those checks.
+    /// Whether the failure disappears when the run is judged as a scenario. The checks for a scenario are more lenient,
+    /// and shrinking uses them, so such a run can't be shrunk. `as_scenario` must return the results of those checks.
     pub(crate) fn is_excused_in_scenario(self, as_scenario: impl FnOnce() -> Results) -> bool {
         self.is_statistical() && FailureKind::of(&as_scenario()).is_none()
     }
 
-    /// The failure of a run that ended with `error`. Returns `None` if the nodes are not to blame,
-    /// or if the run stalled, because every attempt to shrink a stall would take seconds.
+    /// The failure of a run that ended with `error`. Returns `None` if the nodes are not to blame. Also returns `None`
+    /// if the run stalled, because every attempt to shrink a stalled run would take seconds.
     pub fn of_error(error: &Error) -> Option<FailureKind> {
         match error {
             Error::Node { .. } => Some(FailureKind::NodeFailed),

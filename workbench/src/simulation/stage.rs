@@ -1,4 +1,5 @@
-//! Runs a stage's challenge in virtual time, for the stage's tests.
+//! Simulates a *stage* (a server that solves one challenge) in virtual time, for the stage's tests. A *challenge* is
+//! the set of workbench flags with which the stage is tested.
 
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
@@ -23,8 +24,8 @@ pub struct Stage {
 }
 
 impl Stage {
-    /// Looks up a stage and its challenge by name, such as `env!("CARGO_PKG_NAME")`. This works
-    /// only in the tutorial's workspace. In a separate project, use [`Stage::with_flags`].
+    /// Looks up a stage and its challenge by name, such as `env!("CARGO_PKG_NAME")`. This works only in this
+    /// repository's Cargo workspace. In a separate project, use [`Stage::with_flags`].
     ///
     /// Panics if the stage has no challenge, since this function is meant for tests.
     pub fn named(name: &str) -> Stage {
@@ -54,8 +55,7 @@ impl Stage {
 
     /// Simulates a cluster of servers of type `H`. The `flags` may differ from the stage's own flags.
     ///
-    /// Panics if the flags are invalid or the run has no verdict. The message says how to reproduce
-    /// the run.
+    /// Panics if the flags are invalid or the run has no verdict. The message says how to reproduce the run.
     pub fn simulate<H: Handler>(&self, flags: &str, seed: u64) -> Simulated {
         let name = &self.name;
         let command = format!("cargo run --example simulate-{name} -- test {flags} --seed {seed}");
@@ -76,8 +76,9 @@ impl Stage {
     }
 }
 
-/// The root of the Git clone in which the tests run. It is looked up at run time, because cargo doesn't rebuild a clone
-/// that was copied or renamed. Outside a clone, this is the workspace in which this crate was built.
+/// The root of the Git clone in which the tests run. The root is looked up at run time, because a path that was
+/// compiled in may be stale: cargo doesn't rebuild after a clone is copied or renamed. If the tests run outside a
+/// clone, returns the workspace in which this crate was built.
 fn workspace_root() -> PathBuf {
     let package = env::var_os("CARGO_MANIFEST_DIR").map(PathBuf::from);
     let start = package.or_else(|| env::current_dir().ok()).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! Compares two stages on the same seeds: a table of statistics, and the seeds whose verdicts differ.
+//! Compares two stages (servers) on the same seeds: a table of statistics, and the seeds whose verdicts differ.
 
 use std::collections::BTreeMap;
 use std::fmt::{Display, Write};
@@ -58,7 +58,6 @@ impl Comparison {
         format!("{}\n{}\n{}", self.table(), self.notes(), self.differences(reproduce))
     }
 
-    /// A table with a row for each statistic, and a column for each stage.
     fn table(&self) -> String {
         let names = self.names.each_ref().map(|name| truncate(name, MAX_NAME_CHARS));
         let rows = [("", names)].into_iter().chain(self.rows());
@@ -72,7 +71,7 @@ impl Comparison {
         rows.iter().map(line).collect()
     }
 
-    /// The rows of the comparison. Rows about lost values and convergence appear only for workloads that spread values.
+    /// Rows about lost values and convergence appear only for workloads that replicate values, such as broadcast.
     fn rows(&self) -> Vec<(&'static str, [String; 2])> {
         let mut rows = vec![("Valid", self.each(|runs| runs.share(SeedOutcome::is_valid)))];
         for (label, verdict) in [("Unknown", Some(Verdict::Unknown)), ("Without verdict", None)] {
@@ -128,7 +127,6 @@ impl Comparison {
         self.pairs.iter().flatten().any(|run| run.failed_comparisons > 0)
     }
 
-    /// The notes below the table, which explain its numbers.
     fn notes(&self) -> String {
         let mut notes = "Numbers are medians over the runs, with the range in brackets. \
                          Each seed gives both stages the same operations and partitions."

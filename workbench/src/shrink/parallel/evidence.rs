@@ -22,7 +22,7 @@ pub struct Clue {
     pub at: Time,
 }
 
-/// A clue for each of the run's first violations. If the run ended early, the only clue is its last operation.
+/// A clue for each of the run's first few violations. If the run ended early, the only clue is its last operation.
 pub fn clues(run: &FinishedRun) -> Vec<Clue> {
     if run.results.is_none() {
         let last = invocations(&run.history).into_iter().enumerate().next_back();
@@ -43,7 +43,7 @@ pub fn clues(run: &FinishedRun) -> Vec<Clue> {
     clues.collect()
 }
 
-/// The time after which no step can have contributed to the run's first failure, if that is known.
+/// The time of the run's first failure, if it is known. No later step can have contributed to that failure.
 pub fn failure_time(run: &FinishedRun) -> Option<Time> {
     if run.results.is_none() {
         return run.history.events().last().map(|event| event.time);

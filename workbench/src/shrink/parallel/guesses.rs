@@ -1,8 +1,8 @@
 //! Guesses: small cases that are built directly from the explanation of a failure.
 //!
 //! Delta debugging takes several rounds to find the one operation that matters, but the explanation often names it:
-//! "value 17 was lost, and its copies were dropped at 1.3 s". So one guess is that broadcast alone, inside the
-//! partition that was active at 1.3 s. A wrong guess costs one run.
+//! "value 17 was lost, and its copies were dropped at 1.3 s". One guess is then a case with only the broadcast of 17
+//! and the partition that was active at 1.3 s. A wrong guess costs one run.
 
 use std::time::Duration;
 
@@ -65,7 +65,8 @@ pub fn steadier(case: &Case) -> Vec<Case> {
     vec![calm.spaced(), calm.with_spacing(1_000), calm.racing(), calm.spaced().with_race_latency()]
 }
 
-/// The operations that a clue names, plus the `count` operations nearest in time whose name passes `is_wanted`.
+/// The operations that a clue names, plus the `count` other operations that are nearest to the clue's time. Those other
+/// operations must have a name that `is_wanted` accepts.
 fn suspects(case: &Case, clue: &Clue, count: usize, is_wanted: fn(&str) -> bool) -> Vec<Step> {
     let operations = case.operations();
     let is_other = |position: &usize| {
@@ -80,7 +81,8 @@ fn suspects(case: &Case, clue: &Clue, count: usize, is_wanted: fn(&str) -> bool)
     positions.into_iter().filter_map(|position| operations.get(position).cloned()).collect()
 }
 
-/// The step that starts the partition that is active at `time`, or else a partition that starts within [`MARGIN`].
+/// The step that started the partition that is active at `time`. If no partition is active, returns the first partition
+/// step within [`MARGIN`] after `time`.
 fn partition_at(case: &Case, time: Time) -> Option<&Step> {
     let changes = case.scenario.steps.iter();
     let changes = changes.filter(|step| matches!(step.action, Action::Partition(_) | Action::Heal));
@@ -103,8 +105,9 @@ fn excerpt(case: &Case, operations: &[Step]) -> Case {
 }
 
 impl Case {
-    /// Switches to a reliable network and as few settings as possible. A value counts as lost only if a later read
-    /// misses it, so the final phase first reads the nodes that got operations, and then the other nodes.
+    /// Switches to a reliable network and as few settings as possible. Also reorders the final reads, so that the nodes
+    /// that got no operations are read last. Those nodes are the most likely to be missing a value, and a value counts
+    /// as lost only if the last read misses it.
     fn plain(&self) -> Case {
         let case = self.without_latency().with_faults_by_name(MessageFaults::default());
         let mut case = case.with_faults(std::iter::empty()).with_default_ends();

@@ -1,4 +1,4 @@
-//! Ranks cases by simplicity, because a round may end with many that fail.
+//! Ranks cases by simplicity, so that the search can choose among the cases that fail in a round.
 
 use std::time::Duration;
 
@@ -28,7 +28,7 @@ pub struct Size {
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Clutter {
     has_tight_timing: bool,
-    /// How many operations belong to a worker instead of a node.
+    /// How many operations are assigned to a client worker instead of a specific node.
     unpinned: usize,
     settings: usize,
     end: Time,

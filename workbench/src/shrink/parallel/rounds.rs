@@ -26,13 +26,13 @@ const MAX_TIDYING: usize = 2;
 /// How long a round continues after a smaller case has failed, so that runs of a similar length can finish.
 const GRACE: Duration = Duration::from_secs(3);
 
-/// If failures are flaky, a round repeats this many of the best cases, and runs up to this many copies of a candidate.
+/// If failures are flaky, a round repeats this many of the best cases, and runs each candidate up to this many times.
 const HEDGE: usize = 3;
 
-/// A case with more operations than this will probably be replaced, so it is repeated only if a round has room.
+/// A best case with more operations than this will probably be replaced soon, so it is repeated only in rounds that
+/// have fewer than `WIDTH` candidates.
 const FEW_OPERATIONS: usize = 12;
 
-/// The progress of a search.
 pub struct Progress<'a> {
     pub best: &'a Case,
     /// The number of the current round, starting at 1.
@@ -43,17 +43,15 @@ pub struct Progress<'a> {
     pub runs: usize,
 }
 
-/// A parallel search in progress.
 pub(super) struct Rounds<R> {
     failure: FailureKind,
     pub trials: Trials<R>,
-    /// The simplifications whose candidates also failed in the last round, but that the best case doesn't include.
+    /// The edits that produced the last round's other failing candidates. The next round applies them to the best case.
     edits: Vec<Edit>,
     /// How many rounds have started.
     pub rounds: usize,
     /// How many rounds have ended since a smaller case was last found.
     idle: usize,
-    /// How many runs have ended.
     pub runs: usize,
 }
 
@@ -87,9 +85,9 @@ impl<R: CaseRun> Rounds<R> {
         }
     }
 
-    /// Runs a last round if failures are flaky, because the best case may then owe its rank to chance. The round
-    /// repeats the best case and the simplest case. The simplest case wins, unless the best case fails clearly more
-    /// often.
+    /// Runs a last round if any case was flaky, because the best case may have ranked first only by chance. The ranking
+    /// also considers reliability, so the best case may not be the simplest. The round repeats both cases, and the
+    /// simplest wins unless the best fails clearly more often.
     fn confirm(
         &mut self,
         executor: &mut impl Executor<Run = R>,
@@ -158,8 +156,8 @@ impl<R: CaseRun> Rounds<R> {
         })
     }
 
-    /// Runs a round. Once a smaller case has failed, the round continues only for `GRACE`. However, it first waits for
-    /// any running case that has at most half as many operations as the best case.
+    /// Runs a round. Once a smaller case has failed, the round may end early. It first waits for every running case
+    /// that has at most half as many operations as the new best case, and then continues for at most `GRACE`.
     fn run_round(
         &mut self,
         round: &[Candidate],
@@ -191,8 +189,8 @@ impl<R: CaseRun> Rounds<R> {
         }
         let best = self.trials.best();
         self.idle = if best.size < before { 0 } else { self.idle + 1 };
-        // Keep only the edits that removed no operation. An edit is an index into a pass's list of cases, so on the new
-        // best case it would remove different operations.
+        // Keep only the edits that removed no operation. An edit is just an index into a pass's list of cases, so an
+        // edit that removed operations would remove different ones when it is applied to the new best case.
         failed.retain(|other| {
             other.case != best.case && Size::of(&other.case).operations() == before.operations()
         });
