@@ -80,7 +80,7 @@ impl Options {
 
     pub(super) fn check_races(&self) -> Result<(), Error> {
         let why = if !self.added().races.is_empty() && !self.added().churn {
-            "--races has no effect without --churn: add --churn --consensus"
+            "--races has no effect without --churn: add --draw --churn --consensus (with make, DRAW=yes)"
         } else if self.added().races.contains(&SlowElection)
             && self.added().max_downtime.is_none()
             && self.drawing != Drawing::Done

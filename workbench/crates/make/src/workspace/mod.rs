@@ -182,9 +182,12 @@ impl Workspace {
     /// Fails if there is no such challenge, or if it or a challenge that it refers to is invalid.
     pub fn flags(&self, name: &str, receiver: FlagsFor) -> Result<Vec<String>, MakeError> {
         let mut flags = self.flags_within(name, receiver, 0)?;
-        // `--churn` controls how a seed randomises the challenge, so it applies only together with `--draw`.
+        // These flags control how a seed randomises the challenge, so they apply only together with `--draw`.
         if matches!(receiver, FlagsFor::Workbench { draws: false }) {
-            flags.retain(|flag| flag != "--churn");
+            flags.retain(|flag| flag != "--churn" && !flag.starts_with("--races="));
+            while let Some(index) = flags.iter().position(|flag| flag == "--races") {
+                flags.drain(index..flags.len().min(index + 2));
+            }
         }
         Ok(flags)
     }

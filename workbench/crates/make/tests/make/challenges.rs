@@ -92,11 +92,11 @@ fn a_readers_flags_follow_the_targets_and_are_not_randomised() {
 }
 
 #[test]
-fn churn_is_passed_only_to_commands_whose_seeds_vary_the_challenge() {
+fn churn_and_races_are_passed_only_to_commands_whose_seeds_vary_the_challenge() {
     let folder = Folder::new();
-    folder.line("a = -w lin-kv\na_targets = --churn");
+    folder.line("a = -w lin-kv\na_targets = --churn --races duel");
     own_stage(&folder, "mine", "'$(a) --rate 5'");
-    assert_eq!(flags(&folder, "mine", true), "-w lin-kv --churn --draw --rate 5");
+    assert_eq!(flags(&folder, "mine", true), "-w lin-kv --churn --races duel --draw --rate 5");
     assert_eq!(flags(&folder, "mine", false), "-w lin-kv --rate 5");
 }
 

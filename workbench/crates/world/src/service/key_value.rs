@@ -19,14 +19,8 @@ pub struct KeyRequest {
 #[derive(Debug, Clone)]
 enum StoreOperation {
     Read,
-    Write {
-        value: JsonValue,
-    },
-    Cas {
-        from: JsonValue,
-        to: JsonValue,
-        create_if_not_exists: bool,
-    },
+    Write { value: JsonValue },
+    Cas { from: JsonValue, to: JsonValue, create_if_not_exists: bool },
 }
 
 impl KeyRequest {
