@@ -48,7 +48,7 @@ pub trait Handler: Send + Sync + Sized + 'static {
     /// A returned error is sent as the reply, and a panic is answered with error 13 (crash). A
     /// request without a `msg_id` is handled, but not answered.
     ///
-    /// Implement this method or [`handle_from`](Self::handle_from), or every request gets error 10 (not supported).
+    /// Implement this method or [`handle_from`](Self::handle_from). Otherwise, requests get error 10 (not supported).
     fn handle(
         &self,
         request: Self::Request,

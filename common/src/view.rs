@@ -68,8 +68,8 @@ thread_local! {
     static IS_READ_ONLY: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Calls `show` with side effects forbidden, so that it can't change the run. If `show` attempts a side effect, it
-/// panics. It must catch that panic itself, or side effects would stay forbidden on this thread.
+/// Calls `show` with side effects forbidden, so that it can't change the run. Attempting a side effect causes a
+/// panic. `show` must catch that panic itself, or side effects would stay forbidden on this thread.
 pub(crate) fn read_only<T>(show: impl FnOnce() -> T) -> T {
     IS_READ_ONLY.set(true);
     let result = show();

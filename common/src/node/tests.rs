@@ -1,4 +1,4 @@
-//! Unit tests of RPCs and background tasks, which also check that no state is leaked.
+//! Unit tests of RPCs and background tasks. The tests also check that no state is leaked.
 
 use serde_json::{Value, json};
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};

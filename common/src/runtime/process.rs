@@ -1,4 +1,4 @@
-//! The host of a node that runs as a process.
+//! Creates the `Host` (a node's environment, such as its disk) for a node that runs as a process.
 
 use std::env;
 use std::sync::Arc;

@@ -62,7 +62,7 @@ fn is_in_cluster() -> bool {
     !is_file && !io::stdin().is_terminal()
 }
 
-/// The process's stdin. Tokio polls a pipe (as Maelstrom provides) directly, and reads anything else on another thread.
+/// The process's stdin. If it is a pipe, as under Maelstrom, tokio polls it. Otherwise another thread reads it.
 fn stdin() -> Box<dyn AsyncRead + Unpin> {
     let descriptor = io::stdin().as_fd().try_clone_to_owned();
     match descriptor.and_then(pipe::Receiver::from_owned_fd) {

@@ -1,4 +1,4 @@
-//! Tests which commands and make goals imply `--draw`, the flag that randomises a run's settings for each seed.
+//! Checks which commands and `make` goals imply `--draw`, the flag that randomises a run's settings for each seed.
 
 use clap::Parser;
 use workbench_make::Invocation;
@@ -92,7 +92,7 @@ fn the_workbench_implies_draw_when_it_searches_for_a_failing_seed() {
             }
         }
     }
-    // With a stage, `watch` doesn't imply `--draw`, because it is then started by make, which passes the flag itself.
+    // With a stage, `watch` doesn't imply `--draw`, because `make` starts that command and passes the flag itself.
     check("watch starter -- -w echo", "off");
     check("watch starter --challenge echo", "off");
     check("watch starter --challenge echo --draw", "varied");

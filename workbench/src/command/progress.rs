@@ -1,7 +1,7 @@
 //! `workbench progress`: lists the challenges that the user's own stages meet.
 //!
-//! Each stage is built, and then run with many seeds under every challenge that has the stage's workload. No results
-//! are cached, so they always reflect the current code.
+//! Each stage is built, and then run with many seeds under every challenge that has the stage's workload. Results
+//! aren't cached, so they always reflect the current code.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

@@ -1,4 +1,4 @@
-//! Shrinks a failing run, simulated or of real processes, on a background thread. Used by `shrink` and `sweep`.
+//! Shrinks a failing run (a simulation or a run of real processes) on a background thread, for `shrink` and `sweep`.
 
 use std::io::Write;
 use std::path::Path;
@@ -27,7 +27,7 @@ use crate::store::Store;
 /// The label before the command that reruns the smallest scenario. `workbench shrink` prints that command last.
 pub(super) const RUN_AGAIN: &str = "\nRun it again: ";
 
-/// A search for the smallest failing run, which is in progress on another thread. Its result is a `T`.
+/// An ongoing search for the smallest failing run. The search runs on another thread, and its result is a `T`.
 pub(super) struct Shrinking<T> {
     search: Background<T>,
     shared: Arc<Shared<T>>,

@@ -8,7 +8,7 @@ use std::time::Duration;
 use indicatif::ProgressBar;
 use runner::console::{Console, print_stderr, progress_bar};
 
-/// Plain lines are a tenth of the elapsed time apart, but at least this long and at most [`MAX_INTERVAL`].
+/// The interval between plain lines is a tenth of the elapsed time, clamped between this value and [`MAX_INTERVAL`].
 const MIN_INTERVAL: Duration = Duration::from_secs(5);
 const MAX_INTERVAL: Duration = Duration::from_secs(60);
 

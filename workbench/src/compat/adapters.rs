@@ -82,7 +82,7 @@ pub fn explain(
     results.explain(&nodes_of(history), history, journal)
 }
 
-/// Calls [`history_files::write_text`]. It takes no workload, because the first release formatted all of them alike.
+/// Calls [`history_files::write_text`] with a fixed workload, because the first release had only one text format.
 pub fn write_text(history: &History, out: &mut impl Write) -> io::Result<()> {
     history_files::write_text(history, WorkloadKind::Broadcast, out)
 }
@@ -127,7 +127,7 @@ pub fn telling(run: &MessageWindow) -> Window {
     busiest_window(run, &Explanation::default()).0
 }
 
-/// The outcome of the operation named `f`, which must take no argument, given its `reply`. See [`after_reply`].
+/// The outcome of the operation named `f`, given its `reply`. The operation must take no argument. See [`after_reply`].
 pub fn outcome(
     session: &dyn Session,
     f: &str,

@@ -1,4 +1,4 @@
-//! A step of an experiment: what one click does.
+//! A step of an experiment in the lab, the web page on which the user scripts a run by hand.
 
 use std::collections::BTreeSet;
 

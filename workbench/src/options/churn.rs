@@ -1,9 +1,9 @@
 //! `--churn`: chooses each seed's settings for a *churn run*, which is a short run with frequent faults.
 //! `world::plan::churn` plans the run.
 //!
-//! No single setting finds every bug. At a high rate, new entries overwrite the evidence of an old mistake; without
-//! latency, no message overtakes another; a server with long timeouts never elects a leader between quick faults. So
-//! each seed picks its own combination, which is known as swarm testing.
+//! No single setting finds every bug. At a high request rate, new entries overwrite the evidence of an old mistake.
+//! Without latency, no message overtakes another. With frequent faults, servers with long timeouts never elect a
+//! leader. So each seed picks its own combination, which is known as swarm testing.
 
 use std::time::Duration;
 
@@ -49,7 +49,7 @@ impl Options {
     fn draw_churn_run(&mut self, seed: u64) {
         self.added_mut().is_churn_run = true;
         let rng = &mut random::generator(seed, "churn");
-        // One seed in three stretches all times, so that servers with long timeouts make progress too.
+        // For one seed in three, triple all durations, so that servers with long timeouts make progress too.
         let scale = pick(&[1, 1, 3], rng);
         let millis = |millis: u64| Duration::from_millis(millis * scale);
         let (length, gap) = (pick(&[4_000, 10_000], rng), pick(&[200, 700], rng));

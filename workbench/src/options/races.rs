@@ -22,7 +22,7 @@ const SEEDS_PER_RACE: u64 = 4;
 /// of those races runs on one seed in this many.
 const SEEDS_PER_FEATURE_RACE: u64 = 8;
 
-/// A seed runs one of the races that `--races` names if `seed % SEEDS_PER_RACE` has this value.
+/// If `seed % SEEDS_PER_RACE` has this value, the seed runs one of the races listed in `--races`.
 const NAMED_RACE_REMAINDER: u64 = 3;
 
 /// Seeds cycle through this list, so that even a short sweep includes every listed race. Some races appear more than

@@ -76,7 +76,7 @@ type ShortRun = (f64, u64, Distribution);
 const FOR_REQUESTS: [ShortRun; 5] =
     [(0.5, 5, Uniform), (1.0, 2, Exponential), (0.5, 2, Spiky), (1.0, 2, Spiky), (2.0, 2, Spiky)];
 
-/// Short runs for workloads such as broadcast, whose nodes forward values to each other, if there are no faults.
+/// Short runs without faults, for workloads whose nodes forward values to each other, such as broadcast.
 /// Latency must be low, because a correct node may contact its peers one at a time and wait for each acknowledgement.
 const FOR_VALUES: [ShortRun; 3] = [(1.0, 20, Uniform), (2.0, 10, Exponential), (4.0, 20, Uniform)];
 
@@ -101,8 +101,8 @@ impl Options {
         drawn
     }
 
-    /// The end of a run's one-line description. Before a seed is applied, it says that each seed varies the options.
-    /// Afterwards, it lists that seed's choices.
+    /// The last part of a run's one-line description. Before a seed is applied, it says that each seed varies the
+    /// options. Afterwards, it lists that seed's choices.
     pub(super) fn describe_draw(&self) -> String {
         if self.is_drawing() {
             let churn = match (self.draws_churn(), self.draws_races()) {

@@ -1,4 +1,5 @@
-//! The checks that follow the liveness check: `--max-disk-overhead`, `--write-free-reads` and `--max-downtime`.
+//! The steady-state checks, which run after the liveness check: `--max-disk-overhead`, `--write-free-reads` and
+//! `--max-downtime`.
 
 use world::checker::Finding;
 use world::error::Error;
@@ -12,7 +13,7 @@ use super::added_flags::AddedFlags;
 /// The size of the smallest cluster in which a minority can fail while a majority keeps running.
 const MIN_NODES: usize = 3;
 
-/// With `--churn`, only one seed in this many has a downtime check, because the check takes longer than most such runs.
+/// With `--churn`, only one seed in this many has a downtime check, because the check takes longer than a typical run.
 const SEEDS_PER_DOWNTIME_CHECK: u64 = 3;
 
 impl Options {

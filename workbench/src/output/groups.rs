@@ -35,7 +35,7 @@ pub struct RunGroups {
 /// Runs that failed in the same way.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FailedRuns {
-    /// A description of the failure, as in `runs with lost values`.
+    /// A description of the failure, such as `lost values`. It completes the phrase "runs with …".
     pub with: String,
     /// The number of runs in the group.
     pub runs: u64,
@@ -98,7 +98,7 @@ impl RunGroups {
     }
 
     /// The runs with each warning, largest group first. `untried-restarts` warns that a run's kills could not have
-    /// revealed lost state. That warning is omitted if the kills of any valid run could have.
+    /// revealed lost state. That warning is omitted if any valid run had a kill that could have revealed lost state.
     pub(crate) fn warned(&self) -> Vec<&FailedRuns> {
         let warned = self.warned.iter();
         let warned =

@@ -23,7 +23,8 @@ pub struct SeedOutcome {
     /// Whether the run was stopped because it would never have finished, due to a message storm or a blocked thread.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_endless: bool,
-    /// The kind of failure, such as the name of a finding. `None` if the run did not fail.
+    /// The kind of failure, such as the name of a finding. `None` if the run is valid, or if its failure has no kind,
+    /// as when the run stalled.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,
     /// Each target that the run missed, with the measured value.

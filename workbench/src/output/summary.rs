@@ -103,7 +103,7 @@ impl Summary {
             );
         }
         let unanswered = results.stats.failures.get(&Failure::Timeout.name());
-        // Suggest that the nodes don't flush their output, but only if no node has sent any message at all.
+        // Hint that the nodes may not be flushing their output, but only if no node has sent any message at all.
         if total.count() > unreachable.count()
             && results.verdict != Verdict::Valid
             && results.net.traffic.servers.messages == 0

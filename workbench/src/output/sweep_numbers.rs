@@ -27,8 +27,8 @@ pub struct SweepNumbers {
     pub findings: BTreeMap<String, u64>,
     /// Messages per operation.
     pub msgs_per_op: Option<Spread>,
-    /// How long each run took to converge, in milliseconds, for the runs that did. A run converges when every node has
-    /// every value. A value's time counts from its broadcast or from the end of the last partition, whichever is later.
+    /// For each run that converged, the longest time that a value took to reach every node, in milliseconds. It is
+    /// measured from the value's broadcast or from the end of the last partition or outage, whichever is later.
     pub converged_millis: Option<Spread>,
     /// The number of runs that never converged.
     pub never_converged: u64,

@@ -128,7 +128,8 @@ pub fn is_scenario(introduction: &str) -> bool {
 }
 
 /// The required availability, parsed from the run's command. If a challenge set the requirement, the command doesn't
-/// show it. Then returns a value that gives the same verdict: `total` if the availability check failed, or else `None`.
+/// show it. In that case, returns a value that gives the same verdict: `total` if the availability check failed, and
+/// otherwise `None`.
 fn demanded(command: &str, results: &FirstResults) -> Option<String> {
     let value = command
         .rsplit_once("--availability")
@@ -184,7 +185,7 @@ pub fn history(file: impl BufRead) -> io::Result<String> {
         }
         let is_known = |value: &Json| value.as_u64().is_some_and(|value| value < broadcast);
         if let (true, Some(values)) = (event["f"] == "read", event["value"].as_array()) {
-            // A stored read starts with the values that clients had broadcast. Any later values were never broadcast.
+            // A stored read starts with the values that clients had broadcast. The rest were never broadcast.
             let others = values.len() - values.iter().take_while(|value| is_known(value)).count();
             event["never-broadcast"] = others.into();
         }

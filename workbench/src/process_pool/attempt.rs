@@ -27,7 +27,7 @@ const MAX_LOG_BYTES: u64 = 4_000_000;
 
 /// Runs a seed on this thread, and judges the run. Fails if the nodes can't be started.
 ///
-/// Calls `observe` periodically, passing whether the nodes are set up and any new measurement of their resource usage.
+/// Calls `observe` periodically with two arguments: whether the nodes are set up, and any new resource usage sample.
 /// If `observe` returns false, the run is interrupted.
 pub fn attempt(
     command: &NodeCommand,

@@ -93,7 +93,7 @@ impl Traffic {
             self.set_up += 1;
             return;
         }
-        // Events at the very end count towards the last full interval, not a new partial one.
+        // An event at the very end of the run counts towards the last interval, instead of starting a new one.
         let last = self.stretches - 1;
         let index = |at: Time| ((at.seconds() / self.stretch) as usize).min(last);
         self.sent.add(index(message.sent));

@@ -147,7 +147,7 @@ impl Violation {
     }
 
     /// What a replay highlights. Normally, that is the violation's symptoms. If a value was lost, the replay instead
-    /// highlights the last read at each node, but only the reads that are missing the value.
+    /// highlights each node's last read, if that read is missing the value.
     pub fn evidence(&self, info: &RunInfo, history: &History) -> Evidence {
         let FocusMessages::Value(value) = self.focus.messages else {
             let reveals = |&(operation, invoked, completed): &Pair| {

@@ -16,7 +16,7 @@ use crate::output::whole_run::CONFLICT;
 use crate::store::Store;
 
 impl FinishedRun<'_> {
-    /// Writes the history, the nodes' states, any conflict between claims, and `run.json`.
+    /// Writes the history, the nodes' states, `run.json`, and any conflict between facts that the nodes claimed.
     pub(crate) fn write_record_with(
         &self,
         plan_source: PlanSource,

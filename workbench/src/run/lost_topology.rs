@@ -13,7 +13,7 @@ use super::FinishedRun;
 /// How long a correct node may wait before it forwards a value, for example to collect a batch.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// Returns a sentence that explains a run's missing values by a forgotten topology. The evidence is a restarted node
+/// Returns a sentence that blames a run's missing values on a forgotten topology. The evidence is a restarted node
 /// that acknowledged a broadcast but never contacted another node.
 ///
 /// Returns `None` if the run contradicts this explanation: either some restarted node did contact another node, or a

@@ -1,9 +1,9 @@
 //! Messages that a node rejected or could not send.
 //!
 //! A client's failed request appears in the history, but a failure between nodes does not. If a node rejects an RPC,
-//! the sender gets an error reply, which it may ignore. If it rejects a message from `Node::send`, there is no `msg_id`
-//! to reply to, so `common` only logs a line. This module recognises those replies and log lines, so that the summary
-//! of a failing run can show them. Real and simulated nodes log the same text.
+//! the sender gets an error reply, which it may ignore. A message from `Node::send` has no `msg_id` to reply to, so if
+//! a node rejects such a message, `common` only logs a line. This module recognises those replies and log lines, so
+//! that the summary of a failing run can show them. Real and simulated nodes log the same text.
 
 use common::{ErrorCode, excerpt};
 use serde::Deserialize;
@@ -19,7 +19,7 @@ use crate::output::panics::log_lines;
 use crate::output::rows::Rows;
 use crate::output::run_info::RunOutcome;
 
-/// The maximum number of kinds of rejection that a summary shows, and of nodes that one sentence names.
+/// A summary shows at most this many kinds of rejection, and names at most this many nodes in one sentence.
 const MAX_SHOWN: usize = 3;
 
 /// The errors with which `common` rejects a request before its handler runs.

@@ -10,7 +10,7 @@ use super::failure::FailureKind;
 
 /// Decides whether a candidate fails.
 pub trait Judge {
-    /// Whether the search may try another candidate. `best` is its best case so far, after `runs` runs.
+    /// Whether the search may try another candidate. `best` is the smallest failing case after `runs` runs.
     fn may_continue(&mut self, best: &Case, failure: FailureKind, runs: usize) -> bool;
 
     /// Runs and judges a candidate. Each of the `delays` applies to the message that matches its link and send time.

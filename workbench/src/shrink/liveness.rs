@@ -87,7 +87,7 @@ impl Case {
             .map_or(start, |step| step.at + Duration::from_millis(1))
             .max(start + check.length());
         let steps = self.scenario.steps.iter().cloned().chain(faults).chain(later);
-        // The main phase gets longer. Clamp the old steps, so that no messages are held back beyond `start`.
+        // The main phase gets longer. Clamp the old steps' times, so that no messages are held back beyond `start`.
         let mut case = self.retimed(|time| time.min(start)).with_steps(steps.collect());
         case.scenario.time_limit = Some(end);
         case.options.remove_liveness_check();
@@ -112,7 +112,7 @@ impl Case {
 
     /// The longest outage that shrinking may produce, or `None` if there is no limit.
     ///
-    /// A limit applies if the failure is that requests failed, and the run has a liveness check. In such a run every
+    /// A limit applies if `failure` is about failed requests, and the run has a liveness check. In such a run every
     /// outage ends, so a correct server may wait for a node to return. If shrinking made an outage longer, requests to
     /// that correct server would fail too.
     pub(super) fn max_outage(&self, failure: FailureKind) -> Option<Duration> {
@@ -148,7 +148,7 @@ impl Case {
     }
 
     /// Whether shrinking `original` to this case could make a correct server fail the liveness check. That is possible
-    /// if the cluster has become too small, or if messages are now still delayed after the faults have ended.
+    /// if the cluster has become too small, or if this case, unlike `original`, delays messages after the faults end.
     pub(super) fn is_unfair_to_liveness(&self, original: &Case) -> bool {
         self.options.nodes.count() < original.options.nodes.count().min(MIN_NODES)
             || (self.has_latency_after_faults() && !original.has_latency_after_faults())

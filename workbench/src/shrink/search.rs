@@ -1,4 +1,4 @@
-//! A search in progress: the smallest failing run so far, and the ways in which a pass tries to replace it.
+//! The state of a shrinking search: the smallest failing run so far, with methods that try to replace that run.
 
 use std::time::Duration;
 

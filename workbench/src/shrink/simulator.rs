@@ -1,4 +1,5 @@
-//! The judge that simulates each candidate, within a budget of work.
+//! Simulates each candidate, which is a simpler version of a failing case. The search ends when it has used up its
+//! budget of messages or operations.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -19,8 +20,8 @@ use runner::virtual_time::SimulatedRun;
 /// If a node runs in its own process, each switch to that process is charged to the budget as this many messages.
 const MESSAGES_PER_TURN: u64 = 30;
 
-/// How many copied steps count as one operation in the budget of operations. Steps are charged because building a
-/// candidate copies the best case, which takes time too.
+/// Building a candidate takes time, because it copies the steps of the best case. Copying this many steps is charged to
+/// the budget as one operation.
 const STEPS_PER_OPERATION: usize = 10;
 
 pub struct Simulator<'a> {

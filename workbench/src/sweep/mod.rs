@@ -257,7 +257,7 @@ impl Sweep {
         Sweep::of_nodes(&Nodes::Simulated(program.clone()), options, seeds)
     }
 
-    /// Like [`Sweep::start`], for either kind of nodes.
+    /// Like [`Sweep::start`], but the nodes can be either simulated or real processes.
     pub(crate) fn of_nodes(
         nodes: &Nodes,
         options: &Options,

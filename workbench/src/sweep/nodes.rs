@@ -24,7 +24,7 @@ impl Nodes {
         }
     }
 
-    /// The number of threads that keeps the machine busy with runs.
+    /// How many threads are needed to keep the machine busy with runs.
     pub fn parallelism(&self) -> usize {
         match self {
             Nodes::Simulated(_) => thread::available_parallelism().map_or(1, usize::from),

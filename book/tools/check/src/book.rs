@@ -1,4 +1,5 @@
-//! Checks that the pages' generated blocks match the code, or updates the blocks.
+//! Checks that the pages' generated blocks match the code, or updates the blocks. A *mark* is the HTML comment above a
+//! block, which says what the block shows.
 
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -18,7 +18,7 @@ pub struct Mark {
     pub kind: String,
     /// The remaining words of the first line.
     pub words: Vec<String>,
-    /// The comment's lines after the first, trimmed, with their line numbers. Each line should be a callout.
+    /// The comment's other lines, trimmed, with their line numbers. Each should be a callout, like `① while node.rpc`.
     pub callouts: Vec<(usize, String)>,
     /// The generated text below the comment. It ends at the first empty line that isn't inside a code block.
     pub block: String,
@@ -85,7 +85,7 @@ fn mark(lines: &[&str], first: usize) -> Result<Mark, Fault> {
     while is_filled(&place.end) {
         let (index, text) = (place.end, lines[place.end]);
         // A mark's block consists of fenced code. Only its first line may be something else: a caption, a picture or
-        // the include of a trace.
+        // a comment with an mdBook `#include` directive.
         let is_caption = lines.get(index + 1).is_some_and(|next| fence(next).is_some());
         let is_own = is_caption || text.starts_with("![") || text.starts_with("<!-- {");
         place.end = match end_of_code(lines, index)? {

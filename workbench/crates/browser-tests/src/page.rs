@@ -303,7 +303,8 @@ impl Page {
         self.picture(name, true).await?;
         // The screenshot resized the window, so restore the view.
         self.look(self.view.get()).await?;
-        // Wait for any replay to adapt: it notices the new size in one animation frame, and redraws in the next.
+        // The page may show an animated replay, which notices the new size in one animation frame and redraws in the
+        // next. Wait for that redraw.
         for _ in 0..3 {
             self.run("new Promise(requestAnimationFrame)").await?;
         }

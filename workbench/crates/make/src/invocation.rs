@@ -133,7 +133,7 @@ impl Invocation {
         flags
     }
 
-    /// A title such as `broadcast-3b under broadcast-3c with --loss 0.2`. None without a stage or a program.
+    /// A title such as `broadcast-3b under broadcast-3c with --loss 0.2`. None if no stage or program is set.
     pub fn title(&self) -> Option<String> {
         let program = || Path::new(self.get(Bin)?).file_name()?.to_str();
         let mut title = self.get(Stage).or_else(program)?.to_owned();

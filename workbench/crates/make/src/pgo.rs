@@ -17,7 +17,7 @@ const SEEDS: &str = "100";
 
 /// The cargo setting through which we pass our compiler flags. We can't use `build.rustflags`, because cargo ignores it
 /// if the user has set any `target.….rustflags`. So we use a `target` key too, with a `cfg` that is always true. Cargo
-/// may fail to merge two values of the same key, so we spell the `cfg` in a way that the user's config is unlikely to.
+/// may fail to merge two values of the same key, so we choose a `cfg` that the user's config is unlikely to contain.
 const SETTING: &str = r#"target."cfg(not(any()))".rustflags"#;
 
 /// What profile-guided optimisation needs besides cargo.
@@ -87,8 +87,8 @@ impl Pgo {
     }
 }
 
-/// Reads the user's `build.rustflags` from the environment, or else from the nearest config file. We pass these flags
-/// on ourselves, because `SETTING` makes cargo ignore them.
+/// Reads the user's `build.rustflags` from the environment, or else from the nearest config file. We have to pass
+/// these flags explicitly, because `SETTING` makes cargo ignore them.
 fn build_rustflags() -> Vec<String> {
     let words = |text: &str| text.split_whitespace().map(str::to_owned).collect();
     let in_file = |path: PathBuf| {

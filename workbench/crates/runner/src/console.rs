@@ -15,7 +15,7 @@ use world::text::{escape_control, percent_encoded};
 /// A run's progress.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Status {
-    /// Which part of the run it is.
+    /// The current part of the run.
     pub phase: Phase,
     /// Time since the start of the main phase.
     pub elapsed: Duration,
@@ -43,7 +43,7 @@ pub enum Phase {
     Main,
     /// The network has healed, and clients send no requests.
     Recovery,
-    /// Each worker executes the workload's final operations, such as a last read.
+    /// Each client executes the workload's final operations, such as a last read.
     Final,
 }
 

@@ -68,7 +68,7 @@ pub fn simulate<H: Handler>() -> ExitCode {
     Program::of::<H>().main(simulate_program)
 }
 
-/// The non-generic part of [`simulate`]. It is separate so that editing a stage doesn't recompile it.
+/// The non-generic part of [`simulate`]. This part is separate so that it isn't recompiled when a stage is edited.
 pub fn simulate_program(program: Program) -> ExitCode {
     match parse() {
         Ok(SimulateCommand::Test(arguments)) => exit(test(program, arguments.options)),

@@ -240,7 +240,7 @@ impl<'a> SweepExample<'a> {
         })
     }
 
-    /// Calls `write` with the example's folder on another thread. See [`Interrupt::wrap_up`] for the effect of Ctrl-C.
+    /// On another thread, calls `write` with the example's folder. See [`Interrupt::wrap_up`] for the effect of Ctrl-C.
     fn store_slowly<T: Send + 'static>(
         &self,
         is_quick: bool,

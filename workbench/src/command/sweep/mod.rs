@@ -161,8 +161,8 @@ fn check_nodes(
         Nodes::Simulated(program) => {
             let (program, options, seeds) = (program.clone(), options.clone(), seeds.clone());
             interrupt.run(move || {
-                // `check_server` only finds problems with a seed whose run kills nodes. Random faults don't always
-                // include a kill, so try twenty seeds, which is enough to find one that does.
+                // `check_server` can find a problem only if the seed's run kills nodes. Random faults don't always
+                // include a kill, so try twenty seeds, which is enough to find a run with a kill.
                 let notes =
                     seeds.take(20).map(|seed| Ok(check_server(&program, &options, seed)?.note));
                 notes.filter_map(Result::<_, Error>::transpose).next().transpose()

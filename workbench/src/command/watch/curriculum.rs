@@ -38,7 +38,7 @@ pub struct RoundSetup {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NextChallenge {
     pub name: String,
-    /// The command that starts this challenge. `None` if it has the current workload, and so needs no new server.
+    /// The command that starts this challenge. `None` if the workload stays the same, so no new server is needed.
     pub command: Option<String>,
 }
 
@@ -56,10 +56,10 @@ impl Curriculum {
         let current =
             current.ok_or_else(|| Error::Asked(format!("there is no challenge `{name}`")))?;
         let listed = challenge_of(&challenges, &current.flags);
-        // Commands that reproduce a run name a challenge. The user may edit a stage's own challenge later, so name the
-        // equivalent tutorial challenge if there is one. The two are equivalent only if their flags are equal and the
-        // stage refers to the tutorial challenge by name. If the stage spells out the same flags instead, its runs
-        // differ, because `--draw` doesn't vary flags that a stage lists itself.
+        // A command that reproduces a run includes a challenge's name. The user may edit a stage's own challenge later,
+        // so name the equivalent tutorial challenge if there is one. The two are equivalent only if their flags are
+        // equal and the stage refers to the tutorial challenge by name. If the stage spells out the same flags instead,
+        // its runs differ, because `--draw` doesn't vary flags that a stage lists itself.
         let is_same = |listed: &&Challenge| {
             listed.flags == current.flags && current.began_as.as_ref() == Some(&listed.name)
         };

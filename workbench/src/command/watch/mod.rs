@@ -1,4 +1,4 @@
-//! `workbench watch`: whenever a stage's source or a program changes, sweeps it and shows a run.
+//! `workbench watch`: whenever a stage's source or a program changes, tests it with many seeds and shows a run.
 //!
 //! Each change ends the current *round* and starts a new one. A round does its work in child processes (cargo, a
 //! stage's simulation, or the workbench itself), so it can be cancelled by killing them.

@@ -55,7 +55,7 @@ impl WatchedProgram {
         Ok(WatchedProgram { node, watched, workbench, folder })
     }
 
-    /// A short name for the page and the terminal: `java -jar node.jar`.
+    /// The program's short name, as shown on the web page and in the terminal: `java -jar node.jar`.
     pub fn name(&self) -> String {
         let arguments = self.node.arguments.iter().map(Path::new);
         let words = [self.node.file.as_path()].into_iter().chain(arguments);

@@ -154,7 +154,7 @@ impl<O: Observer> Round<'_, O> {
             }
         }
         // The terminal has already shown the explanation's text. Keep the text only if there is no report, because the
-        // page then shows the text instead.
+        // web page then shows the text instead.
         let text = if explained.report.is_some() { String::new() } else { explained.text };
         Ok(RoundOutcome {
             headline: headline(&swept),
@@ -228,7 +228,7 @@ impl<O: Observer> Round<'_, O> {
         }
     }
 
-    /// Ends a program's round if every run was valid. The sweep stores no runs, so reruns the first seed for a report.
+    /// Ends a program's round if every run was valid. Reruns the first seed for a report, as a sweep stores no runs.
     async fn show_valid_run(&self, swept: &Swept) -> Result<RoundOutcome, Error> {
         let (seed, took) = (self.first, format!("Swept in {:.0} s.", swept.took.as_secs_f64()));
         let without_run =

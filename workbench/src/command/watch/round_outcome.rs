@@ -44,7 +44,7 @@ pub trait Observer {
     async fn built(&self, flags: &[String]);
 
     /// Called when the first seed, or the first failing seed, has a verdict but no report yet. `details` are shown in
-    /// the terminal, but not on the page.
+    /// the terminal, but not on the web page.
     fn judged(&self, kind: RoundKind, headline: &str, details: &str);
 
     /// The page has something new to show, although the round is not over yet.

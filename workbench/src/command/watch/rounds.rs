@@ -1,5 +1,5 @@
 //! The main loop of `watch`. After each change, it starts a *round* (build, sweep and shrink), and shows the round in
-//! the terminal and on the page.
+//! the terminal and on a web page.
 
 use std::future::pending;
 use std::io::{self, IsTerminal};
@@ -38,7 +38,7 @@ pub struct Watch {
     /// The value of `--seeds`. If it is `None`, the number of seeds depends on the challenge.
     pub seeds: Option<u64>,
     pub first: u64,
-    /// `None` for a program, because only a stage has a lab.
+    /// The lab, an interactive view of a simulation. `None` for an external program, because only a stage has a lab.
     pub lab: Option<Arc<Lab>>,
     pub begins_in_lab: bool,
 }

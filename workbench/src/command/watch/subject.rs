@@ -37,7 +37,7 @@ impl WatchSubject {
         }
     }
 
-    /// Where a round stores the run that it shows.
+    /// Where a round (the work that `watch` does after each change) stores the run that it shows.
     pub fn store(&self) -> PathBuf {
         match self {
             WatchSubject::Stage(program) => Path::new(STORE).join(&program.stage),
@@ -45,7 +45,7 @@ impl WatchSubject {
         }
     }
 
-    /// The command `outcomes`, `shrink` or `test` with these flags.
+    /// The command that runs the subcommand `name` (`outcomes`, `shrink` or `test`) with these flags.
     pub fn command(&self, name: &str, flags: &[String]) -> Command {
         match self {
             WatchSubject::Stage(program) => program.command(name, flags),

@@ -1,4 +1,5 @@
-//! The state of the sweep that `watch` runs after a change. It pauses to *explain* (shrink and report) a failure.
+//! The state of the sweep that `watch` runs after a change. `watch` pauses the sweep to *explain* a failure, that is,
+//! to shrink it and report it.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

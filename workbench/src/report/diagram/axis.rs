@@ -1,4 +1,5 @@
-//! A diagram's time axis: ticks at round times, and a label for each instant that is widened to order its events.
+//! A diagram's time axis: ticks at round times, and a label for each widened instant. An instant with several events is
+//! drawn wider, to show their order.
 
 use world::time::Time;
 

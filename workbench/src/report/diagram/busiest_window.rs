@@ -128,8 +128,8 @@ fn with_causes(
     (Window { from, to: last + margin(from, last) }, subject)
 }
 
-/// The time of the earliest kill that erased the first value that `explanation` reports as missing. No message shows
-/// such a loss, so the caller must extend the window to include this time.
+/// Finds the first missing value in `explanation`, and returns the time of the earliest kill that erased it. No message
+/// shows such a loss, so the caller must extend the window to include this time.
 fn fatal_kill(explanation: &Explanation) -> Option<Time> {
     let missing = *explanation.of::<MissingValue>().first()?;
     missing.lacking.iter().filter_map(|lacking| Some(lacking.kill.as_ref()?.from)).min()

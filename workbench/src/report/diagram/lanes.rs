@@ -17,8 +17,8 @@ pub struct Lanes<'a> {
 }
 
 impl<'a> Lanes<'a> {
-    /// Orders `nodes` so that each side of a partition stays together as far as possible. If no partition has two sides
-    /// but one is a ring, uses the ring's order. Services come last, because they are never partitioned.
+    /// Orders `nodes` so that each side of a partition stays together as far as possible. If some partition is a ring
+    /// and none has two sides, uses the ring's order. Services come last, because they are never partitioned.
     pub fn new(
         names: &'a NodeNames,
         nodes: &BTreeSet<usize>,

@@ -1,5 +1,6 @@
 //! Computes the position of everything in a diagram, in SVG units. A *lane* is the lifeline of a node or service, and a
-//! *wall* is the dashed line between two lanes that a partition separates.
+//! *wall* is the dashed line between two lanes that a partition separates. The *window* is the time interval that the
+//! diagram shows.
 
 use world::endpoint::Endpoint;
 use world::record::journal::Fate;

@@ -36,7 +36,7 @@ pub enum Sign {
     Duplicate,
     /// An arrow's line without a head.
     Edge,
-    /// A shaded band with a dashed wall.
+    /// A shaded band with a wall: a dashed line between the two sides of a partition.
     Walled,
     /// A shaded band without a wall.
     Unwalled,

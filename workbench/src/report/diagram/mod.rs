@@ -1,4 +1,4 @@
-//! The space-time diagram: a window of a run as an SVG, time from left to right.
+//! The space-time diagram: an SVG that shows a time window of a run. Time goes from left to right.
 //!
 //! `selection` chooses the messages, `lanes` orders the lifelines, `moments` lays out time, and `layout` combines the
 //! three. `labels` positions text, `legend` and `axis` explain the picture, and `svg` writes the result.

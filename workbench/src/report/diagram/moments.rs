@@ -78,13 +78,13 @@ impl Moments {
         Moments { from, to, scale: (WHOLE - wide).max(least) / length, moments }
     }
 
-    /// The offset of the start of `time` from the window's left edge.
+    /// The offset at which the moment `time` starts, measured from the window's left edge.
     pub fn begin(&self, time: Time) -> f64 {
         let before: f64 = self.moments.range(..time).map(|(_, moment)| moment.width).sum();
         (time.nanos() - self.from.nanos()) as f64 * self.scale + before
     }
 
-    /// The offset of the end of `time`, which differs from its start only if the moment is widened.
+    /// The offset at which the moment `time` ends. A moment's start and end differ only if the moment is widened.
     pub fn end(&self, time: Time) -> f64 {
         self.begin(time) + self.moments.get(&time).map_or(0.0, |moment| moment.width)
     }

@@ -44,7 +44,7 @@ pub fn headline(selection: &Selection) -> Vec<String> {
 /// and from services have their own format: see `service_label`.
 ///
 /// `value` is the broadcast value that the diagram is about. If a message carries more than three values, the label
-/// shows only `value`, or the first two values if `value` isn't among them, and counts the rest.
+/// shows only `value`, or the first two values if the message doesn't carry `value`, and counts the rest.
 pub fn label(message: &DiagramMessage, value: Option<usize>) -> String {
     if message.service().is_some() {
         return service_label(message);

@@ -219,7 +219,7 @@ impl MessageWindow {
         true
     }
 
-    /// The conflicting claims and the crash of the run, whether or not they are in the window.
+    /// Any conflicting claims, and any node crash that ended the run, whether or not they are in the window.
     pub(super) fn node_events(&self) -> Vec<NodeEvent> {
         node_events(&self.info, self.conflict.as_ref())
     }

@@ -22,7 +22,7 @@ use crate::output::run_info::RunInfo;
 /// Reconstructs the state of services and nodes. It needs every message since the start of the run, in order.
 #[derive(Debug)]
 pub(crate) struct Revealed {
-    /// The start of the window. State that was overwritten before this time is discarded.
+    /// The start of the time window that is shown. State that was overwritten before this time is discarded.
     from: Time,
     services: Services,
     stored: BTreeMap<Service, (KeyTable, Track)>,

@@ -89,7 +89,7 @@ pub struct Content<'a> {
 pub struct Diagram<'a> {
     /// The time interval that the diagram shows.
     pub window: Window,
-    /// A description of the subject, if only some messages are shown.
+    /// If the diagram shows only selected messages, this describes what they are about.
     pub subject: Option<String>,
     /// The picture.
     pub svg: &'a str,

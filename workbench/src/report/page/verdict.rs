@@ -13,7 +13,7 @@ pub struct VerdictWords {
     /// A one-line explanation of the verdict.
     pub headline: String,
     pub points: Vec<String>,
-    /// If an error ended the run, its text after the first line (the headline). May include the nodes' last output.
+    /// The error that ended the run, if any, without its first line (the headline). May include the nodes' last output.
     pub details: String,
 }
 

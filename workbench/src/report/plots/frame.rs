@@ -281,7 +281,7 @@ impl Frame<'_> {
         Ok(())
     }
 
-    /// Adds a label for screen readers and the dark mode style sheet.
+    /// Adds the dark mode style sheet, and a label for screen readers.
     fn decorated(&self, svg: &str, high: u32) -> String {
         let body = svg.split_once('>').map_or(svg, |(_, body)| body);
         let (width, height) = (ALONE * WIDTH, ALONE * high);

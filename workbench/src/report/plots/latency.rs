@@ -102,7 +102,8 @@ pub fn height(millis: f64) -> f64 {
     libm::log10(millis.max(SHORTEST) / SHORTEST)
 }
 
-/// Ticks at powers of ten, up to the first tick above the axis position `highest`, but between 1 ms and 100 s.
+/// Ticks at powers of ten, up to the first one above the axis position `highest`. The top tick is always between 1 ms
+/// and 100 s.
 pub fn axis(highest: f64) -> Vec<Tick> {
     let labels = ["≤ 0.01 ms", "0.1 ms", "1 ms", "10 ms", "100 ms", "1 s", "10 s", "100 s"];
     let count = (highest.floor() as usize + 2).clamp(3, labels.len());

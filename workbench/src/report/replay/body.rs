@@ -1,4 +1,4 @@
-//! Compresses message bodies for a trace. Each body is split into a *shape* (its type and field names) and its values.
+//! Compresses message bodies for a replay. Each body is split into a *shape* (its type and field names) and its values.
 
 use std::borrow::Cow;
 

@@ -14,7 +14,7 @@ pub mod trace;
 
 pub use trace::trace;
 
-/// The player's scripts, without the definition of its HTML element. The lab, which runs simulations in the browser,
+/// The player's scripts, without the definition of its HTML element. The lab (the workbench's interactive page)
 /// reuses these scripts with a different element.
 macro_rules! player_parts {
     () => {

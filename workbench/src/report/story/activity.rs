@@ -1,4 +1,4 @@
-//! The story's lines about node activity: disks, rejected messages and panics.
+//! Describes node activity (disks, rejected messages and panics) for the *story*, which lists a run's events as text.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,7 +19,7 @@ use crate::output::run_info::RunInfo;
 use crate::report::message_window::{Message, MessageWindow};
 use crate::run::rejections::Rejection;
 
-/// Returns a function that gives the time and rank at which an activity appears in the story.
+/// Returns a function that gives an activity's position in the story: a time, and a rank that breaks ties.
 pub fn positions(message_window: &MessageWindow) -> impl Fn(&Activity) -> (Time, Rank) {
     let MessageWindow { info, messages, .. } = message_window;
     let is_set_up = |message: &Message| {
@@ -55,7 +55,7 @@ pub fn disk_lines(
     };
     let entries: Vec<(usize, &Activity)> = activity.iter().filter(is_news).enumerate().collect();
     let folded = rules.fold(entries, |&(index, entry)| {
-        // Don't fold truncated values: they may look equal although they differ.
+        // Folding merges repeated writes into one line. Don't fold truncated values, which may only look equal.
         let is_foldable =
             is_write(entry) && disk_value(entry).is_some_and(|value| !value.contains('…'));
         let unique = (!is_foldable).then_some(index);

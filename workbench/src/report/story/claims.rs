@@ -1,4 +1,5 @@
-//! The story's lines about claims, in which a node asserts a key's value. Repeats of a key and value are omitted.
+//! Describes claims for a run's story (the list of its events). A *claim* is a node's statement that a key has a
+//! certain value. A claim is omitted if an earlier claim had the same key and value.
 
 use std::collections::BTreeSet;
 

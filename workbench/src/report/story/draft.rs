@@ -147,7 +147,7 @@ impl<'a> Source<'a> {
     }
 
     /// Chooses a style. A run with few messages gets a plain draft. For other runs, this returns the first candidate
-    /// draft that fits the line limit or, if none fits, the draft that folds the most events.
+    /// draft that fits the line limit or, if none fits, the draft that merges the most repeated events.
     fn best_draft(&self) -> Draft {
         if messages::listed_until(&self.messages, self.history).is_some() {
             return self.draft(Style::Plain, None);
@@ -310,7 +310,7 @@ fn sides_or_links(
     }
 }
 
-/// The lines for partitions, faults that hold back messages, outages, disk damage from kills, and clock faults.
+/// The lines for partitions, outages, disk damage from kills, clock faults, and faults that hold back messages.
 fn faults(
     RunInfo { nodes, partitions, outages, .. }: &RunInfo,
     history: &History,

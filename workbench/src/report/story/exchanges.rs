@@ -54,7 +54,7 @@ impl<'a> Exchange<'a> {
 }
 
 /// The story's lines for `messages`, which must be between servers and in the order of sending. Also returns how many
-/// calls the `filter` omitted.
+/// service calls the `filter` omitted.
 pub fn lines(
     messages: &[&Message],
     nodes: &NodeNames,
@@ -147,8 +147,8 @@ fn overtaken(exchanges: &[Exchange]) -> BTreeSet<u64> {
     overtaken
 }
 
-/// The line for the copies of one message. Receivers with the same outcome share rows. `first_seen` records when each
-/// event first occurred. If the event occurs again, it takes a single row that refers back to that time.
+/// Describes the copies of one message as one event. Receivers with the same outcome are listed together. `first_seen`
+/// records when each event first occurred. If an event occurs again, it is shown briefly, with that earlier time.
 fn line(
     copies: &[Exchange],
     nodes: &NodeNames,

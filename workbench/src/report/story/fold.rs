@@ -11,7 +11,7 @@ use world::time::Time;
 /// A number is recognised as a counter only if at least this many events differ in nothing but their numbers.
 const MIN_SAMPLES: usize = 6;
 
-/// How many characters are shown of the difference between the first and the last event of a fold.
+/// The difference between a fold's first and last event is truncated to this many characters.
 const MAX_DIFFERENCE_CHARS: usize = 60;
 
 /// Which events count as repeats.
@@ -19,7 +19,7 @@ const MAX_DIFFERENCE_CHARS: usize = 60;
 pub enum Folding {
     Identical,
     /// Also folds events that differ only in counters. A counter is a number that changes nearly every time, such as a
-    /// heartbeat's sequence number. If a number that is usually stable changes, such as a term, the event isn't folded.
+    /// heartbeat's sequence number. A change in a normally stable number, such as a term, ends the fold.
     Similar,
 }
 
@@ -86,7 +86,8 @@ impl FoldRules {
             blank_counters(described.iter().map(|(stream, ..)| stream), &mut essences);
         }
         let mut folded: Vec<(T, Repeats)> = vec![];
-        // Each stream's latest fold: its index in `folded`, the text of its first event, and the key for a repeat.
+        // Each stream's latest fold: its index in `folded`, the text of its first event, and the key that a later
+        // event must match to count as a repeat.
         let mut latest = BTreeMap::<&K, (usize, &str, _)>::new();
         for ((event, (stream, time, text)), essence) in
             events.into_iter().zip(&described).zip(essences)

@@ -46,8 +46,9 @@ impl<'a> Interruptions<'a> {
         }
     }
 
-    /// The kills that may explain the violation, through what the node had on its disk at the time. Each is returned as
-    /// a node and the incarnation that the kill ended. The result is the first of these lists that isn't empty:
+    /// The kills that may explain the violation, since a killed node keeps only what is on its disk. Each kill is
+    /// returned as a node and the incarnation that the kill ended. The result is the first of these lists that isn't
+    /// empty:
     ///
     /// 1. The kills that interrupt one of the violation's operations.
     /// 2. For each node involved in the violation, its last kill before the violation, or else its first kill.

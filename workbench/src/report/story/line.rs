@@ -1,4 +1,4 @@
-//! One event of a story, and how it is printed.
+//! One event of a story (a run's timeline, as text), and how the event is printed.
 
 use std::time::Duration;
 

@@ -21,14 +21,14 @@ use crate::report::message_window::{Message, MessageWindow};
 use crate::run::rejections::Rejection;
 
 /// A story lists every message between servers if there are at most this many, not counting the final phase. Otherwise,
-/// a plain story lists only the messages that were undelivered or duplicated, and the last ones before the violation.
-/// It also lists the slow messages, if there are at most this many.
+/// a plain (not folded) story lists only the messages that were undelivered or duplicated, and the last ones before the
+/// violation. It also lists the slow messages (1 ms or more in flight), if there are at most this many.
 pub const MAX_MESSAGES: usize = 12;
 
 /// If no body is longer than this, a plain story shows the bodies as JSON.
 const MAX_JSON_CHARS: usize = 40;
 
-/// How many characters are shown of a body with very many fields.
+/// A body is cut off after this many characters. Only a body with very many fields is that long.
 const MAX_BODY_CHARS: usize = 2_500;
 
 /// The time until which every message is listed:

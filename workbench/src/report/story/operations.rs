@@ -1,4 +1,4 @@
-//! The story's lines about operations: each request as the client sent it, and the reply beside it.
+//! Describes operations for the story (a text account of a run): each request as the client sent it, and its reply.
 
 use std::collections::BTreeMap;
 

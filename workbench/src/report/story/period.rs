@@ -1,5 +1,5 @@
-//! Limits a story to the relevant period, if the run fails a check that runs after the main phase, such as the downtime
-//! check.
+//! Limits a story (the step-by-step account of a run) to the relevant period. This applies if the run fails a check
+//! that follows the main phase, such as the downtime check.
 //!
 //! Such a check sends extra requests, called *probes*. Shrinking can't remove them, so even the smallest run has up to
 //! a hundred operations. The story omits most probes, and keeps the main phase, all faults, and the violation.

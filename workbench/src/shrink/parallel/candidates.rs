@@ -142,8 +142,8 @@ impl<'a> Candidates<'a> {
         search.judge.cases
     }
 
-    /// Whether `new` removes the latency from concurrent operations. A race between those operations would then depend
-    /// on microseconds, so it might reproduce on this machine and never on another.
+    /// Whether `new` removes the network latency but still has concurrent operations. A race between those operations
+    /// would then depend on microseconds, so it might reproduce on this machine and never on another.
     fn narrows_race(&self, new: &Case) -> bool {
         let has_latency = |case: &Case| !case.options.latency.is_zero();
         self.uses_network()
@@ -168,7 +168,7 @@ impl<'a> Candidates<'a> {
         same
     }
 
-    /// Applies `edits` to the best case, one after another. Returns the case after each edit, the most edited first.
+    /// Applies `edits` to the best case, one after another. Returns the result of each edit, in reverse order.
     fn combined(&self, edits: &[Edit]) -> Vec<Case> {
         let mut edits = edits.to_vec();
         // An edit may shift the later entries in its pass's list, so apply the highest indexes first.

@@ -1,4 +1,4 @@
-//! Guesses: small cases that are built directly from the explanation of a failure.
+//! Guesses: small cases that are built from a *clue* (the operations and the time named in a failure's explanation).
 //!
 //! Delta debugging takes several rounds to find the one operation that matters, but the explanation often names it:
 //! "value 17 was lost, and its copies were dropped at 1.3 s". One guess is then a case with only the broadcast of 17

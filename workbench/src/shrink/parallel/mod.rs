@@ -1,9 +1,9 @@
 //! Shrinking with real processes, whose runs are slow and not deterministic.
 //!
 //! A real run lasts for its time limit plus ten seconds of recovery. It is idle for most of that time, so a machine can
-//! execute dozens of runs at once. The search therefore works in *rounds*, and its duration depends on their number.
-//! Each round runs many simplifications of the best case in parallel, and the simplest one that fails becomes the next
-//! best case:
+//! execute dozens of runs at once. The search therefore works in *rounds*, and the number of rounds determines how
+//! long it takes. Each round runs many simplifications of the best case in parallel, and the simplest one that fails
+//! becomes the next best case:
 //!
 //! ```text
 //! round   best case                               runs
@@ -71,7 +71,7 @@ impl<R: CaseRun> Confirmed<R> {
         let reliability = self.reliability();
         let (runs, rounds) = (counted(self.shrunk.runs, "run"), counted(self.rounds, "round"));
         let effort = format!("{runs} in {rounds}, {seconds:.1} s\n  {reliability}");
-        // A storm has far too many messages to list.
+        // If the nodes flooded the network, there are far too many messages to list.
         let run = (self.shrunk.failure != FailureKind::Storm).then(|| self.run.record());
         self.shrunk.describe_with(&effort, run.as_ref())
     }

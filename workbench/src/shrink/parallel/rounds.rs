@@ -1,4 +1,4 @@
-//! The rounds of a parallel search: which cases each one runs, and when it ends.
+//! The rounds of a parallel search for a smaller failing test case: which cases each round runs, and when a round ends.
 
 use std::iter::repeat_n;
 use std::time::Duration;
@@ -46,7 +46,7 @@ pub struct Progress<'a> {
 pub(super) struct Rounds<R> {
     failure: FailureKind,
     pub trials: Trials<R>,
-    /// The edits that produced the last round's other failing candidates. The next round applies them to the best case.
+    /// Edits that reproduced the failure last round but didn't win. The next round applies them to the best case.
     edits: Vec<Edit>,
     /// How many rounds have started.
     pub rounds: usize,
@@ -189,7 +189,7 @@ impl<R: CaseRun> Rounds<R> {
         }
         let best = self.trials.best();
         self.idle = if best.size < before { 0 } else { self.idle + 1 };
-        // Keep only the edits that removed no operation. An edit is just an index into a pass's list of cases, so an
+        // Keep only the edits that removed no operation. An edit is just an index into a list of simpler cases, so an
         // edit that removed operations would remove different ones when it is applied to the new best case.
         failed.retain(|other| {
             other.case != best.case && Size::of(&other.case).operations() == before.operations()

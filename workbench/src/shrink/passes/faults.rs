@@ -1,4 +1,4 @@
-//! The passes that remove and simplify partitions, kills, pauses, and the faults of single messages.
+//! The passes that remove and simplify partitions, kills, pauses, and faults that affect individual messages.
 
 use world::network::faults::{MessageFault, MessagePlace};
 use world::plan::scenario::{Action, FaultKind};
@@ -11,7 +11,7 @@ use crate::shrink::minimize::minimize;
 use crate::shrink::search::{Over, Search};
 
 impl<J: Judge> Search<J> {
-    /// Tries the run without each kind of fault. One run can remove dozens of faults.
+    /// For each kind of fault, tries to remove all faults of that kind. A single attempt can remove dozens of faults.
     pub fn drop_kinds_of_faults(&mut self) -> Result<(), Over> {
         self.keep_if_fails(self.best.with_faults(std::iter::empty()))?;
         // Try to remove the simplest kinds last. If several kinds can each cause the failure, the simplest one remains.
@@ -81,7 +81,7 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Removes the faults of single messages.
+    /// Removes faults that affect individual messages.
     pub fn drop_faults(&mut self) -> Result<(), Over> {
         let case = self.best.clone();
         let faults: Vec<(MessagePlace, MessageFault)> = case.scenario.faults.iter().collect();

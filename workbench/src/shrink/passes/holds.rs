@@ -40,7 +40,8 @@ fn round_up(time: Time, unit: i64) -> Time {
 }
 
 impl<J: Judge> Search<J> {
-    /// Removes as many holds as possible. Then tries the remaining holds without reordering, and with rounder times.
+    /// Removes as many holds as possible. Then tries to simplify the remaining holds, by making them preserve the order
+    /// of messages and by rounding their times.
     pub fn simplify_holds(&mut self) -> Result<(), Over> {
         self.drop_steps_of(FaultKind::Hold)?;
         let case = self.best.clone();

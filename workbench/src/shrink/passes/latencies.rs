@@ -62,8 +62,9 @@ impl<J: Judge> Search<J> {
         self.keep_first_that_fails(all.iter().map(|delays| case.with_delays(delays)))
     }
 
-    /// The best run's explicit latencies, or none if its latencies are still random. Random latencies can't be reused:
-    /// each belongs to the nth message on a link, and in another run the nth message may be a different one.
+    /// The explicit latencies of the best run (the smallest failing run so far), or none if its latencies are still
+    /// random. Random latencies can't be reused: each belongs to the nth message on a link, and in another run the nth
+    /// message may be a different one.
     fn named_delays(&self) -> Vec<Delay> {
         if self.best.options.conditions().draws_latencies() { vec![] } else { self.delays.clone() }
     }
@@ -106,7 +107,7 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Tries a round latency for each slow message.
+    /// Tries to replace each slow message's latency with a round number.
     pub fn round_latencies(&mut self) -> Result<(), Over> {
         for Delay { place, latency, .. } in self.named_delays() {
             let case = self.best.clone();

@@ -21,7 +21,7 @@ use crate::shrink::search::{Over, Search};
 /// The maximum number of times that the passes in `REFINEMENTS` are repeated.
 const MAX_CYCLES: usize = 8;
 
-/// Tries simpler versions of the best run, and keeps those that fail.
+/// Tries simpler versions of the smallest failing run so far, and keeps the versions that still fail.
 pub type Pass<J> = fn(&mut Search<J>) -> Result<(), Over>;
 
 impl<J: Judge> Search<J> {

@@ -1,4 +1,4 @@
-//! Shrinks times: steps become earlier, and their times rounder.
+//! Shrinks times: moves steps earlier, and rounds their times.
 
 use world::compact::SortCompact;
 use world::plan::scenario::Scenario;

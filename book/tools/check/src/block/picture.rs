@@ -1,4 +1,4 @@
-//! Generates the block for a `picture NAME` mark: an SVG that a test has drawn.
+//! Generates the Markdown below a `<!-- picture NAME -->` comment. The picture is an SVG that a test has drawn.
 
 use crate::page::Mark;
 use crate::repository::{PAGES, PICTURES};

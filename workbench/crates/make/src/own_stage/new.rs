@@ -19,7 +19,8 @@ pub struct NewStage<'a> {
     pub name: &'a str,
     /// The stage or the solution to copy. If this is `None`, the new stage starts from scratch.
     pub from: Option<&'a str>,
-    /// Its challenge. If this equals `from` and names a solution, that solution's challenge is used.
+    /// The new stage's challenge. If the user names none, the caller passes the name in `from`. If that name is a
+    /// solution, the new stage gets the solution's challenge.
     pub challenge: &'a str,
 }
 

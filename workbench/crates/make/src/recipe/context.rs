@@ -17,7 +17,7 @@ const HIGH_RATE: f64 = 100.0;
 
 /// Builds programs. The real implementation calls cargo, and tests use a fake.
 pub trait Builder {
-    /// Builds, and returns the folder of the programs.
+    /// Runs the build, and returns the folder that contains the programs.
     fn build(&self, build: &Build) -> Result<PathBuf, MakeError>;
 
     /// Builds the workbench and `packages` for a run with real processes and a high `--rate`. Returns their folder.
@@ -25,7 +25,7 @@ pub trait Builder {
         self.build(&Build::programs(&[&["workbench"], packages].concat()))
     }
 
-    /// Builds the fastest simulation of a stage for a sweep with these flags, and returns its folder.
+    /// Builds a fully optimised simulation of `stage`, for a sweep with these flags. Returns the output folder.
     fn build_for_long_sweep(&self, stage: &str, flags: &[String]) -> Result<PathBuf, MakeError>;
 
     /// The workbench or the simulation that was built last.

@@ -82,7 +82,7 @@ fn report(make: &Context) -> Result<Command, MakeError> {
     Ok(command)
 }
 
-/// The command for `make prune`. Any workbench or simulation can prune, so we avoid a build by using the latest one.
+/// The command for `make prune`. Every workbench or simulation executable can prune, so reuse the last one built.
 fn prune(make: &Context) -> Result<Command, MakeError> {
     if !make.workspace.root().join("store").is_dir() {
         return reject("there is no store/ folder: no run has been stored here");

@@ -36,7 +36,7 @@ pub struct Workspace {
 /// The program that receives a challenge's flags.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FlagsFor {
-    /// The real Maelstrom. It doesn't know the flags for targets, such as `--max-latency`, so they are omitted.
+    /// The real Maelstrom. It doesn't know the flags that set targets, such as `--max-latency`, so they are omitted.
     Maelstrom,
     /// The workbench.
     Workbench {
@@ -231,7 +231,7 @@ impl Workspace {
     /// the challenge that it refers to. If that challenge no longer exists, the stage's flags are the unexpanded
     /// reference, `$(…)`.
     ///
-    /// Fails with a line number if a line refers to an unknown challenge, or adds targets to one.
+    /// Fails with a line number if a line refers to an unknown challenge, or sets targets for an unknown challenge.
     pub fn challenges(&self) -> Result<Vec<Challenge>, MakeError> {
         let mut left: Vec<&Definition> =
             self.definitions.iter().filter(|one| one.mistake.is_none()).collect();
@@ -274,7 +274,7 @@ impl Workspace {
         }
     }
 
-    /// A name for the challenge that stays valid if the user later gives a stage another challenge. If `name` is a
+    /// Names a challenge in a way that stays valid if the user later changes a stage's challenge. If `name` is a
     /// user's stage whose flags are just `$(other)`, this returns `other`. Otherwise it returns `name`.
     pub fn lasting_name<'a>(&'a self, name: &'a str) -> &'a str {
         let has_targets = self.find(&format!("{name}{TARGETS}")).is_some();

@@ -23,7 +23,7 @@ pub struct Watchdog {
     current_node: Arc<AtomicUsize>,
     /// The ID of the node process that the simulation is waiting for, or 0 if there is none.
     current_process: Arc<AtomicU32>,
-    /// How many turns node processes have had. In a turn, the simulation lets one process run, and waits for it.
+    /// The number of turns given to node processes. In a turn, the simulation lets one process run, and waits for it.
     turns: Arc<AtomicU64>,
     delivered: Arc<Mutex<VecDeque<Delivery>>>,
     delay: Arc<Mutex<Option<Delay>>>,

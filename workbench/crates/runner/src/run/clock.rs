@@ -17,8 +17,8 @@
 //! - The event loop reads the clock at least once per [`HEARTBEAT`]. A much longer gap between two readings means
 //!   that the workbench was stopped, starved or blocked, and counts only as [`MAX_STEP`].
 //! - Once per [`WINDOW`], the event loop reports how long the most starved thread (in the workbench or a node) had no
-//!   CPU. The window then counts for at most twice the time that remains. For example, if that thread was starved for
-//!   450 ms of a 500 ms window, the window counts as 100 ms.
+//!   CPU. The window then counts for at most twice the time in which that thread wasn't starved. For example, if
+//!   the thread was starved for 450 ms of a 500 ms window, the window counts as 100 ms.
 //!
 //! The nodes' own clocks don't stop, so a long delay can still trigger their timeouts and retries. The total discounted
 //! time is therefore reported, and considered when the run is judged.

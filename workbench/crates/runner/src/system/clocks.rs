@@ -29,7 +29,7 @@ pub struct Clocks {
     /// A blocking wait such as `recv_timeout` polls the clock until its deadline. At one nanosecond per reading,
     /// reaching the deadline takes so long that the workbench usually reports that the node is blocking.
     monotonic_readings: u64,
-    /// The last wall clock reading, measured from `EPOCH` and without any node's error. It may be ahead of `elapsed`.
+    /// The last wall clock reading, measured from `EPOCH` and without any clock skew. It may be ahead of `elapsed`.
     last_wall: Duration,
     /// For each node, the error of its wall clock and the time when the error was set.
     errors: Vec<(ClockError, Duration)>,

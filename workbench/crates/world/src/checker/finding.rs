@@ -25,7 +25,7 @@ impl Finding {
     pub const DOWNTIME: Finding = Finding("downtime");
     /// A disk held too many bytes besides the clients' data (`--max-disk-overhead`).
     pub const DISK_OVERHEAD: Finding = Finding("disk-overhead");
-    /// Reads made nodes write to their disks (`--write-free-reads`).
+    /// Reads caused nodes to write to their disks (`--write-free-reads`).
     pub const WRITES_ON_READ: Finding = Finding("writes-on-read");
     /// Operations that got an error or timed out.
     pub const FAILURES: Finding = Finding("failures");

@@ -48,8 +48,8 @@ pub const MESSAGES: &str = "server-msgs-per-op";
 /// The name of the target that limits the bytes sent between servers.
 pub const BYTES: &str = "server-bytes-per-op";
 
-/// The name of the target that limits how many of the bytes written to the services go to the *hottest key*, which is
-/// the key that receives the most bytes. The limit is a percentage.
+/// The name of the target that limits the hottest key's share of all bytes written to the services. The *hottest key*
+/// is the key that receives the most bytes. The limit is a percentage.
 pub(crate) const HOT_KEY: &str = "hot-key-share";
 
 /// The hottest key's share is judged only if at least this many operations succeeded, not counting final operations. In

@@ -22,7 +22,7 @@ impl Verdict {
         if valid { Verdict::Valid } else { Verdict::Invalid }
     }
 
-    /// Its name: `valid`, `unknown` or `invalid`.
+    /// The verdict's name: `valid`, `unknown` or `invalid`.
     pub fn name(self) -> &'static str {
         match self {
             Verdict::Valid => "valid",

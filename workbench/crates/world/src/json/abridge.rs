@@ -1,4 +1,4 @@
-//! Shortens JSON values, so that they fit into diagrams and keep the data for a run's replay small.
+//! Shortens JSON values, so that they fit into diagrams and don't make a run's replay too large.
 //!
 //! A long array keeps its first elements, followed by a string such as `… 7 more`. A long object
 //! gets the same string in an extra field named `…`.

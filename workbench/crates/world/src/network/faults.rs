@@ -8,7 +8,7 @@ use crate::clock::ClockStep;
 use crate::compact::CollectCompact;
 use crate::endpoint::Endpoint;
 
-/// Identifies a message by its position on its link. Neither end is a client.
+/// Identifies a message by its position on its link. Neither the sender nor the receiver is a client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct MessagePlace {
     /// The sender.
@@ -34,7 +34,7 @@ pub struct MessageFault {
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 pub struct MessageFaults {
     messages: BTreeMap<MessagePlace, MessageFault>,
-    // A scenario's clock steps and holds aren't message faults. They are stored here only because adding a field to the
+    // These two fields aren't faults of individual messages. They are stored here only because adding a field to the
     // public struct `Scenario` would be a breaking change. See `plan::scenario::timeline`.
     pub(crate) clock_steps: Vec<ClockStep>,
     pub(crate) holds: Vec<Hold>,

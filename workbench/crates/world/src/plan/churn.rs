@@ -9,7 +9,7 @@
 //! 0.21 s  request to n1          and gets a request that it cannot complete
 //! 0.48 s  partition n0 | n1 n2   the next partition replaces the last: the network never heals
 //! 0.48 s  request to n0
-//! 0.55 s  kill n2                a restart takes 1 ms, so it costs only the node's memory
+//! 0.55 s  kill n2                a restart takes 1 ms, so the node only loses its memory
 //! ```
 //!
 //! Besides the requests to nodes that were just cut off, requests go to random nodes at the run's rate. If all of a

@@ -55,7 +55,7 @@ impl Iterator for ClockNemesis {
             node = rng.random_range(0..self.nodes);
         }
         self.steps += 1;
-        // Runs are short, so clocks drift by up to 1%, a hundred times as much as real clocks.
+        // Runs are short, so we let clocks drift by up to 1%, a hundred times as much as real clocks.
         let drift_ppm = rng.random_range(-10..=10) * 1_000;
         let error = ClockError::new(rng.random_range(-*max..=*max) * 1_000_000, drift_ppm);
         Some(ClockStep { at: self.time, node, error })

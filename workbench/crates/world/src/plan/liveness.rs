@@ -1,5 +1,5 @@
 //! Plans a liveness check. After the main phase, only a bare majority of the nodes stays connected,
-//! and clients send those nodes requests, called probes.
+//! and clients send requests, called probes, to those nodes.
 //!
 //! Healing the whole network would be a weaker test: a cluster that needs all its nodes would pass.
 //!
@@ -26,7 +26,7 @@ pub const PROBE_INTERVAL: Duration = Duration::from_millis(200);
 
 const SOLO_PROBES: u32 = 20;
 
-/// How many requests each other node gets after one node was probed alone. Three cover every kind of operation.
+/// How many probes each remaining node gets after one node was probed alone. Three cover every kind of operation.
 const PEER_PROBES: usize = 3;
 
 pub(super) fn probed_node(nodes: usize, seed: u64) -> usize {
@@ -139,7 +139,7 @@ impl LivenessCheck {
     }
 }
 
-/// A probe, sent `after` the start of the check. `turn` selects the kind of operation.
+/// A planned probe. `after` is the time since the start of the check, and `turn` selects the kind of operation.
 struct Probe {
     after: Duration,
     node: usize,

@@ -83,7 +83,7 @@ pub struct Plan {
     pub has_one_final_reader: bool,
     /// Whether the clients of `lin-kv` only read and write (`--no-cas`).
     pub is_without_cas: bool,
-    /// Whether a `lin-kv` read fails the run if it reports a written key as missing (`--consensus`).
+    /// Whether the run is invalid if a `lin-kv` read reports a written key as missing (`--consensus`).
     pub requires_keys: bool,
     source: Source,
     seed: u64,

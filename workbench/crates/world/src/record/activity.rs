@@ -62,7 +62,7 @@ pub enum ActivityKind {
     Wrote(String),
     /// The node logged this line.
     Logged(String),
-    /// The node reported an invariant (see the `claims` module). The entry's time is when this claim left the node.
+    /// The node reported an invariant, or *claim* (see `claims`). The entry's time is when the claim left the node.
     Claimed {
         /// The claim's key.
         key: String,

@@ -1,5 +1,5 @@
-//! Records which node gets the final reads if only one node does (`--one-final-reader`). This event tells the checker
-//! not to expect final reads at the other nodes.
+//! Records which node gets the final reads if only one node does (`--one-final-reader`). The recorded event tells the
+//! checker not to expect final reads at the other nodes.
 
 use serde_json::json;
 

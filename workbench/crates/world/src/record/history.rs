@@ -280,7 +280,7 @@ impl History {
         &self.events
     }
 
-    /// Every operation of a client, in the order of their invocations.
+    /// All client operations, in order of invocation.
     pub fn operations(&self) -> &[Operation] {
         &self.operations
     }

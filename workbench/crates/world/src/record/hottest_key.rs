@@ -1,5 +1,5 @@
-//! The hottest key: the key in the key-value services to which the most bytes were written. If `--max-key-share` sets a
-//! limit, the history records this key as an event, so that a stored run can be checked again.
+//! The hottest key: the key to which the most bytes were written, across all key-value services. If `--max-key-share`
+//! sets a limit, the history records this key as an event, so that a stored run can be checked again.
 
 use serde::{Deserialize, Serialize};
 

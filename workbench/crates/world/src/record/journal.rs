@@ -103,10 +103,10 @@ pub struct JournalLine<'a> {
     /// The number of the partition that dropped it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub partition: Option<usize>,
-    /// When it would have arrived, had it not been lost (`--loss`).
+    /// If the network lost it (`--loss`), the time at which it was due.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lost: Option<Time>,
-    /// When it would have arrived, had its receiver not been down.
+    /// If its receiver was down, the time at which it was due.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub missed: Option<Time>,
     /// Whether this is the second copy (`--duplicate`).

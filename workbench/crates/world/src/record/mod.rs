@@ -1,4 +1,4 @@
-//! The record of a run: operations, messages, faults, claims, and the nodes' activity and state.
+//! The record of a run: operations, messages, faults, and the nodes' activity, state and claims (logged invariants).
 
 pub mod activity;
 pub mod bytes;

@@ -21,7 +21,7 @@ pub trait Client {
     /// Continues after a reply that is not an error. Fails if the reply is malformed.
     fn reply(&mut self, request: &Request, reply: Fields) -> Result<ClientStep, MalformedReply>;
 
-    /// Converts an error that is a valid answer, such as a read of a missing key, to a result.
+    /// Converts an error to a result if the error is a valid answer, such as `key-does-not-exist` in reply to a read.
     fn result_of_error(&self, _request: &Request, _error: &Failure) -> Option<Value> {
         None
     }
@@ -163,7 +163,8 @@ pub(super) fn unreadable(name: &str, error: &serde_json::Error) -> MalformedRepl
     )
 }
 
-/// Parses a field of a reply as a `T`. `should` starts the error message: `"offset" should be a whole number`.
+/// Parses a field of a reply as a `T`. The argument `should` is the start of the error message, such as
+/// `"offset" should be a whole number`.
 pub(super) fn read_as<'a, T: Deserialize<'a>>(
     value: &'a str,
     should: impl Into<String>,

@@ -101,7 +101,7 @@ impl Contents {
     }
 }
 
-/// The integers of a JSON array, in order and abridged.
+/// The integers of a JSON array, sorted and abridged.
 fn set(json: &str) -> Option<String> {
     let mut values: Vec<i64> = serde_json::from_str(json).ok()?;
     values.sort_compact();

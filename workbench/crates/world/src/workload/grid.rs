@@ -18,7 +18,7 @@ const MIN_COLUMNS: usize = 3;
 /// A table with labelled rows and columns.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Grid {
-    /// The label of the header row: `offset`.
+    /// The label of the header row, such as `offset`.
     pub corner: String,
     /// The column headers.
     pub columns: Vec<String>,

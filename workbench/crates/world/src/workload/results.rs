@@ -173,8 +173,8 @@ pub fn check_scenario(input: &Input) -> Results {
     if stats.verdict != Verdict::Valid || availability.verdict != Verdict::Valid {
         let unexcused = excuses::unexcused(input);
         // `never_ok` lists the kinds of operation that never succeeded. Keep only the kinds with a failure that a
-        // correct server would have avoided. Keep none if the workload's check found a violation, because they would
-        // only distract from it.
+        // correct server would have avoided. If the workload's check found a violation, clear the list, because it
+        // would only distract from the violation.
         stats.never_ok.retain(|f| unexcused.contains(f) && workload.verdict() != Verdict::Invalid);
         if stats.never_ok.is_empty() {
             stats.verdict = Verdict::Valid;

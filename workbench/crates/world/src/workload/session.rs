@@ -89,7 +89,7 @@ pub trait Session {
         false
     }
 
-    /// Creates a client for a new process.
+    /// Creates a client for a new process. As in Jepsen, a *process* is a client's identity in the history.
     fn client(&self) -> Box<dyn Client>;
 
     /// The operations of the final phase, which starts after the faults end. `None` if the workload has no final phase.

@@ -1,5 +1,5 @@
-//! The server side of the lab, the page of `make watch` on which the user scripts runs (*experiments*) by hand. It
-//! answers the page's requests, and reruns the saved experiments after each build.
+//! The server side of the lab. The lab is a page of `make watch` where the user creates *experiments*: hand-scripted
+//! runs. This module answers the page's requests, and reruns the saved experiments after each build.
 
 mod experiment_store;
 mod reruns;

@@ -1,7 +1,8 @@
 //! The `states` of a trace: what nodes, disks and services hold over time.
 //!
 //! A *track* is the history of one such value. Its `changes` are pairs of an absolute time and the new value. The first
-//! change may be before the window. `null` means that the value is absent or unknown, as after a kill.
+//! change may be before the window (the trace's time interval). `null` means that the value is absent or unknown, as
+//! after a kill.
 //!
 //! | kind | value |
 //! |---|---|

@@ -1,4 +1,4 @@
-//! A trace's unit of time: 100 µs.
+//! The unit of time in a trace (the input of the replay player): 100 µs.
 
 use world::time::Time;
 

@@ -1,4 +1,4 @@
-//! The `violation` of a trace: where and when a run's first violation becomes visible.
+//! The `violation` field of a replay's JSON trace: where and when a run's first violation becomes visible.
 //!
 //! Its `marks` are in order of time. Each has a `node` and a time `at`, and is one of these:
 //!

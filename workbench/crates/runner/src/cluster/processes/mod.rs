@@ -240,7 +240,7 @@ impl Processes {
         if self.folders.run_in_own { self.disk(node) } else { self.shared_folder.clone() }
     }
 
-    /// The file lock limit that marks the processes of a node.
+    /// A value of `RLIMIT_LOCKS` that is unique to this node. Child processes inherit it, so we can recognise them.
     fn limit(&self, node: usize) -> u64 {
         self.first_limit + node as u64
     }
@@ -257,7 +257,7 @@ impl Processes {
         marks.kill();
         for group in marks.groups {
             // Wait here too, because `marks.kill()` may not wait on systems without `/proc`. `NOWAIT` leaves the exit
-            // status for the task that supervises the node. An error means that this task has already collected it.
+            // status for the task that supervises the node. An error means that the task has already collected it.
             let _ = waitid(WaitId::Pid(group), WaitIdOptions::EXITED | WaitIdOptions::NOWAIT);
             if let Some(reaper) = &mut self.reaper {
                 reaper.forget(group.as_raw_pid());

@@ -1,4 +1,4 @@
-//! The last lines that were sent to a process, to show if it exits.
+//! The last lines that were sent to a process. They are shown to the user if the process exits.
 
 use std::collections::VecDeque;
 
@@ -34,8 +34,7 @@ impl RecentInput {
     /// How many lines are kept. One isn't enough, because more lines may be sent before an exit is noticed.
     const MAX_LINES: usize = 3;
 
-    /// If a process is still running this many lines after a long line, we assume that the long line didn't cause its
-    /// exit.
+    /// Once this many lines have followed a long line, we assume that the long line didn't cause the process's exit.
     const LINES_UNTIL_SURVIVED: usize = 32;
 
     /// Adds a line, without its newline.

@@ -7,8 +7,8 @@ use world::text::quoted;
 
 use super::program::NodeCommand;
 
-/// The nodes' shared working directory. Each node's disk is a folder in `disks` that is named after the node. No node
-/// name starts with `_`, so the names can't clash.
+/// The nodes' shared working directory. `disks` also has a folder for each node's disk, named after the node. No node's
+/// name starts with `_`, so `_shared` can't clash with those folders.
 pub fn shared_folder(disks: &Path) -> PathBuf {
     disks.join("_shared")
 }

@@ -92,7 +92,7 @@ struct Ports {
     wiring: Wiring,
     runtime: Handle,
     is_killed: AtomicBool,
-    /// Whether the node has run since it was last inspected.
+    /// Whether the node has run since the inspector, which records servers' states, last visited it.
     has_run: Arc<AtomicBool>,
     /// Set when the node is first paused or first saves to disk. Until then, nothing can be held back, so `send`
     /// doesn't need to lock `held`.
@@ -149,7 +149,7 @@ impl Incarnation {
         Incarnation { deliver, host, ports, task }
     }
 
-    /// The inspector's view of the node called `name`.
+    /// The handles that the inspector needs to record this node's state. `name` is the node's name.
     pub fn subject(&self, name: &str) -> Subject {
         let (host, has_run) = (self.host.clone(), self.ports.has_run.clone());
         Subject { name: name.into(), host, has_run, unread: VecDeque::new() }

@@ -74,7 +74,7 @@ impl Program {
             system::remove_created_files();
             return status;
         }
-        // This fails only once the simulation has ended, so there is nobody to report the error to.
+        // This can fail only after the simulation has ended, so there is nobody to report the error to.
         own_process::live(&*self.start).map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS)
     }
 

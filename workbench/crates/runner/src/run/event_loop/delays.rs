@@ -35,7 +35,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Leaves out of the run time any time in which a node or the workbench was starved of CPU. Reports the delay if it
+    /// If a node or the workbench was starved of CPU, excludes that period from the run's time. Reports the delay if it
     /// is significant.
     pub(super) fn measure_delay(&mut self) {
         let (Some(clock), Cluster::Processes(processes)) = (&mut self.clock, &mut self.cluster)

@@ -49,7 +49,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Call this for each message from a node. Records whether it has sent anything other than a reply to a peer.
+    /// Call this for each message from a node. Records whether the node has sent a peer a message that isn't a reply.
     pub(super) fn note_departure(&mut self, node: usize, dest: Endpoint, body: &RawValue) {
         if !self.nodes[node].has_contacted_peer && self.has_topology() {
             self.nodes[node].has_contacted_peer =

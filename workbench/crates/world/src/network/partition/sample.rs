@@ -56,8 +56,8 @@ fn two_sides(nodes: &NodeNames, order: &[usize], size: usize) -> (Vec<FixedBitSe
     (senders, words.join(" | "))
 }
 
-/// Builds a ring in which each node is reached only by itself and its nearest neighbours. The node and those neighbours
-/// form a bare majority.
+/// Builds a ring in which each node receives messages only from itself and its nearest neighbours. The node and those
+/// neighbours form a bare majority.
 fn exact_ring(nodes: &NodeNames, ring: &[usize]) -> (Vec<FixedBitSet>, String) {
     let majority = ring.len() / 2 + 1;
     let mut senders = vec![FixedBitSet::new(); ring.len()];
@@ -71,7 +71,7 @@ fn exact_ring(nodes: &NodeNames, ring: &[usize]) -> (Vec<FixedBitSet>, String) {
 }
 
 /// Repeatedly takes the node with the fewest links, and links it to the least connected node that it isn't linked to
-/// yet. Stops when every node is reached by a majority.
+/// yet. Stops when every node can receive messages from a majority.
 fn linked_majorities(order: &[usize], rng: &mut StdRng) -> (Vec<FixedBitSet>, String) {
     let nodes = order.len();
     let majority = nodes / 2 + 1;

@@ -197,7 +197,8 @@ pub fn interrupted_saves(plan: &mut Planner) {
 /// and steps down. Only Left can win the next election, because it has the latest write. The last requests of Left's
 /// old term reach Middle after that election, so Middle's rejections carry Left's *current* term.
 ///
-/// The reads make Left send requests to Middle in the old term. They also raise any sequence number in those requests.
+/// The reads make Left send requests to Middle in the old term. If requests have sequence numbers, the reads also
+/// drive those numbers up.
 pub fn reelection(plan: &mut Planner) {
     plan.start_round_with(plan.node(Right));
     for _ in 0..16 {

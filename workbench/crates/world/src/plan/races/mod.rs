@@ -4,7 +4,7 @@
 //! race knows nothing about the protocol, and never looks at a reply. It doesn't know the servers' timeouts either, so
 //! it relies on some of its many rounds having the right timing.
 //!
-//! A round divides the cluster into three groups, so that it works the same way with three or more nodes.
+//! A round divides the cluster into three groups, so that a race works for any cluster of three or more nodes.
 
 mod logs;
 mod planner;
@@ -50,14 +50,15 @@ pub enum Race {
     /// A node's acknowledgements are so late that it seems to need a snapshot. Finds nodes that discard later log
     /// entries when they install a snapshot.
     NeedlessSnapshot,
-    /// A leader is elected again before its old requests arrive, and is then cut off. Finds leaders that use replies
-    /// from an earlier term or round to confirm a read, even if they step down without a quorum (CheckQuorum).
+    /// A leader is elected again before its old requests arrive, and is then cut off. Finds leaders that confirm a read
+    /// with replies to older requests, such as requests from an earlier term.
     Reelection,
     /// A request arrives long after its retry and many other requests. Finds deduplication that forgets old requests.
     LateDuplicate,
     /// All nodes restart during a burst of writes. Finds changes that must be atomic, but are split into two saves.
     InterruptedSaves,
-    /// Messages are slow during a downtime check. Finds needless elections, even if election timeouts are short.
+    /// Messages are slow while `--max-downtime` is checked. A needless election then exceeds that limit, even in a
+    /// server whose election timeouts are short.
     SlowElection,
 }
 

@@ -39,7 +39,7 @@ pub fn unexcused(input: &Input) -> BTreeSet<&'static str> {
             first_success[operation.node] = first_success[operation.node].min(ok.index);
         }
     }
-    // During the first `RECOVERY` of a run, a cluster may still be electing its first leader. That excuses a failure
+    // Until `RECOVERY` has elapsed, a new cluster may still be electing its first leader. That excuses a failure
     // only if there is evidence that the nodes depend on each other. Usually the evidence is a message between servers.
     // But nodes send no messages before their first election timeout, so an "unavailable" reply also counts.
     let may_have_no_leader = |failure: &Failure, from: Time| {

@@ -1,4 +1,5 @@
-//! The liveness check that sends test requests (*probes*) to one node alone: in a healthy cluster, it must answer.
+//! The liveness check that sends test requests (*probes*) to one node alone. In a healthy cluster, that node must
+//! answer.
 //!
 //! A node that completes no probe may be stuck. It may also be a correct follower that doesn't forward requests to the
 //! leader. To tell the two cases apart, the check then probes the other nodes. If only the leader accepts requests, at

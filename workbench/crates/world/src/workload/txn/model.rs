@@ -105,7 +105,7 @@ impl Model {
         self >= Model::Causal
     }
 
-    /// The part of this model that the checker can't test, if any. Like Maelstrom, it then tests a weaker model.
+    /// The part of this model that the checker can't test, if any. Like Maelstrom, we then test a weaker model.
     pub(super) fn blind_spot(self) -> Option<&'static str> {
         use Model::*;
         Some(match self {

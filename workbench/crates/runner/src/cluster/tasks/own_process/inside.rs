@@ -33,9 +33,9 @@ pub fn live(start: &StartNode) -> io::Result<()> {
     system::set_current_node(Some(0));
     set_clocks(clocks);
 
-    // When all tasks are idle, tokio would normally advance the clock to the next timer, but only the parent may
-    // advance the clock. To prevent that, `on_thread_park` wakes the loop below. The loop then blocks the thread until
-    // the parent lets the node run again.
+    // Only the parent may advance the clock. But when all tasks are idle, tokio would normally advance it to the next
+    // timer. To prevent that, `on_thread_park` wakes the loop below. The loop then blocks the thread until the parent
+    // lets the node run again.
     let all_wait = Arc::new(Notify::new());
     let on_park = all_wait.clone();
     let runtime = Builder::new_current_thread()

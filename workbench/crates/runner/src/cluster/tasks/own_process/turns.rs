@@ -20,7 +20,7 @@ pub struct Startup {
     pub disk: Option<Vec<u8>>,
     pub clocks: Option<ClockState>,
     pub is_stderr_muted: bool,
-    /// Whether the run records the state that the server shows.
+    /// Whether the run records the server's state, as reported by `Handler::show`.
     pub is_shown: bool,
 }
 
@@ -41,7 +41,7 @@ pub enum NodeAction {
     Loaded,
     Saved(Vec<u8>),
     Wrote(Vec<u8>),
-    /// The state that the server shows for the replay has changed to this JSON.
+    /// The server's state has changed. The field is the new state from `Handler::show`, as JSON.
     Showed(String),
     /// The turn is over. `has_tasks` is false if the node has no background tasks. Such a node has no timers, so it
     /// needs no turn until a message arrives.
@@ -55,7 +55,7 @@ pub enum NodeAction {
 #[derive(Serialize, Deserialize)]
 pub struct SystemEffects {
     pub clocks: ClockState,
-    /// The node's `Uses`, as a bit set.
+    /// The system features that the node has used (see `Uses`), as a bit set.
     pub uses: u16,
     pub created_files: Vec<PathBuf>,
 }

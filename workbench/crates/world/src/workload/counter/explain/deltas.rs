@@ -163,8 +163,8 @@ fn total_received(sent: &[SentDelta], by: Time, deduplicates: bool) -> i64 {
     new.fold(0, |sum: i64, sent| sum.saturating_add(sent.delta))
 }
 
-/// Finds the deltas that `reader` received twice from `node`. A repeated delta counts only if it raised the received
-/// total above what clients had added at `node`.
+/// Finds the deltas that `reader` received twice from `node`. A repeated delta is reported only if it raised the
+/// received total above what clients had added at `node`.
 fn twice(node: &str, reader: &str, adds: &[Add], received: &[(&SentDelta, Time)]) -> Vec<Clue> {
     let mut received = received.to_vec();
     received.sort_compact_by_key(|(sent, at)| (sent.sent, *at));

@@ -50,7 +50,7 @@ use crate::names::NodeNames;
 use crate::record::history::{Failure, History, Kind};
 use crate::record::jepsen;
 
-/// How many examples `results.edn` shows for each type of skipped or out-of-order message.
+/// How many examples `results.edn` shows for each type of anomaly in which messages are skipped or out of order.
 const SHOWN: usize = 8;
 /// How many entries `results.edn` shows in its other lists.
 pub const MORE_SHOWN: usize = 32;

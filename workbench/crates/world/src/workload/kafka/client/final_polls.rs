@@ -1,5 +1,5 @@
-//! The final phase of a run: each worker restarts its client as a new process, and polls every log from the start up to
-//! the highest known offset.
+//! The final phase of a run: each worker restarts its client, and then polls every log from the start up to the highest
+//! known offset. The restarted client appears in the history as a new process.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;

@@ -2,7 +2,7 @@
 //!
 //! A history is *linearizable* if every operation can be given one instant between its invocation and its completion,
 //! such that executing the operations in that order on a single register gives the results that the clients saw. This
-//! history, with time running to the right, is not:
+//! history, with time running to the right, is not linearizable:
 //!
 //! ```text
 //! process 0   |-write 1-|  |------------write 2------------|

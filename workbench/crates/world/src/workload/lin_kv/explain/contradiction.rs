@@ -12,7 +12,7 @@ use crate::workload::lin_kv::check::search::{SearchOutcome, search};
 /// step limit for each of those searches. If a search reaches the limit, `find` puts the removed results back.
 const MAX_STEPS: u64 = 2_000;
 
-/// Results for a key that can't all be true. Operations are indices into the key's history.
+/// Results for a key that can't all be true. The fields identify operations by their index in the key's history.
 pub struct UnexplainedAnswers {
     /// The results, in the order of invocation.
     pub answers: Vec<usize>,

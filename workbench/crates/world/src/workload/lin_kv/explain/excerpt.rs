@@ -24,7 +24,8 @@ pub enum Excerpt<T> {
     Recent(Vec<T>),
 }
 
-/// Chooses the operations to show alongside `failing`. Returns `None` if `answers` is short enough to show in full.
+/// Chooses the operations to show alongside `failing`. Returns `None` if the contradiction is short enough to show in
+/// full. `answers` is the contradiction, as indices into `operations`.
 pub fn choose<T>(
     operations: &[KeyOperation],
     answers: &[usize],

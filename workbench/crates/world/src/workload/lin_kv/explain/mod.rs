@@ -23,7 +23,7 @@ const MAX_SHOWN: usize = 10;
 /// observed. If there are at most this many such writes, the explanation adds them as context.
 const MAX_SOURCES: usize = 2;
 
-/// Results for a key that can't all be true, whatever the other operations did.
+/// A set of results that can't all be true for one key, whatever the other operations did.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct ImpossibleAnswers {

@@ -113,7 +113,7 @@ impl SetFullResults {
     }
 }
 
-/// Classifies each value that an operation named `add` added.
+/// Classifies each added value. `add` is the name of the operation that adds a value, such as `broadcast`.
 pub fn check(history: &History, add: &str) -> SetFullResults {
     let elements = elements(history, add);
     let latencies = |outcome| {

@@ -91,7 +91,7 @@ pub struct SentValues<'a> {
     named: BTreeMap<(usize, FieldId), FixedBitSet>,
     /// When each node was last sent a string that looks encoded.
     opaque: BTreeMap<usize, Time>,
-    /// The values that their holder never forwarded: no message from the holder can have carried the value. Only the
+    /// The values that a node held but never forwarded: none of the node's messages can have carried them. Only the
     /// values that were passed to `read` in `watched` are tracked.
     pub unsent: BTreeMap<usize, Holder>,
 }

@@ -98,10 +98,10 @@ impl Reason for MissingValue {
 
     /// The nodes whose outages may explain the missing value, each with the latest time at which an outage is relevant.
     ///
-    /// Only nodes that were sent no copy of the value (no message that carried it) give rise to suspects. The suspects
-    /// are the node that is missing the value, and the node that the client contacted. Their outages are relevant up to
-    /// the client's request. But the node that is missing the value may have been sent a copy in an encoding that we
-    /// can't read. In that case, that node's outages are relevant up to its read.
+    /// If a node is missing the value and was never sent a copy (a message that carries the value), there are two
+    /// suspects: that node, and the node that the client contacted. Their outages are relevant up to the time of the
+    /// client's request. The exception is a node that may have been sent a copy in an encoding that we can't read. Its
+    /// outages are relevant up to the time of the read that missed the value.
     fn suspects(&self) -> Vec<(String, Time)> {
         let unsent = self
             .lacking
@@ -161,7 +161,7 @@ impl MissingOn {
         self.forgot.is_some() || self.mistyped.is_some()
     }
 
-    /// Whether no message that may have carried the value ever reached the node.
+    /// Whether we can be sure that the node never received the value.
     fn never_got_it(&self) -> bool {
         !self.had_it() && self.delivered + self.late == 0 && !self.opaque
     }

@@ -90,7 +90,7 @@ pub struct MissingOn {
     /// How many of these copies were delivered later.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub late: usize,
-    /// The copies, in the order in which they were sent. Only the first and last four are kept.
+    /// The copies, in the order in which they were sent. Only the first four and the last four are kept.
     pub copies: Vec<SentCopy>,
     /// Whether the node may have been sent the value in an encoding that only the nodes can read.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

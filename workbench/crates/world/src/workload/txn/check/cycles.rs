@@ -44,7 +44,7 @@ pub fn find(
 ) -> Cycles {
     let mut cycles = Cycles::default();
     let mut components = kosaraju_scc(graph);
-    // Junctions (the nodes that aren't transactions) never lead a transaction straight back to itself. So a component
+    // A transaction can't reach itself through junctions (the nodes that aren't transactions) alone. So a component
     // with several nodes has at least two transactions.
     components.retain(|nodes| nodes.len() > 1);
     components.iter_mut().for_each(|nodes| nodes.sort_compact());

@@ -33,8 +33,8 @@ pub enum Evidence {
     Unwritten(StepId),
     /// A read of null, although `writer` had written the key. `since` is the earliest time at which the reader's node
     /// could have known of the write. Normally, that is when the write was acknowledged. But if the write was at
-    /// another node, a partition or an outage may have delayed it. If such a fault ended after the acknowledgement,
-    /// `since` is when the fault ended.
+    /// another node, it may have been delayed by a partition or an outage. If such a fault ended after the
+    /// acknowledgement, `since` is when the fault ended.
     Missing { read: StepId, writer: usize, since: Time },
     /// The node `reader` returned many values, but none that was written at the node `writer`.
     NeverShown { writer: usize, reader: usize },

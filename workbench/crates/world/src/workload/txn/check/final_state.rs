@@ -103,7 +103,7 @@ struct EndedRun<'a> {
     /// The writes to each key. For registers, only a transaction's last write to the key counts. Failed transactions
     /// are omitted, and so are transactions whose reply doesn't match the request.
     writes: Vec<Vec<Write>>,
-    /// The step that wrote each value, or `None` unless exactly one step did.
+    /// The step that wrote each value. `None` if no step wrote the value, or if several steps did.
     writers: Vec<Option<StepId>>,
     /// For each transaction, the first time that another transaction read one of its writes. The time is given as the
     /// index of the reading transaction's completion event.

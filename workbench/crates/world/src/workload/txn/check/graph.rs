@@ -34,7 +34,7 @@ pub enum Relation {
 }
 
 /// The dependency graph. Its first nodes are the transactions, by index. The rest are junctions: extra nodes that link
-/// n transactions to m others with about n + m edges instead of n × m. Edges that leave a junction have no relation.
+/// n transactions to m others with about n + m edges instead of n × m. Edges from a junction carry no `Relation`.
 pub type Graph = DiGraph<(), Option<Relation>>;
 
 /// Builds the graph of `transactions` from the `versions` of all keys, plus the edges of `order`.

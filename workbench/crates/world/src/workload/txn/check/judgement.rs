@@ -46,7 +46,7 @@ pub fn judge(analysis: &Analysis, objects: Objects, models: &[Model], strict: bo
     let mut reported: Vec<Anomaly> = found().filter(|anomaly| is_forbidden(*anomaly)).collect();
     let is_invalid = !reported.is_empty();
     reported.extend(found().filter(|anomaly| *anomaly == Anomaly::EmptyGraph));
-    // Elle reports an unfinished search only for lists.
+    // Elle, Jepsen's transaction checker, reports an unfinished search for cycles only if the objects are lists.
     let is_undecided = objects == Objects::Lists
         && !is_invalid
         && found().any(|anomaly| anomaly == Anomaly::SearchLimit)

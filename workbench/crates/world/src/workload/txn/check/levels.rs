@@ -37,7 +37,7 @@ const SERIAL: [(Model, Option<TransactionOrder>); 3] = [
     (Serializable, None),
 ];
 
-/// The models that allow a transaction to read an overwritten value. These models need no search for a serial order: if
+/// The models in which a transaction need not read from a snapshot. These models need no search for a serial order: if
 /// the history has no anomaly that they forbid, it is enough to order each writer before its readers.
 const WITHOUT_SNAPSHOTS: [Model; 6] = [
     ReadUncommitted,

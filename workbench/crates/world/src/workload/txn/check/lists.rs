@@ -10,7 +10,7 @@ use super::reads::{Hidden, collisions, seen};
 use super::transaction::{Access, KeyId, StepId, Transaction, Transactions, ValueId};
 use crate::record::history::Kind;
 
-/// Finds all anomalies except cycles, and the versions of each list.
+/// Finds the versions of each list, and all anomalies except cycles.
 ///
 /// Fails if a list has an element that no transaction claims to have appended.
 pub fn check(transactions: &Transactions) -> Result<Findings, Contradiction> {

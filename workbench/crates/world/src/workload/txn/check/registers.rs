@@ -15,7 +15,7 @@ use super::reads::{Hidden, collisions, seen};
 use super::transaction::{Access, KeyId, StepId, Transaction, Transactions, ValueId};
 use crate::compact::SortCompact;
 
-/// Finds all anomalies except cycles, and the versions of each register.
+/// Finds the versions of each register, and all anomalies except dependency cycles.
 ///
 /// Fails if a key is not an integer, or if a read returned a value that two transactions both claim to have written.
 pub fn check(transactions: &Transactions) -> Result<Findings, Contradiction> {
@@ -34,7 +34,7 @@ pub fn check(transactions: &Transactions) -> Result<Findings, Contradiction> {
     }
     let cycles = cycles(transactions, orders);
     if !cycles.is_empty() {
-        // If any key's versions form a cycle, discard the version order of every key. Keep only that null comes first.
+        // If any key's versions form a cycle, discard every key's version order, except that null still comes first.
         for (value, version) in versions.iter_mut().enumerate() {
             if !transactions.known.is_initial(value) {
                 version.overwriters.clear();

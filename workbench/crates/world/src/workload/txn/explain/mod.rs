@@ -58,7 +58,7 @@ impl Transactions {
         writers
     }
 
-    /// The transaction whose write a read returned. For a list, that is the last element's writer.
+    /// The transaction that wrote the value that `read` returned. For a list, that is the last element's writer.
     pub fn writer(&self, read: StepId) -> Option<usize> {
         let Access::Read(shown) = &self.micro_operation(read).access else {
             return None;

@@ -20,7 +20,7 @@ pub struct AnomalyStory {
     noun: &'static str,
     #[serde(skip)]
     heading: String,
-    /// A sentence that says which consistency models forbid the anomaly (only the weakest), and names one that doesn't.
+    /// A sentence that names the weakest consistency models that forbid the anomaly, and a model that allows it.
     pub models: String,
     /// The transactions involved, which the sentences call `T1`, `T2`, and so on.
     pub transactions: Vec<StoryTransaction>,
