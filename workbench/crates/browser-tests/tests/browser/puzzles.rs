@@ -75,13 +75,16 @@ async fn shows(page: &Page, selector: &str, words: &str) -> Result<()> {
     page.run("new Promise(requestAnimationFrame)").await
 }
 
-/// Waits until a link has led to that path. A wait that starts on the old page fails when that page is unloaded.
+/// Waits up to a minute for the page at `path`. Any number of checks can fail while the browser replaces the old page.
 async fn arrive_at(page: &Page, path: &str) -> Result<()> {
     let has_arrived = format!("location.pathname === {path:?}");
-    if page.wait_for(&has_arrived).await.is_err() {
-        page.wait_for(&has_arrived).await?;
+    for _ in 0..3000 {
+        if page.evaluate::<bool>(&has_arrived).await.unwrap_or(false) {
+            return Ok(());
+        }
+        tokio::time::sleep(std::time::Duration::from_millis(20)).await;
     }
-    Ok(())
+    Err(format!("did not arrive at {path} within a minute").into())
 }
 
 async fn press_on(page: &Page, target: &str, key: &str) -> Result<()> {
