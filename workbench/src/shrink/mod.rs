@@ -3,13 +3,13 @@
 //! The run's plan is first written out as a scenario, which can be edited. A scenario with its flags and seed is a
 //! *case*. Each attempt removes or simplifies something in the case, and simulates the result in virtual time. The
 //! change is kept only if the run still has the same [`FailureKind`], so the result is always a run that was seen to
-//! fail. As an exception, `passes::interruptions` may switch from one kind of transaction anomaly to another, and
+//! fail. As an exception, `passes::suspects` may switch from one kind of transaction anomaly to another, and
 //! `passes::reconfigurations` from a stalled change to the earlier failure that caused it.
 //!
-//! The first attempts are the coarsest: they remove a whole kind of fault, a period of the run, or a node with
-//! all of its operations. Then single operations, faults and slow messages are removed by delta debugging: try a part of the list,
-//! then the list without a part, and use smaller parts when neither fails. Suppose that a bug needs
-//! operations 2 and 4 out of eight. These runs still fail, so each is kept in turn:
+//! The first attempts are the coarsest: they keep only the operations that a violation names, or remove a whole kind of
+//! fault, a period of the run, or a node. Then single operations, faults and slow messages are removed by delta
+//! debugging: try a part of the list, then the list without a part, and use smaller parts when neither fails. Suppose
+//! that a bug needs operations 2 and 4 out of eight. These runs still fail, so each is kept in turn:
 //!
 //! ```text
 //! 1 2 3 4 5 6 7 8   the original run
@@ -33,6 +33,7 @@
 //! Failure-Inducing Input" (IEEE Transactions on Software Engineering, 2002).
 
 mod case;
+mod evidence;
 mod failure;
 mod judge;
 mod liveness;
@@ -308,9 +309,15 @@ pub(crate) fn shrink_with(
     let case = case.demanding_only(failure);
     let origin =
         |now| if now == failure { from.clone() } else { format!("{from} (originally {failure})") };
+    let mut so_far =
+        Shrunk { case: case.clone(), failure, from: from.clone(), runs: 1, is_cut_short: true };
     let mut should_continue = |best: &Case, failure, runs| {
-        let (case, from) = (best.clone(), origin(failure));
-        should_continue(&Shrunk { case, failure, from, runs, is_cut_short: true })
+        // Copying a long case can take longer than running a short candidate.
+        if so_far.case != *best {
+            (so_far.case, so_far.failure, so_far.from) = (best.clone(), failure, origin(failure));
+        }
+        so_far.runs = runs;
+        should_continue(&so_far)
     };
     let mut judge = Simulator::new(program, max_work, max_operations, &mut should_continue);
     judge.exception = exception;

@@ -11,12 +11,12 @@ use world::compact::SortCompact;
 use world::network::delays::Delay;
 use world::network::faults::MessageFaults;
 
-use super::evidence::{clues, failure_time, message_faults};
 use super::guesses;
 use super::rank::{MARGIN, has_concurrent_operations, is_simpler};
 use crate::run::FinishedRun;
 use crate::shrink::MAX_RUNS;
 use crate::shrink::case::Case;
+use crate::shrink::evidence::{clues, failure_time, message_faults};
 use crate::shrink::failure::FailureKind;
 use crate::shrink::judge::{Attempt, Judge};
 use crate::shrink::passes::Pass;
@@ -27,6 +27,9 @@ const MAX_STEPS: usize = 100_000;
 
 /// Some passes repeat a candidate with many seeds. Real runs are slow, so seeds above this number are skipped.
 const MAX_OTHER_SEED: u64 = 2;
+
+/// How many violations the guesses are based on.
+const MAX_CLUES: usize = 3;
 
 /// Candidates are taken from their sources in turn. A source that is likely to succeed, such as the guesses,
 /// contributes this many candidates per turn. Every other source contributes one.
@@ -114,7 +117,8 @@ impl<'a> Candidates<'a> {
                 Search::simplify_times,
             ]);
         } else {
-            passes.extend(Search::REFINEMENTS.into_iter().chain(Search::FINISHING));
+            let refinements = Search::REFINEMENTS.into_iter().chain(Search::WITH_OTHER_SEEDS);
+            passes.extend(refinements.chain(Search::FINISHING));
         }
         let faults = message_faults(self.run);
         let (combined, guessed) = (self.combined(edits), self.guessed(&faults));
@@ -186,7 +190,7 @@ impl<'a> Candidates<'a> {
 
     fn guessed(&self, faults: &MessageFaults) -> Vec<Case> {
         let pinned = self.search.best.with_operations_as(&self.search.invocations);
-        let clues = clues(self.run).into_iter();
+        let clues = clues(self.run, MAX_CLUES).into_iter();
         interleave(clues.map(|clue| (2, guesses::from_clue(&pinned, &clue, faults))).collect())
     }
 
@@ -195,8 +199,9 @@ impl<'a> Candidates<'a> {
     fn admissible(&self, cases: Vec<Case>) -> Vec<Candidate> {
         let search = &self.search;
         let is_slower = |case: &Case| case.options.latency > search.best.options.latency;
-        let is_fair =
-            |case: &Case| (search.may_slow_down() && self.uses_network()) || !is_slower(case);
+        let is_fair = |case: &Case| {
+            (search.failure.is_independent_of_latency() && self.uses_network()) || !is_slower(case)
+        };
         let cases = cases.into_iter().filter(|case| !search.is_pointless(case) && is_fair(case));
         cases.map(|case| Candidate { case, edit: None }).collect()
     }

@@ -13,9 +13,9 @@ use world::plan::scenario::{Action, DEFAULT_SEED, Step};
 use world::record::outages::Verb;
 use world::time::Time;
 
-use super::evidence::Clue;
 use super::rank::MARGIN;
 use crate::shrink::case::{Case, Span};
+use crate::shrink::evidence::Clue;
 
 /// A latency that is much longer than the scheduler's jitter, so that simultaneous operations always overlap.
 const RACE_LATENCY: Duration = Duration::from_millis(50);

@@ -22,7 +22,6 @@
 //! Shrinking never shortens the recovery time, because a correct node could then fail just for being slow.
 
 mod candidates;
-mod evidence;
 mod executor;
 mod guesses;
 mod rank;

@@ -187,7 +187,7 @@ fn the_faults_read_from_a_journal_are_those_that_the_network_injected() {
         "{BROADCAST} --time-limit 2 --loss 0.3 --duplicate 0.3 --latency 50 --latency-dist uniform"
     );
     let (_, FakeRun { run, .. }) = never_retries(|_, _| false).sweep(&flags);
-    assert_eq!(evidence::message_faults(&run.finished()), run.recording.faults);
+    assert_eq!(crate::shrink::evidence::message_faults(&run.finished()), run.recording.faults);
 }
 
 #[test]

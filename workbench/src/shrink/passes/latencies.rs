@@ -39,6 +39,16 @@ impl Case {
 }
 
 impl<J: Judge> Search<J> {
+    /// Tries the run with a constant latency, which makes the timing of each operation independent of earlier ones.
+    /// Runs with long outages are slow to shrink, so failed requests are first tried without outages.
+    pub fn make_latency_constant(&mut self) -> Result<(), Over> {
+        let mut constant = self.best.with_operations_at_nodes();
+        (constant.options.latency_dist, constant.options.latency_until) = (None, None);
+        let calm =
+            self.failure.is_statistical().then(|| constant.with(&constant.operations(), &[]));
+        self.keep_first_that_fails(calm.into_iter().chain([constant]))
+    }
+
     /// Replaces random latencies with explicit latencies for single messages. It first tries delaying no messages, then
     /// samples of the messages, and then all of them. Delaying all messages is the last resort, because every operation
     /// then affects the timing of the others.
@@ -50,7 +60,8 @@ impl<J: Judge> Search<J> {
         }
         let (case, sampled) = (self.best.without_latency(), self.delays.clone());
         let longest = sampled.iter().map(|delay| delay.latency).max().unwrap_or_default();
-        let longest = if self.may_slow_down() { longest.max(SLOW / 2) } else { longest };
+        let longest =
+            if self.failure.is_independent_of_latency() { longest.max(SLOW / 2) } else { longest };
         let samples =
             ONE_IN.into_iter().flat_map(|step| (0..TRIES).map(move |first| (first, step)));
         let few = samples.map(|(first, step)| {
@@ -67,12 +78,6 @@ impl<J: Judge> Search<J> {
     /// message may be a different one.
     pub fn named_delays(&self) -> Vec<Delay> {
         if self.best.options.conditions().draws_latencies() { vec![] } else { self.delays.clone() }
-    }
-
-    /// Whether shrinking may increase latencies. It may not if the failure is about failed requests or liveness: more
-    /// latency could make a request time out, and so cause the same failure for a different reason.
-    pub fn may_slow_down(&self) -> bool {
-        !self.failure.is_statistical() && !self.failure.is_after_faults()
     }
 
     /// Like `keep_if_fails`, but delays the same messages as the best run does. Messages are matched by link and send
@@ -120,7 +125,7 @@ impl<J: Judge> Search<J> {
             let case = self.best.clone();
             let near = [100, 10].map(|unit| (latency.as_millis() as u64).next_multiple_of(unit));
             let round = [SLOW, SLOW / 10].into_iter().chain(near.map(Duration::from_millis));
-            let may_slow_down = self.may_slow_down();
+            let may_slow_down = self.failure.is_independent_of_latency();
             let round = round.filter(|round| may_slow_down || *round <= latency);
             self.keep_first_that_fails(round.map(|latency| case.with_latency_of(place, latency)))?;
         }

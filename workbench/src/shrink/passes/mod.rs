@@ -3,32 +3,31 @@
 mod clocks;
 mod faults;
 mod holds;
-mod interruptions;
 mod latencies;
 mod nodes;
 mod operations;
 mod reconfigurations;
+mod suspects;
 mod times;
 mod window;
 
-use world::network::faults::MessageFaults;
-use world::record::history::History;
 use world::record::recording::Recording;
 
 use crate::shrink::MAX_RUNS;
 use crate::shrink::case::Case;
+use crate::shrink::evidence::clues_in_history;
 use crate::shrink::judge::Judge;
 use crate::shrink::search::{Over, Search};
 
 /// The maximum number of times that the passes in `REFINEMENTS` are repeated.
-const MAX_CYCLES: usize = 8;
+const MAX_CYCLES: usize = 16;
 
 /// Tries simpler versions of the smallest failing run so far, and keeps the versions that still fail.
 pub type Pass<J> = fn(&mut Search<J>) -> Result<(), Over>;
 
 impl<J: Judge> Search<J> {
     /// The passes that follow the removal of operations. They are repeated until nothing changes.
-    pub const REFINEMENTS: [Pass<J>; 15] = [
+    pub const REFINEMENTS: [Pass<J>; 14] = [
         |search| search.keep_if_fails_as_slow(search.best.with_operations_at_nodes()).map(drop),
         Self::simplify_operations,
         Self::drop_spans,
@@ -38,13 +37,17 @@ impl<J: Judge> Search<J> {
         Self::drop_nodes,
         Self::spare_nodes,
         Self::drop_faults,
-        Self::drop_faults_with_some_seed,
         Self::move_faults,
         Self::round_latencies,
         Self::simplify_conditions,
         Self::simplify_partitions,
         Self::simplify_times,
     ];
+
+    /// These passes try each candidate with several seeds. That is expensive, so they wait until the refinements change
+    /// nothing.
+    pub const WITH_OTHER_SEEDS: [Pass<J>; 2] =
+        [Self::drop_nodes_with_some_seed, Self::drop_faults_with_some_seed];
 
     /// The last passes. Each of them may change the run's random numbers.
     pub const FINISHING: [Pass<J>; 4] = [
@@ -62,33 +65,35 @@ impl<J: Judge> Search<J> {
         // Nodes that must pass a liveness check have timers, so even an idle period costs messages.
         self.is_time_expensive =
             self.best.options.added().liveness.is_some() || self.best.is_chaotic();
-        self.replace_liveness_check(&first.history)?;
-        self.try_all(first.faults, MAX_CYCLES)
-    }
-
-    fn replace_liveness_check(&mut self, history: &History) -> Result<(), Over> {
-        let case = self.best.with_fewer_checks(self.failure, history);
-        self.keep_first_that_fails(case)
+        let with_fewer_checks = self.best.with_fewer_checks(self.failure, &first.history);
+        if self.best.is_chaotic() {
+            let whole = with_fewer_checks.clone().unwrap_or_else(|| self.best.clone());
+            let clues = clues_in_history(&self.best, self.failure, &first);
+            if self.reschedule_suspects(&whole, &clues)? {
+                return self.try_all(MAX_CYCLES);
+            }
+        }
+        self.keep_first_that_fails(with_fewer_checks)?;
+        self.keep_if_fails(self.best.with_faults_by_name(first.faults))?;
+        self.isolate_reconfigurations()?;
+        if self.best.is_chaotic() {
+            self.make_latency_constant()?;
+        }
+        self.try_all(MAX_CYCLES)
     }
 
     /// Runs the passes. Returns `Over` as soon as the budget is spent, without starting the remaining passes, because a
     /// pass can take minutes just to list its candidates. Also returns `Over` if the refinements were still making
     /// progress after `cycles` repetitions.
-    fn try_all(&mut self, faults: MessageFaults, cycles: usize) -> Result<(), Over> {
+    fn try_all(&mut self, cycles: usize) -> Result<(), Over> {
         const PATIENCE: usize = 200;
-        self.keep_if_fails(self.best.with_faults_by_name(faults))?;
-        self.isolate_reconfigurations()?;
-        let is_chaotic = self.best.is_chaotic();
-        if is_chaotic {
-            self.isolate_interruptions()?;
-        }
         self.drop_kinds_of_faults()?;
         let drawn = self.best.clone();
         self.cut_at_failure()?;
         self.name_latencies()?;
         self.pin_operations()?;
         self.zoom_in()?;
-        if is_chaotic && self.is_long() {
+        if self.is_time_expensive && self.is_long() {
             self.narrow_to_failure()?;
         }
         self.start_with_few()?;
@@ -107,6 +112,9 @@ impl<J: Judge> Search<J> {
             }
             self.close_gaps()?;
             Self::REFINEMENTS.iter().try_for_each(|pass| pass(self))?;
+            if self.best == before {
+                Self::WITH_OTHER_SEEDS.iter().try_for_each(|pass| pass(self))?;
+            }
             is_settled = self.best == before;
             if is_settled {
                 break;
@@ -135,7 +143,7 @@ mod tests {
             let mut should_continue = |_: &Case, _, _| true;
             let judge = Simulator::new(&silent, max_work, usize::MAX, &mut should_continue);
             let mut search = Search::new(judge, case.clone(), FailureKind::NodeFailed);
-            search.try_all(MessageFaults::default(), cycles).is_ok()
+            search.try_all(cycles).is_ok()
         };
         assert!(is_complete(MAX_CYCLES, u64::MAX));
         assert!(!is_complete(1, u64::MAX));

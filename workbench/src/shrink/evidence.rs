@@ -1,18 +1,20 @@
 //! What a failing run reveals about the cause of its failure.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use world::compact::SortCompact;
 use world::network::faults::{MessageFault, MessageFaults, MessagePlace};
 use world::record::journal::Fate;
+use world::record::recording::Recording;
 use world::time::Time;
 
+use super::case::Case;
+use super::failure::FailureKind;
+use crate::output::run_info::{RunInfo, RunOutcome};
 use crate::report::violation::is_in_focus;
-use crate::run::FinishedRun;
+use crate::run::{FinishedRun, KeptJournal, check_scenario};
 use crate::shrink::search::invocations;
-
-/// How many violations are used as clues. Several are used, because the first may depend on lucky timing.
-const MAX_CLUES: usize = 3;
 
 /// The operations and the time that the explanation of one violation points to.
 pub struct Clue {
@@ -22,8 +24,9 @@ pub struct Clue {
     pub at: Time,
 }
 
-/// A clue for each of the run's first few violations. If the run ended early, the only clue is its last operation.
-pub fn clues(run: &FinishedRun) -> Vec<Clue> {
+/// A clue for each of the run's first `count` violations. Several clues are useful, because the first violation may
+/// depend on lucky timing. If the run ended early, the only clue is its last operation.
+pub fn clues(run: &FinishedRun, count: usize) -> Vec<Clue> {
     if run.results.is_none() {
         let last = invocations(&run.history).into_iter().enumerate().next_back();
         return Vec::from_iter(
@@ -31,7 +34,7 @@ pub fn clues(run: &FinishedRun) -> Vec<Clue> {
         );
     }
     let explanation = run.explain().unwrap_or_default();
-    let clues = explanation.reasons.iter().take(MAX_CLUES).map(|reason| {
+    let clues = explanation.reasons.iter().take(count).map(|reason| {
         let focus = reason.focus().messages;
         let planned = run.history.pairs().filter(|(_, invoked, _)| !invoked.is_final);
         let named = planned.enumerate().filter(|(_, (operation, invoked, completed))| {
@@ -43,12 +46,25 @@ pub fn clues(run: &FinishedRun) -> Vec<Clue> {
     clues.collect()
 }
 
+/// Like [`clues`], for a simulated run of `case` whose messages were not recorded.
+pub fn clues_in_history(case: &Case, failure: FailureKind, recording: &Recording) -> Vec<Clue> {
+    const MAX_CLUES: usize = 30;
+    let has_verdict = matches!(failure, FailureKind::Found(_));
+    let run = FinishedRun {
+        info: RunInfo::new(&case.options, case.seed, recording, RunOutcome::Invalid),
+        history: Cow::Borrowed(&recording.history),
+        results: has_verdict.then(|| check_scenario(recording, &case.options)),
+        journal: KeptJournal::InMemory("".into()),
+    };
+    clues(&run, MAX_CLUES)
+}
+
 /// The time of the run's first failure, if it is known. No later step can have contributed to that failure.
 pub fn failure_time(run: &FinishedRun) -> Option<Time> {
     if run.results.is_none() {
         return run.history.events().last().map(|event| event.time);
     }
-    let clue = clues(run).into_iter().next()?;
+    let clue = clues(run, 1).pop()?;
     let planned = run.history.pairs().filter(|(_, invoked, _)| !invoked.is_final).enumerate();
     let named = planned.filter(|(position, _)| clue.operations.contains(position));
     let ends = named.map(|(_, (_, invoked, completed))| completed.unwrap_or(invoked).time);

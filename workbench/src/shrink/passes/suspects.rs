@@ -1,0 +1,228 @@
+//! Shrinks a long run with outages and random latencies, by rescheduling the few operations that a violation names.
+//!
+//! In such a run, an operation fails because something interrupts it at the wrong moment. That moment depends on every
+//! earlier slow message and competing operation, so delta debugging can remove hardly any of them. This pass starts
+//! again from an empty run instead. It takes the *suspects*, which are the operations that a violation names and a few
+//! of their neighbours, and tries them in many random schedules. Most schedules interrupt the first suspect:
+//!
+//! ```text
+//! 0.000 s  operation at n0
+//! 0.025 s  pause n0         after a random number of round trips
+//! 0.025 s  operation at n1  finds whatever n0 has left half done
+//! 1.010 s  operation at n1  is in progress when n0 returns
+//! 1.025 s  resume n0
+//! 2.025 s  operation at n1  sees the result
+//! ```
+//!
+//! Other schedules delay one of n0's messages instead, or let the suspects race without any fault. Each schedule is so
+//! short that dozens of them cost less than one attempt at the original run.
+
+use std::time::Duration;
+
+use rand::RngExt;
+use rand::rngs::StdRng;
+use rand::seq::{IndexedRandom, SliceRandom};
+use world::endpoint::Endpoint;
+use world::network::delays::Delay;
+use world::network::faults::{MessageFault, MessageFaults, MessagePlace};
+use world::plan::generator::Assignment;
+use world::plan::node_faults::NodeFault;
+use world::plan::scenario::{Action, Step};
+use world::random;
+use world::record::outages::Verb;
+use world::time::Time;
+use world::workload::WorkloadKind;
+
+use crate::shrink::case::Case;
+use crate::shrink::evidence::Clue;
+use crate::shrink::failure::FailureKind;
+use crate::shrink::judge::Judge;
+use crate::shrink::search::{Over, Search};
+
+/// The other passes can handle a run with up to this many operations.
+const MANAGEABLE: usize = 250;
+
+/// How many schedules are tried.
+const SCHEDULES: u64 = 600;
+
+/// How many operations a schedule has.
+const SUSPECTS: usize = 4;
+
+/// A suspect's neighbours are this many operations before it, and this many after it.
+const NEIGHBOURS: usize = 8;
+
+/// An interruption comes during one of the first `ROUND_TRIPS` round trips of an operation.
+const ROUND_TRIPS: u32 = 16;
+
+/// The usual length of an interruption, and of the quiet period after it.
+const SECOND: Duration = Duration::from_secs(1);
+
+/// An outage that outlasts a client's timeout.
+const LONG_OUTAGE: Duration = Duration::from_secs(6);
+
+impl<J: Judge> Search<J> {
+    /// Tries random schedules of the suspects that `clues` point to in `whole`, a [chaotic](Case::is_chaotic) version
+    /// of the best run. Returns true if a schedule has replaced the best run.
+    pub fn reschedule_suspects(&mut self, whole: &Case, clues: &[Clue]) -> Result<bool, Over> {
+        let mut scheduler = Scheduler::new(whole, &self.delays, self.failure);
+        let operations = whole.operations();
+        let mut related = None;
+        for seed in 1..=SCHEDULES {
+            let suspects = suspects(&operations, clues, &mut scheduler.rng);
+            let case = Case { seed, ..scheduler.schedule(suspects) };
+            match self.attempt(case.clone(), &[])? {
+                Some(failure) if failure == self.failure => return Ok(true),
+                Some(failure) if related.is_none() && self.is_related_to(failure) => {
+                    related = Some((case, failure));
+                }
+                _ => {}
+            }
+        }
+        Ok(related.map(|(case, failure)| self.switch_to(case, failure)).is_some())
+    }
+
+    /// Whether `failure` and the search's failure are both transaction anomalies. One bug causes many kinds
+    /// of anomaly, and the rare kinds appear only in large runs, so the search may switch to another kind.
+    fn is_related_to(&self, failure: FailureKind) -> bool {
+        let is_anomaly = |kind: FailureKind| {
+            matches!(kind, FailureKind::Found(_)) && kind.is_independent_of_latency()
+        };
+        self.best.options.workload == WorkloadKind::TxnListAppend
+            && is_anomaly(self.failure)
+            && is_anomaly(failure)
+    }
+}
+
+/// Chooses the operations of a random clue, and fills up with their neighbours. The clue's operations usually come
+/// first. If there is no clue, chooses neighbours anywhere in the run.
+fn suspects(operations: &[Step], clues: &[Clue], rng: &mut StdRng) -> Vec<Step> {
+    let mut chosen = clues.choose(rng).map_or(vec![], |clue| clue.operations.clone());
+    chosen.retain(|index| *index < operations.len());
+    chosen.shuffle(rng);
+    let centre = chosen.first().copied().unwrap_or_else(|| rng.random_range(0..operations.len()));
+    let near = centre.saturating_sub(NEIGHBOURS)..operations.len().min(centre + NEIGHBOURS + 1);
+    let mut neighbours: Vec<usize> = near.filter(|index| !chosen.contains(index)).collect();
+    neighbours.shuffle(rng);
+    chosen.extend(neighbours);
+    chosen.truncate(SUSPECTS);
+    let unshuffled = [0, 1, 1, SUSPECTS, SUSPECTS][rng.random_range(0..5)];
+    chosen[unshuffled..].shuffle(rng);
+    chosen.into_iter().map(|index| operations[index].clone()).collect()
+}
+
+/// Generates schedules that use only the kinds of fault that the original run has.
+struct Scheduler {
+    rng: StdRng,
+    /// The original run without its steps and message faults.
+    empty: Case,
+    /// The kinds of outage, each as the verbs that start and end it.
+    outages: Vec<[Verb; 2]>,
+    /// The lengths from which an outage's length is chosen.
+    lengths: Vec<Duration>,
+    /// The first messages that n0 sends on each link. Empty if delaying a message could cause the failure by itself.
+    messages: Vec<MessagePlace>,
+}
+
+impl Scheduler {
+    /// `delays` are the latencies of all messages in `whole`.
+    fn new(whole: &Case, delays: &[Delay], failure: FailureKind) -> Scheduler {
+        let occurs = |verb| {
+            let mut steps = whole.scenario.steps.iter();
+            steps.any(|step| matches!(&step.action, Action::Nodes(fault) if fault.verb == verb))
+        };
+        let outages = [[Verb::Kill, Verb::Start], [Verb::Pause, Verb::Resume]];
+        let lengths: &[Duration] = match failure.is_statistical() {
+            true => &[LONG_OUTAGE],
+            false => &[SECOND, SECOND, SECOND, LONG_OUTAGE],
+        };
+        let messages = delays.iter().map(|delay| delay.place).filter(|place| {
+            place.src == Endpoint::Node(0)
+                && place.nth <= ROUND_TRIPS.into()
+                && failure.is_independent_of_latency()
+        });
+        let reliable = whole.with_faults_by_name(MessageFaults::default());
+        let mut empty = reliable.with_faults(std::iter::empty()).with_operations_at_nodes();
+        empty.options.latency_until = None;
+        Scheduler {
+            rng: random::generator(whole.seed, "suspects"),
+            empty: empty.with_timeline([]).with_default_ends(),
+            outages: outages.into_iter().filter(|[start, _]| occurs(*start)).collect(),
+            lengths: lengths.iter().map(|length| whole.longest_outage().min(*length)).collect(),
+            messages: messages.collect(),
+        }
+    }
+
+    fn schedule(&mut self, suspects: Vec<Step>) -> Case {
+        let percentile = self.rng.random_range(0..100);
+        match (percentile, self.messages.choose(&mut self.rng).copied()) {
+            (0..25, _) => self.race(suspects),
+            (25..40, Some(place)) => {
+                let fault = MessageFault { latency: Some(SECOND), ..MessageFault::default() };
+                let (case, _) = self.around_interruption(suspects, SECOND);
+                case.with_faults([(place, fault)].into_iter())
+            }
+            _ => self.with_outage(suspects),
+        }
+    }
+
+    /// Starts the suspects at nearly the same time, at different nodes. Latencies stay random.
+    fn race(&mut self, mut suspects: Vec<Step>) -> Case {
+        suspects.truncate(self.rng.random_range(2..=SUSPECTS));
+        let nodes = (0..self.empty.options.nodes.count()).cycle();
+        for (suspect, node) in suspects.iter_mut().zip(nodes) {
+            let at = Time::ZERO + self.time_into_operation();
+            assign(suspect, at, node);
+        }
+        self.empty.with(&suspects, &[])
+    }
+
+    /// Kills or pauses n0 while it executes the first suspect.
+    fn with_outage(&mut self, suspects: Vec<Step>) -> Case {
+        let length = self.lengths[self.rng.random_range(0..self.lengths.len())];
+        let verbs = self.outages[self.rng.random_range(0..self.outages.len())];
+        let (case, down) = self.around_interruption(suspects, length);
+        let steps = verbs.into_iter().zip([down, down + length]).map(|(verb, at)| Step {
+            at,
+            action: Action::Nodes(NodeFault { verb, nodes: vec![0] }),
+        });
+        case.with(&case.operations(), &[steps.collect()])
+    }
+
+    /// Arranges the suspects as in the module's example, with a constant latency. Also returns the time at which the
+    /// interruption starts.
+    fn around_interruption(&mut self, mut suspects: Vec<Step>, length: Duration) -> (Case, Time) {
+        let down = Time::ZERO + self.time_into_operation();
+        let up = down + length;
+        let overlapping = down.max(up - self.time_into_operation());
+        let slots = [(Time::ZERO, 0), (down, 1), (overlapping, 1), (up + SECOND, 1)];
+        for (suspect, (at, node)) in suspects.iter_mut().zip(slots) {
+            assign(suspect, at, node);
+        }
+        let mut case = self.empty.with(&suspects, &[]);
+        case.options.latency_dist = None;
+        (case, down)
+    }
+
+    /// The time from the start of an operation to the middle of one of its round trips. Early ones are more likely,
+    /// because many operations are short.
+    fn time_into_operation(&mut self) -> Duration {
+        let limit = if self.rng.random() { ROUND_TRIPS / 2 } else { ROUND_TRIPS };
+        self.empty.options.latency * (2 * self.rng.random_range(0..limit) + 1)
+    }
+}
+
+fn assign(operation: &mut Step, at: Time, node: usize) {
+    if let Action::Operation { assignment, .. } = &mut operation.action {
+        (operation.at, *assignment) = (at, Assignment::Node(node));
+    }
+}
+
+impl Case {
+    /// Whether the case is a long run of several nodes, with both outages and random latencies.
+    pub(super) fn is_chaotic(&self) -> bool {
+        self.operations().len() > MANAGEABLE
+            && self.options.nodes.count() > 1
+            && !self.longest_outage().is_zero()
+            && self.options.conditions().draws_latencies()
+    }
+}
