@@ -1,4 +1,4 @@
-//! Broadcast, part 3b, as in the Go series: peers acknowledge every copy, but the sender ignores their replies.
+//! Broadcast, part 3b, as in deamondev's Go series: peers acknowledge each value, but the sender ignores the replies.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -103,7 +103,7 @@ impl Server {
         self.node.rpc(leader, &request, RPC_TIMEOUT).await
     }
 
-    /// Executes a request locally. Except for `Copy` and `Poll`, this node must be the leader of the request's keys.
+    /// Executes a request locally. Any node can execute `Copy` and `Poll`. Other requests must run on the key's leader.
     fn execute(&self, request: Request) -> Response {
         match request {
             Request::Send { key, msg } => {

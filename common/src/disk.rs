@@ -47,7 +47,7 @@ impl Disk {
     }
 }
 
-/// Serde writes a few bytes at a time. The compiler inlines those writes for a `BufWriter`, but not for a `Vec`.
+/// The `BufWriter` is for speed: the compiler inlines serde's many small writes to it, but not writes to a bare `Vec`.
 fn to_json(value: &impl Serialize) -> io::Result<Vec<u8>> {
     let mut writer = BufWriter::new(Vec::new());
     serde_json::to_writer(&mut writer, value)?;
@@ -60,7 +60,7 @@ fn failed(doing: &str) -> impl FnOnce(io::Error) -> Error {
 
 /// The backend that stores a [`Disk`]'s bytes. A simulator implements this; servers don't need it.
 pub trait Storage: Send + Sync {
-    /// The bytes for [`Disk::load`], if there are any.
+    /// Returns the stored bytes for [`Disk::load`], or `None` if the disk is empty.
     fn read(&self) -> io::Result<Option<Vec<u8>>>;
 
     /// Replaces the bytes with the guarantees of [`Disk::save`].
@@ -70,7 +70,7 @@ pub trait Storage: Send + Sync {
     fn write(&self, bytes: Vec<u8>) -> io::Result<()>;
 }
 
-/// The storage of a node that is never restarted, as in a test.
+/// In-memory storage, for a node that is never restarted, such as in a test.
 #[derive(Default)]
 pub(crate) struct InMemory(Mutex<Option<Vec<u8>>>);
 

@@ -9,7 +9,7 @@ use crate::ErrorCode;
 /// The result of a fallible operation, by default with this crate's [`Error`].
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
-/// An error as the protocol defines it (Maelstrom protocol, Errors).
+/// An error, as defined in the "Errors" section of the Maelstrom protocol.
 ///
 /// In JSON, it is the body of an error reply: `{"type":"error","code":…,"text":…}`. A missing `text` is read as empty.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]

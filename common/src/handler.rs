@@ -17,7 +17,7 @@ pub trait Handler: Send + Sync + Sized + 'static {
     /// The fields of a request's body, without `msg_id`. A body that does not deserialise to this
     /// type gets error 12 (malformed request).
     type Request: DeserializeOwned + Send;
-    /// A response: a JSON object with a `type`. [`serve`](crate::serve) adds `in_reply_to`.
+    /// The body of a reply. Must serialise to a JSON object with a `type`. [`serve`](crate::serve) adds `in_reply_to`.
     type Response: Serialize + Send;
 
     /// Creates the server. Called once, when the `init` message has told the node its name and its peers. If this
@@ -87,19 +87,19 @@ pub trait Handler: Send + Sync + Sized + 'static {
     /// # }
     /// ```
     ///
-    /// The simulator calls this method between messages, and when all tasks are waiting. It isn't called in a sweep (a
-    /// test of many seeds), or when the node runs as a real process.
+    /// The simulator calls this method between messages, and also whenever all tasks are idle. It isn't called in a
+    /// sweep (a test of many seeds), or when the node runs as a real process.
     ///
     /// This method must only read the state. It must not panic, lock a [`Mutex`](crate::Mutex) twice, or use its
-    /// [`Node`] to send, log, spawn, choose at random or access the disk. If it does, the lab or replay shows an error
-    /// instead of the state.
+    /// [`Node`] to send, log, spawn, generate random numbers or access the disk. If it does, the lab or replay shows an
+    /// error instead of the state.
     fn show(&self, view: &mut View) {
         let _ = view;
     }
 
-    /// Describes a message between nodes whose `body` is opaque, for example because it wraps a library's binary
-    /// format. In simulated runs, stories, diagrams and the lab show the description instead of the body. By default,
-    /// no message has a description.
+    /// Returns a readable version of an opaque message between nodes, such as one in a library's binary format. The
+    /// lab, and the stories and diagrams of simulated runs, show this description instead of the body. By default, no
+    /// message has a description.
     ///
     /// `body` is JSON text. Return an object with a `type`, like any other body, or `None` to show the body as it is.
     ///

@@ -68,8 +68,8 @@ thread_local! {
     static IS_READ_ONLY: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Calls `show` with side effects forbidden, so that it can't change the run. Attempting a side effect causes a
-/// panic. `show` must catch that panic itself, or side effects would stay forbidden on this thread.
+/// Calls `show` with side effects forbidden, so that it can't change the run. Any side effect panics. `show` must catch
+/// its own panics, because unwinding through this function would leave `IS_READ_ONLY` set.
 pub(crate) fn read_only<T>(show: impl FnOnce() -> T) -> T {
     IS_READ_ONLY.set(true);
     let result = show();
@@ -77,8 +77,8 @@ pub(crate) fn read_only<T>(show: impl FnOnce() -> T) -> T {
     result
 }
 
-/// Call this before every side effect. Inside [`read_only`], it panics with a message such as "it must not send a
-/// message", where `effect` is "send a message".
+/// Panics if called inside [`read_only`]. Call this before every side effect. `effect` describes the side effect for
+/// the panic message, as in `check_effect("send a message")`.
 #[inline]
 pub(crate) fn check_effect(effect: &str) {
     assert!(!IS_READ_ONLY.get(), "it must not {effect}");

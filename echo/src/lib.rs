@@ -6,8 +6,8 @@ use serde_json::value::RawValue;
 
 pub struct Server;
 
-// Unlike in the other stages, this enum has no `tag = "type"`, because serde can't read a `RawValue` in a tagged enum.
-// With or without the tag, `common` chooses the variant by the message's `type` field.
+// The other stages use `tag = "type"` here, but serde can't read a `RawValue` in a tagged enum. Omitting the tag is
+// fine, because `common` still chooses the variant by the message's `type` field.
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Request {

@@ -21,7 +21,7 @@ pub enum Response {
     },
     WriteOk,
     CasOk,
-    /// Never sent: the library's messages ask for no reply.
+    /// Never sent, because `Request::Paxos` is a one-way message without a `msg_id`.
     PaxosOk,
 }
 

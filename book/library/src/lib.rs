@@ -21,14 +21,14 @@ use tokio::time::{sleep, timeout};
 
 /// The library counts time in ticks of this length.
 const TICK: Duration = Duration::from_millis(50);
-/// After how many ticks the library checks its leader, and resends unacknowledged messages.
+/// How often, in ticks, the library checks that its leader is alive and resends unacknowledged messages.
 const TIMEOUT_TICKS: u64 = 6;
 /// How long a request waits for its command to be decided.
 const DECISION_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub struct Server {
     node: Node,
-    /// The names of all nodes, sorted. The library's IDs count from 1 in this list.
+    /// The names of all nodes, sorted. The library's ID for a node is its index in this list plus 1.
     names: Vec<String>,
     state: Mutex<State>,
 }
@@ -38,14 +38,14 @@ struct State {
     kv: Kv,
     /// How many entries of the log have been applied.
     applied: usize,
-    /// The commands that have been executed. The network can duplicate a proposal, which then is in the log twice.
+    /// The commands executed so far. If the network duplicates a proposal, the log has the same command twice.
     executed: BTreeSet<CommandId>,
     /// How many commands this node has proposed.
     proposed: u64,
     waiting: BTreeMap<CommandId, oneshot::Sender<Result<Response>>>,
 }
 
-/// The node that proposed a command, and its count of proposals.
+/// The node that proposed a command, and the command's sequence number on that node.
 type CommandId = (NodeId, u64);
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -139,11 +139,11 @@ impl Server {
             return response;
         }
         self.state.lock().waiting.remove(&id);
-        // The command may still be decided later, so the error must be indefinite.
+        // The command may still be decided later, so return `Timeout`, which means that the outcome is unknown.
         Err(Error::new(ErrorCode::Timeout, "the command was not decided in time"))
     }
 
-    /// Calls `input`, and then does what the library asks for: sends its messages, and applies its decided entries.
+    /// Calls `input` on the state. Then sends the library's outgoing messages, and applies any newly decided entries.
     fn drive<T>(&self, input: impl FnOnce(&mut State) -> T) -> T {
         let state = &mut *self.state.lock();
         let result = input(state);

@@ -82,7 +82,7 @@ impl Handler for Server {
 }
 
 impl Server {
-    /// Assigns this node's next offset. With two nodes, one uses even offsets and the other odd.
+    /// Appends a message at an offset that no other node uses. With two nodes, one uses even offsets and the other odd.
     fn append(&self, key: &str, msg: u64) -> usize {
         let mut logs = self.logs.lock();
         let log = logs.entry(key.to_owned()).or_default();

@@ -1,4 +1,4 @@
-//! Wrong on purpose: a lock whose tokens are unique, but don't increase from one node to another.
+//! Wrong on purpose: a lock whose fencing tokens are unique, but a later holder can get a lower token.
 
 use std::time::Duration;
 
@@ -74,7 +74,7 @@ impl Handler for Server {
 }
 
 impl Server {
-    /// Among three nodes, the first generates 3, 6, 9 and so on, and the second 4, 7, 10.
+    /// Returns a token that no other node generates. With three nodes, n0 uses 3, 6, 9, and n1 uses 4, 7, 10.
     fn next_token(&self) -> u64 {
         let (id, peers) = (self.node.id(), self.node.peers());
         let index = peers.iter().filter(|peer| peer.as_str() < id).count() as u64;
@@ -83,7 +83,7 @@ impl Server {
         *count * (peers.len() as u64 + 1) + index
     }
 
-    /// Fails if another request changes the lock in the meantime.
+    /// Takes the lock, after waiting for `LEASE` if it is held. Fails if another request changes the lock first.
     async fn acquire(&self) -> Result<Response> {
         let lock = self.read().await?;
         if lock.is_held {

@@ -1,6 +1,5 @@
-//! Lets serde deserialise a request's body into an enum, with or without `#[serde(tag = "type")]`. An enum with that
-//! attribute reads the body as a map, and finds the `type` field itself. For an enum without the attribute, this module
-//! selects the variant that the `type` field names.
+//! Lets serde deserialise a request's body into an enum, with or without `#[serde(tag = "type")]`. With the attribute,
+//! serde chooses the variant by the `type` field. Without the attribute, this module does so.
 //!
 //! The two kinds of enum treat numbers differently. With the attribute, serde buffers all fields first, which turns
 //! integers of more than 64 bits into floats. Without the attribute, each field is read directly, so a `RawValue` keeps
@@ -66,7 +65,7 @@ impl<'de, M: MapAccess<'de>> EnumAccess<'de> for RequestFields<M> {
 /// The fields of a variant: first the fields that came before `type`, then the remaining ones.
 pub struct Fields<'de, M> {
     before: vec::IntoIter<(Cow<'de, str>, &'de RawValue)>,
-    /// The value for the key that was just returned, if that key came from `before`.
+    /// When `next_key_seed` takes a field from `before`, it keeps the field's value here for `next_value_seed`.
     value: Option<&'de RawValue>,
     after: M,
 }
@@ -121,7 +120,7 @@ impl<'de, M: MapAccess<'de>> VariantAccess<'de> for Fields<'de, M> {
 #[serde(transparent)]
 pub struct Text<'a>(#[serde(borrow)] pub Cow<'a, str>);
 
-/// Passes a string to `seed`, and preserves the borrow if there is one.
+/// Deserialises `text` with `seed`. If `text` borrows from the JSON input, the result can borrow from it too.
 pub fn forward_str<'de, S: DeserializeSeed<'de>, E: de::Error>(
     text: &Cow<'de, str>,
     seed: S,

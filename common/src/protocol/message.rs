@@ -45,8 +45,8 @@ impl Message {
 
     /// Reads one line, with or without its line end.
     ///
-    /// Fails with [`ErrorCode::MalformedRequest`] if the line is not a JSON object with the strings
-    /// `src` and `dest` and the object `body`. The error says why, and quotes the line's start.
+    /// Fails with [`ErrorCode::MalformedRequest`] unless the line is a JSON object in which `src` and `dest` are
+    /// strings and `body` is an object. The error says why, and quotes the start of the line.
     pub fn parse(line: &[u8]) -> Result<Message> {
         let message = text(line).map_err(String::from).and_then(|text| {
             let message: Message = serde_json::from_str(text).map_err(|error| describe(&error))?;
@@ -60,7 +60,7 @@ impl Message {
         })
     }
 
-    /// Parses the fields that any body may have. `Id` is either `u64` or [`MessageId`], which accepts any integer.
+    /// Parses the body's `type`, `msg_id` and `in_reply_to`. `Id` is `u64`, or [`MessageId`] to accept any integer.
     ///
     /// Fails with [`ErrorCode::MalformedRequest`] if `type` isn't a string, or an ID isn't an integer.
     pub fn header<'a, Id: Deserialize<'a>>(&'a self) -> Result<Header<'a, Id>> {
@@ -76,7 +76,7 @@ impl Message {
         serde_json::from_str(body.remove("msg_id")?.get()).ok()
     }
 
-    /// Reads the whole body as a `T`. Fails with serde's message, which names a missing field.
+    /// Reads the whole body as a `T`. The error is serde's description of the problem, such as a missing field.
     pub(crate) fn read_body<'a, T: Deserialize<'a>>(&'a self) -> Result<T, String> {
         serde_json::from_str(self.body.get()).map_err(|error| describe(&error))
     }
@@ -123,8 +123,8 @@ fn text(line: &[u8]) -> Result<&str, &'static str> {
     }
 }
 
-/// Serde's error message, escaped and truncated because it may quote untrusted input. The line and column are removed,
-/// because serde may have counted them from the start of the body rather than the start of the input line.
+/// Serde's error message, escaped and truncated because it may quote untrusted input. Omits serde's line and column
+/// numbers, which would mislead when only the body was parsed rather than the whole message.
 fn describe(error: &serde_json::Error) -> String {
     let location = format!(" at line {} column {}", error.line(), error.column());
     let description = error.to_string();

@@ -22,7 +22,7 @@ impl MessageId {
         {
             return Some(MessageId::Short(number));
         }
-        // The text is valid JSON, so if it has only digits, it is an integer.
+        // The text is known to be valid JSON, so it is an integer if it has only digits after the optional sign.
         let digits = text.strip_prefix('-').unwrap_or(text);
         let is_whole = digits.bytes().all(|byte| byte.is_ascii_digit());
         is_whole.then(|| MessageId::Long(text.into()))

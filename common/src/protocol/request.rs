@@ -86,10 +86,10 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for WithoutIds<A> {
     }
 }
 
-/// If `T` doesn't know the message type `kind`, returns the types that it does know.
+/// Returns `None` if `T` accepts the message type `kind`. Otherwise, returns the message types that `T` accepts.
 ///
-/// An ordinary serde error is only text, so code can't tell an unknown message type from an invalid field. We therefore
-/// deserialise a body that has only the `type` field, with an error type that distinguishes the two cases.
+/// A `serde_json` error can't tell us whether the message type was unknown or a field was invalid. So we deserialise a
+/// body that has only the `type` field, and use our own error type, `Probe`, to tell the two cases apart.
 fn probe<T: DeserializeOwned>(kind: &str) -> Option<&'static [&'static str]> {
     let fields = MapDeserializer::<_, Probe>::new(std::iter::once(("type", kind)));
     match T::deserialize(RequestFields(fields)) {

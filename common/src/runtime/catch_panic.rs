@@ -31,8 +31,8 @@ thread_local! {
     static LOCATION: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
-/// Calls `function`. If it panics, returns the panic as an error. The panic isn't printed, so the caller can write it
-/// to the right node's log.
+/// Calls `function`. If it panics, returns the panic as an error instead of printing it. The caller can then write the
+/// panic to the log of the node that panicked.
 pub fn catch_panic<T>(function: impl FnOnce() -> T) -> Result<T, Panic> {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| {

@@ -16,7 +16,7 @@ pub struct DiskFile {
 
 impl DiskFile {
     /// The disk of the node `id`. The workbench passes the disk's folder in an environment variable. Maelstrom doesn't,
-    /// so we fall back on a folder named after the node and its parent's process ID, which a restart doesn't change.
+    /// so the fallback is a folder named after `id` and the parent process's ID. Both stay the same after a restart.
     ///
     /// This fallback fails in two cases. With Maelstrom's `--test-count`, all runs have the same parent process, so a
     /// node finds the previous run's disk. And if a wrapper script starts the node without `exec`, the node has a new
@@ -66,7 +66,7 @@ impl Storage for DiskFile {
 /// Ignores the error if the file system doesn't support syncing, as is common for network shares and for the shared
 /// folders of virtual machines. Without a sync, the data survives a node crash, but not a power failure.
 fn unless_unsupported(synced: io::Result<()>) -> io::Result<()> {
-    /// The error number with which macOS rejects an unsupported sync. Rust has no `ErrorKind` for it.
+    /// The error number that macOS returns for an unsupported sync. Rust has no `ErrorKind` for it.
     const ENOTSUP: i32 = 45;
     synced.or_else(|error| match error.kind() {
         ErrorKind::InvalidInput | ErrorKind::Unsupported => Ok(()),

@@ -9,9 +9,9 @@ use super::host::{Host, msg_id_base_after};
 impl Host {
     /// The host for this process.
     ///
-    /// A restarted node must not reuse message IDs, so its first ID depends on the restart count, which the workbench
-    /// passes in an environment variable. If that variable isn't set, a node in a cluster starts at a random ID, and a
-    /// node that runs on its own starts at 1.
+    /// A restarted node must not reuse message IDs, so its first message ID is based on the restart count. The
+    /// workbench passes that count in an environment variable. Without the variable, the first message ID is random if
+    /// the node is in a cluster, and 1 otherwise.
     pub(crate) fn of_process(is_in_cluster: bool) -> Host {
         let restarts = env::var(Host::RESTARTS_VARIABLE).ok().and_then(|text| text.parse().ok());
         let msg_id_base = match restarts {

@@ -68,8 +68,8 @@ impl<H: Handler> Inspect for Adapter<H> {
     }
 }
 
-/// Passes `request` to a handler, polls the handler once, and returns the reply if there is one by then. `with_outbox`
-/// must return a server that sends its replies to the given outbox.
+/// Polls the handler for `request` once, and returns its reply, or `None` if it hasn't replied yet. To capture the
+/// reply, this function passes its own outbox to `with_outbox`, which must return a server that replies through it.
 fn reply_at_once(
     request: &Message,
     with_outbox: &dyn Fn(Outbox) -> Arc<dyn DynHandler>,

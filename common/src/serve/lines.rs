@@ -22,7 +22,7 @@ pub struct Lines<R> {
     line: Vec<u8>,
     /// How many bytes of the line have been read so far, including any that didn't fit into `line`.
     length: usize,
-    /// Whether `line` has been returned, so that the next byte starts a new line.
+    /// Whether `next` has already returned `line`. If so, the next call clears `line` first.
     is_returned: bool,
 }
 

@@ -1,4 +1,4 @@
-//! The state of a node from `init` to the end of its input, and how it dispatches each message.
+//! Holds a node's state, and dispatches each incoming message.
 
 use std::fmt::Display;
 use std::future::poll_fn;
@@ -34,7 +34,7 @@ impl NodeState {
         NodeState { init, running: None, outbox, seed }
     }
 
-    /// Handles one message as far as possible without waiting.
+    /// Dispatches one message. If its handler has to wait, the handler continues in the background.
     pub async fn receive(&mut self, message: Message) {
         let header: Header = match message.header() {
             Ok(header) => header,
@@ -97,7 +97,7 @@ fn not_initialised(kind: &str) -> Error {
 struct Identity {
     node_id: String,
     node_ids: Vec<String>,
-    /// Not in Maelstrom. The workbench adds this field if the members can change.
+    /// Maelstrom doesn't send this field. The workbench sends it if the cluster's membership can change.
     initial_members: Option<Vec<String>>,
 }
 

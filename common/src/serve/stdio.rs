@@ -21,14 +21,14 @@ use crate::{Handler, Host, Message, Mutex, excerpt_of};
 /// The buffer is flushed once it reaches this size: 64 KiB, the capacity of a pipe on Linux.
 const BATCH: usize = 64 * 1024;
 
-/// Runs a node on stdin and stdout until stdin ends (Maelstrom protocol, Nodes and Networks).
+/// Runs a node that speaks the Maelstrom protocol on stdin and stdout, until stdin ends.
 ///
 /// Returns success once stdin has ended and all output is written (see [`serve`](crate::serve)). It also returns
 /// success if the process that reads stdout closes the pipe. If the node can't start, or stdout fails in any other way,
 /// it logs the reason to stderr and returns failure. See [`serve_streams`] for how lines are read and written.
 ///
-/// Return this function's result from `main` at once. A thread may still be reading stdin, and that thread ends only
-/// when the process exits.
+/// Exit as soon as this function returns, by returning its result from `main`. A background thread may still be blocked
+/// reading stdin, and only exiting the process stops that thread.
 pub fn run<H: Handler>() -> ExitCode {
     run_server(dyn_handler::init::<H>)
 }

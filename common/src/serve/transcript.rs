@@ -61,7 +61,7 @@ impl Transcript {
         let runtime = Builder::new_current_thread()
             .enable_time()
             .start_paused(true)
-            // The thread parks when all tasks are idle, before tokio advances the paused clock.
+            // Tokio parks the thread when all tasks are idle. It calls this hook before it advances the paused clock.
             .on_thread_park(move || idle.notify_waiters())
             .build()
             .expect("a runtime on this thread");

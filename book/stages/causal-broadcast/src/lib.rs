@@ -14,7 +14,7 @@ const INITIAL_BACKOFF: Duration = Duration::from_millis(50);
 /// Caps the backoff, so that a retry comes at most RPC_TIMEOUT + MAX_BACKOFF after a partition heals.
 const MAX_BACKOFF: Duration = Duration::from_secs(1);
 
-/// For each node, a number of its broadcasts. A missing entry means zero.
+/// Counts broadcasts by the node where they originated. A missing entry means zero.
 type VectorClock = BTreeMap<String, u64>;
 
 pub struct Server {
@@ -32,12 +32,12 @@ struct State {
     pending: Vec<Stamped>,
 }
 
-/// A value, and what happened before it.
+/// A broadcast value, stamped with its origin node and its causal dependencies.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Stamped {
     message: i64,
     origin: String,
-    /// What the origin had delivered when a client gave it the value.
+    /// The origin's `delivered` clock at the time when it received the value from a client.
     dependencies: VectorClock,
 }
 
@@ -93,7 +93,7 @@ impl State {
         self.pending.push(stamped);
         while let Some(index) = self.pending.iter().position(|stamped| self.is_ready(stamped)) {
             let Stamped { message, origin, dependencies } = self.pending.remove(index);
-            // After a retry, the same broadcast arrives again. It must be counted only once.
+            // Skip duplicates from retries. A broadcast is new only if it is the next in sequence from its origin.
             if count(&dependencies, &origin) == count(&self.delivered, &origin) {
                 self.messages.insert(message);
                 *self.delivered.entry(origin).or_default() += 1;

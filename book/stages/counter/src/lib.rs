@@ -13,7 +13,7 @@ const RPC_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub struct Server {
     node: Node,
-    /// How many reads this node has handled. `catch_up` writes this count, so it writes a new value each time.
+    /// How many reads this node has handled. `catch_up` uses this count to get a new value for each write.
     reads: Mutex<u64>,
 }
 
@@ -93,8 +93,8 @@ impl Server {
         }
     }
 
-    /// Writes a new value to this node's own key. seq-kv keeps each node's operations in order, so this node's next
-    /// read sees a state that is at least as recent as that write.
+    /// Prevents a stale read by writing a new value to this node's own key. seq-kv keeps each node's operations in
+    /// order, so this node's next read sees a state that is at least as recent as that write.
     async fn catch_up(&self) -> Result<()> {
         let value = {
             let mut reads = self.reads.lock();

@@ -72,7 +72,7 @@ impl Handler for Server {
 }
 
 impl Server {
-    /// Fails if another request changes the lock in the meantime.
+    /// Takes the lock, after waiting for `LEASE` if it is held. Fails if another request changes the lock first.
     async fn acquire(&self) -> Result<Response> {
         let lock = self.read().await?;
         if lock.is_held {

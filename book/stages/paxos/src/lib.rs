@@ -1,4 +1,4 @@
-//! A linearizable key-value store, part 2: promises make compare-and-set safe (CASPaxos).
+//! A linearizable key-value store, part 2: adds compare-and-set, using the CASPaxos algorithm.
 //!
 //! Every operation has a ballot, which is a logical timestamp. Phase 1 reads the value from a majority, and those nodes
 //! promise to reject every lower ballot. Phase 2 writes the new value to a majority. Any two majorities share a node,
@@ -17,7 +17,7 @@ pub struct Server {
     node: Node,
     /// This node's copy of each key. Every change is saved before the node replies.
     registers: Mutex<BTreeMap<u64, Register>>,
-    /// The highest ballot counter that a rejection has reported.
+    /// The highest ballot counter that this node has seen in a `Rejected` reply.
     rejected_counter: Mutex<u64>,
 }
 
@@ -29,7 +29,7 @@ struct Register {
     accepted: Proposal,
 }
 
-/// A logical timestamp. Ordered by these fields, from top to bottom.
+/// A logical timestamp. Ordered by `counter`, and then by `node`.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Ballot {
     counter: u64,
@@ -86,7 +86,7 @@ impl Handler for Server {
                 Ok(Response::WriteOk)
             }
             Request::Cas { key, from, to } => {
-                // A failed compare-and-set still reveals the value, so it writes the value back, as a read does.
+                // A failed compare-and-set acts as a read. Like a read, it must write the unchanged value back.
                 let swap = |value| if value == Some(from) { Some(to) } else { value };
                 let value = self.propose(key, swap).await?.ok_or_else(|| missing(key))?;
                 if value != from {
@@ -157,8 +157,8 @@ impl Server {
         Ok(())
     }
 
-    /// Sends a request to every peer, and returns the successful replies once a majority, counting this node, has
-    /// succeeded. Returns `None` if too few peers succeed.
+    /// Sends a request to every peer, and returns the successful replies as soon as those peers and this node form a
+    /// majority. Returns `None` if too few peers succeed.
     async fn ask_majority(&self, request: &Request) -> Option<Vec<Response>> {
         let cluster_size = self.node.peers().len() + 1;
         let mut replies = self.node.rpc_peers(request, RPC_TIMEOUT);

@@ -7,14 +7,14 @@
 //! finish   update and unlock each key   after a crash here, another node does the rest
 //! ```
 //!
-//! A transaction sees exactly the transactions whose commit timestamps precede its start timestamp.
-//! That is *snapshot isolation*. It is weaker than serializability: two transactions can each read a
-//! key that the other writes, and both commit, which is called *write skew*.
+//! A transaction sees the writes that were committed before its start timestamp, and none committed later. That is
+//! *snapshot isolation*. It is weaker than serializability: two transactions can each read a key that the other writes,
+//! and both commit, which is called *write skew*.
 //!
-//! Nobody waits long for a coordinator. A node that has waited too long for a lock *resolves* the lock. It writes
-//! "aborted" to the holder's commit record, unless the record already has an outcome. Then it applies the recorded
-//! outcome to the key. The holder's coordinator may be slow rather than dead, but an "aborted" record *fences* that
-//! coordinator: it can no longer commit the transaction.
+//! A crashed coordinator can't block other nodes. A node that has waited too long for a lock *resolves* it: the node
+//! writes "aborted" to the commit record of the lock's transaction, unless that record already has an outcome. Then the
+//! node applies the recorded outcome to the key. If the coordinator was only slow, the "aborted" record *fences* it:
+//! the coordinator can no longer commit the transaction.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -53,7 +53,7 @@ impl Coordinator {
         }
     }
 
-    /// Tries to commit a transaction under a new ID. Returns its lists, or `None` if it was aborted.
+    /// Tries to commit a transaction under a new ID. Returns the lists that it fetched, or `None` if it was aborted.
     async fn attempt(&self, txn: &Txn) -> Option<BTreeMap<Key, List>> {
         let id = self.services.timestamp().await;
         let mut appends = appends_by_key(txn);
@@ -87,13 +87,13 @@ impl Coordinator {
         (outcome != Outcome::Aborted).then_some(lists)
     }
 
-    /// Reads a key from the snapshot of a transaction.
+    /// Reads a key as of `id`, which is the transaction's start timestamp.
     async fn read(&self, key: Key, id: TxnId) -> List {
         self.set_status(id, format!("reading key {key}"));
         loop {
             let row: Row = self.services.read(key).await;
             match row.holder() {
-                // The holder started earlier, so its commit timestamp may precede this snapshot too.
+                // Wait for a holder that started earlier, because its write may belong in this transaction's snapshot.
                 Some(holder) if holder < id => self.wait_or_resolve(key, holder).await,
                 _ => return row.list_at(id),
             }
@@ -108,7 +108,7 @@ impl Coordinator {
             match row.holder() {
                 Some(holder) if holder != lock.txn => self.wait_or_resolve(key, holder).await,
                 Some(_) => return true,
-                // The key is unlocked, but another transaction has committed a write to it since this one started.
+                // The lock is free but wasn't granted: another transaction wrote the key after this one started.
                 None => return false,
             }
         }

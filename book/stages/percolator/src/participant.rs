@@ -1,7 +1,7 @@
 //! The rules for one key, which is a *participant* in every transaction that uses it.
 //!
-//! lin-kv runs no code of ours, so a node reads the key's row, applies a rule, and writes the row
-//! back by compare-and-set.
+//! These rules can't run inside lin-kv. Instead, a node reads the key's `Row`, applies a rule, and writes the row back
+//! with compare-and-set.
 
 use serde::{Deserialize, Serialize};
 

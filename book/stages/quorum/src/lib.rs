@@ -8,7 +8,7 @@ use std::time::Duration;
 use common::{Error, ErrorCode, Handler, Mutex, Node, Result, View};
 use serde::{Deserialize, Serialize};
 
-// ABD's names for these two types.
+// The ABD algorithm calls a ballot a timestamp, and a proposal a write.
 pub use {Ballot as Timestamp, Proposal as Write};
 
 /// How long to wait for a peer's reply.
@@ -26,7 +26,7 @@ struct Register {
     accepted: Proposal,
 }
 
-/// A logical timestamp. Ordered by these fields, from top to bottom.
+/// A logical timestamp. Ordered by `counter`, and then by `node`.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Ballot {
     counter: u64,
@@ -71,7 +71,7 @@ impl Handler for Server {
         match request {
             Request::Read { key } => {
                 let latest = self.phase_1(key).await?;
-                // This write may have reached only a minority. Copy it to a majority, so that later reads see it.
+                // `latest` may be stored on only a minority. Copy it to a majority, so that later reads see it.
                 self.phase_2(key, latest.clone()).await?;
                 Ok(Response::ReadOk { value: latest.value.ok_or_else(|| missing(key))? })
             }
@@ -123,8 +123,8 @@ impl Server {
         Ok(())
     }
 
-    /// Sends a request to every peer, and returns the successful replies once a majority, counting this node, has
-    /// succeeded. Returns `None` if too few peers succeed.
+    /// Sends a request to every peer, and returns the successful replies as soon as those peers and this node form a
+    /// majority. Returns `None` if too few peers succeed.
     async fn ask_majority(&self, request: &Request) -> Option<Vec<Response>> {
         let cluster_size = self.node.peers().len() + 1;
         let mut replies = self.node.rpc_peers(request, RPC_TIMEOUT);

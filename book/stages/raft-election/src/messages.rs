@@ -1,4 +1,4 @@
-//! What clients and nodes send each other. Every request and reply of Raft carries its sender's term.
+//! What clients and nodes send each other. Every Raft request and reply carries its sender's term.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! The rules of Raft (figure 2 of the paper). No method waits, so each is one atomic step of the algorithm.
+//! The rules of Raft (figure 2 of the paper). No method is `async`, so each call is one atomic step of the algorithm.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -31,7 +31,7 @@ pub struct Raft {
     count: u64,
 }
 
-/// The state that survives a restart. Every change is saved before any message depends on it.
+/// The state that survives a restart. Every change is saved before the node sends a message based on it.
 #[derive(Default, Serialize, Deserialize)]
 struct Persistent {
     current_term: u64,
@@ -119,7 +119,7 @@ impl Raft {
 
 // IDs and heartbeats.
 impl Raft {
-    /// Returns an ID, if this node is the leader. No other node generates IDs with this term.
+    /// Returns a new ID, if this node is the leader. The ID contains the term, so no other leader can generate it.
     pub fn next_id(&mut self) -> Option<(u64, u64)> {
         if self.role != Role::Leader {
             return None;

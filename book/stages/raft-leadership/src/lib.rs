@@ -7,7 +7,7 @@
 //! - `raft/leadership.rs` adds CheckQuorum and pre-vote.
 //! - `messages.rs` has the requests and replies.
 //! - `lists.rs` has the state machine, and `dedup.rs` adds deduplication to it.
-//! - This file has everything that waits: for a client's result, a timer, or a peer.
+//! - This file has the async code: client requests, timers and RPCs.
 //!
 //! Names and section numbers are from the Raft paper, <https://raft.github.io/raft.pdf>.
 //! "Dissertation" means Diego Ongaro's PhD thesis, <https://github.com/ongardie/dissertation>.
@@ -88,8 +88,8 @@ impl Server {
             // An attempt can fail immediately, such as when no leader is known, so wait before the next attempt.
             sleep(BACKOFF).await;
         }
-        // Even if every attempt definitely failed, the network may have duplicated a request, and the duplicate may
-        // have succeeded.
+        // The outcome is unknown even if every attempt was rejected: the network may have duplicated a request, and the
+        // duplicate may have succeeded.
         let text = "no attempt was acknowledged, but the transaction may still take effect";
         Err(Error::new(ErrorCode::Timeout, text))
     }
@@ -162,7 +162,7 @@ impl Server {
     /// Contacts every follower periodically, for as long as this node is the leader.
     async fn lead(self: &Arc<Self>) {
         while self.raft.lock().role() == Role::Leader {
-            // Don't let the election timer expire, or this node would start an election as soon as it is deposed.
+            // Keep resetting the timer. If it expired, this node would start an election as soon as it was deposed.
             self.raft.lock().reset_election_timer();
             for peer in self.node.peers() {
                 self.node.spawn(self.clone().append_entries(peer.clone()));

@@ -6,7 +6,7 @@
 //! - `raft.rs` has the rules: figure 2 of the paper. Read it first.
 //! - `messages.rs` has the requests and replies.
 //! - `lists.rs` has the state machine.
-//! - This file has everything that waits: for a client's result, a timer, or a peer.
+//! - This file has the async code: client requests, timers and RPCs.
 //!
 //! Names and section numbers are from the Raft paper, <https://raft.github.io/raft.pdf>.
 
@@ -122,7 +122,7 @@ impl Server {
     /// Contacts every follower periodically, for as long as this node is the leader.
     async fn lead(self: &Arc<Self>) {
         while self.raft.lock().role() == Role::Leader {
-            // Don't let the election timer expire, or this node would start an election as soon as it is deposed.
+            // Keep resetting the timer. If it expired, this node would start an election as soon as it was deposed.
             self.raft.lock().reset_election_timer();
             for peer in self.node.peers() {
                 self.node.spawn(self.clone().append_entries(peer.clone()));

@@ -1,4 +1,4 @@
-//! The rules of Raft (figure 2 of the paper). No method waits, so each is one atomic step of the algorithm.
+//! The rules of Raft (figure 2 of the paper). No method is `async`, so each call is one atomic step of the algorithm.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -40,7 +40,7 @@ pub struct Raft {
     waiting: BTreeMap<usize, oneshot::Sender<Txn>>,
 }
 
-/// The state that survives a restart. Every change is saved before any message depends on it.
+/// The state that survives a restart. Every change is saved before the node sends a message based on it.
 #[derive(Default, Serialize, Deserialize)]
 struct Persistent {
     current_term: u64,
@@ -74,7 +74,7 @@ impl Raft {
             self.save();
             self.role = Role::Follower;
             self.leader_id = None;
-            // Stop waiting, because the next leader may commit other transactions at these indexes.
+            // Drop the waiting clients, because the next leader may commit other transactions at their indexes.
             self.waiting.clear();
         }
     }
@@ -202,7 +202,7 @@ impl Raft {
         let last_new_index = request.prev_log_index + request.entries.len();
         let mut changed = false;
         for (index, entry) in (request.prev_log_index + 1..).zip(request.entries) {
-            // Keep entries that already match, or a delayed request could truncate entries that were acknowledged.
+            // Skip an entry that the log already has. Otherwise, a delayed request could truncate acknowledged entries.
             if index > self.last_index() || self.term_at(index) != entry.term {
                 self.persistent.log.truncate(index - 1);
                 self.persistent.log.push(entry);
@@ -241,7 +241,7 @@ impl Raft {
             return;
         }
         let progress = self.progress_mut(&peer);
-        // Replies can arrive out of order, so `match_index` only ever increases.
+        // Replies can arrive out of order, so don't let an older reply lower `match_index`.
         if success && last_sent > progress.match_index {
             progress.next_index = last_sent + 1;
             progress.match_index = last_sent;
@@ -253,12 +253,12 @@ impl Raft {
 
     /// Moves `next_index` back by a whole term at a time. Figure 2 moves it back by only one entry.
     fn backtrack(&mut self, peer: &str, conflict: Conflict) {
-        // If the leader also has entries of the conflicting term, the follower has all of those, so resume after them.
+        // Resume after the leader's last entry of the conflicting term, if any. The follower has that entry too.
         let has_term = |index: &usize| Some(self.term_at(*index)) == conflict.term;
         let last_shared = (1..=self.last_index()).rfind(has_term);
         let next_index = last_shared.map_or(conflict.index, |index| index + 1);
         let progress = self.progress_mut(peer);
-        // A rejection may be delayed, so never go back to entries that the follower has acknowledged.
+        // This rejection may be outdated, so don't go back to entries that the follower has already acknowledged.
         progress.next_index = next_index.max(progress.match_index + 1);
     }
 

@@ -8,7 +8,7 @@ pub type Members = BTreeSet<String>;
 
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Configuration {
-    /// The version of the request that asked for these members. The initial members have version 0.
+    /// The `version` from the client's `Reconfigure` request. The initial members have version 0.
     pub version: u64,
     pub members: Members,
     /// The previous members, if this is a joint configuration. A quorum then needs a majority of them too.

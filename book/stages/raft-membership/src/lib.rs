@@ -1,7 +1,7 @@
 //! Raft, part 8: joint consensus changes the members while the cluster runs.
 //!
-//! The set of members is stored in the log. Every rule that counted a majority of all nodes now asks the latest
-//! configuration whether it has a quorum (§6).
+//! The set of members is stored in the log. Where earlier stages needed a majority of all nodes, this stage needs a
+//! quorum of the latest configuration (§6).
 //!
 //! - `raft.rs` has the rules: figure 2 of the paper. Read it first.
 //! - `raft/leadership.rs` adds CheckQuorum and pre-vote.
@@ -11,7 +11,7 @@
 //! - `messages.rs` has the requests and replies.
 //! - `lists.rs` has the state machine, and `dedup.rs` adds deduplication to it.
 //! - `session.rs` numbers transactions, so that `dedup.rs` can forget their results.
-//! - This file has everything that waits: for a client's result, a timer, or a peer.
+//! - This file has the async code: client requests, timers and RPCs.
 //!
 //! Names and section numbers are from the Raft paper, <https://raft.github.io/raft.pdf>.
 //! "Dissertation" means Diego Ongaro's PhD thesis, <https://github.com/ongardie/dissertation>.
@@ -107,8 +107,8 @@ impl Server {
             // An attempt can fail immediately, such as when no leader is known, so wait before the next attempt.
             sleep(BACKOFF).await;
         }
-        // Even if every attempt definitely failed, the network may have duplicated a request, and the duplicate may
-        // have succeeded.
+        // The outcome is unknown even if every attempt was rejected: the network may have duplicated a request, and the
+        // duplicate may have succeeded.
         let text = "no attempt was acknowledged, but the transaction may still take effect";
         Err(Error::new(ErrorCode::Timeout, text))
     }
@@ -132,8 +132,8 @@ impl Server {
         Ok(Response::TxnOk { txn })
     }
 
-    /// Changes the members, and replies once the change is committed. If this node isn't the leader, forwards the request
-    /// instead. There are no retries here, because the client repeats its request until it is acknowledged.
+    /// Changes the members, and replies once the change is committed. If this node isn't the leader, forwards the
+    /// request. This method doesn't retry, because the client itself retries until it gets an acknowledgement.
     async fn reconfigure(&self, version: u64, members: Members) -> Result<Response> {
         let is_known = |id: &String| id == self.node.id() || self.node.peers().contains(id);
         if members.is_empty() || !members.iter().all(is_known) {
@@ -209,7 +209,7 @@ impl Server {
     /// Contacts every follower periodically, for as long as this node is the leader.
     async fn lead(self: &Arc<Self>) {
         while self.raft.lock().role() == Role::Leader {
-            // Don't let the election timer expire, or this node would start an election as soon as it is deposed.
+            // Keep resetting the timer. If it expired, this node would start an election as soon as it was deposed.
             self.raft.lock().reset_election_timer();
             self.raft.lock().advance_configuration();
             let followers = self.raft.lock().followers();
@@ -224,7 +224,7 @@ impl Server {
     /// Sends one `AppendEntries` or `InstallSnapshot`, and handles the reply. If the RPC fails, the next heartbeat
     /// serves as the retry.
     async fn replicate(self: Arc<Self>, peer: String) {
-        // Record the round before sending. The reply can confirm only the reads that arrived before this point.
+        // Note the heartbeat round now. The reply must not confirm reads that arrive after the request is sent.
         let round = self.raft.lock().round();
         let Some((request, last_sent)) = self.raft.lock().next_request(&peer) else { return };
         let reply = self.node.rpc(&peer, &request, RPC_TIMEOUT).await;

@@ -1,14 +1,14 @@
 //! Client sessions (dissertation, §6.3). Here, the "client" is the node that submits a transaction to the leader.
 //!
-//! A node numbers its transactions. Each transaction also carries the lowest number that is still pending.
-//! The state machine can forget the results below that number.
+//! A node gives each transaction a sequence number. With each transaction, it also sends the lowest sequence number
+//! that it is still waiting for. The state machine can forget the results of that node's earlier transactions.
 
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-/// A sequence number: how many times the node has started, then how many transactions it has numbered since the last
-/// start. The first part keeps sequence numbers increasing after a restart.
+/// A sequence number: `(incarnation, counter)`. The incarnation is how many times the node has started. The counter
+/// resets on a restart, but the incarnation grows, so sequence numbers keep increasing.
 pub type Sequence = (u64, u64);
 
 /// A transaction's ID. The default is for no-op entries, which have no client.

@@ -8,7 +8,7 @@
 //! - `raft/reads.rs` adds ReadIndex.
 //! - `messages.rs` has the requests and replies.
 //! - `lists.rs` has the state machine, and `dedup.rs` adds deduplication to it.
-//! - This file has everything that waits: for a client's result, a timer, or a peer.
+//! - This file has the async code: client requests, timers and RPCs.
 //!
 //! Names and section numbers are from the Raft paper, <https://raft.github.io/raft.pdf>.
 //! "Dissertation" means Diego Ongaro's PhD thesis, <https://github.com/ongardie/dissertation>.
@@ -89,8 +89,8 @@ impl Server {
             // An attempt can fail immediately, such as when no leader is known, so wait before the next attempt.
             sleep(BACKOFF).await;
         }
-        // Even if every attempt definitely failed, the network may have duplicated a request, and the duplicate may
-        // have succeeded.
+        // The outcome is unknown even if every attempt was rejected: the network may have duplicated a request, and the
+        // duplicate may have succeeded.
         let text = "no attempt was acknowledged, but the transaction may still take effect";
         Err(Error::new(ErrorCode::Timeout, text))
     }
@@ -168,7 +168,7 @@ impl Server {
     /// Contacts every follower periodically, for as long as this node is the leader.
     async fn lead(self: &Arc<Self>) {
         while self.raft.lock().role() == Role::Leader {
-            // Don't let the election timer expire, or this node would start an election as soon as it is deposed.
+            // Keep resetting the timer. If it expired, this node would start an election as soon as it was deposed.
             self.raft.lock().reset_election_timer();
             for peer in self.node.peers() {
                 self.node.spawn(self.clone().append_entries(peer.clone()));
@@ -180,7 +180,7 @@ impl Server {
 
     /// Sends one `AppendEntries`, and handles the reply. If the RPC fails, the next heartbeat serves as the retry.
     async fn append_entries(self: Arc<Self>, peer: String) {
-        // Record the round before sending. The reply can confirm only the reads that arrived before this point.
+        // Note the heartbeat round now. The reply must not confirm reads that arrive after the request is sent.
         let round = self.raft.lock().round();
         let Some(request) = self.raft.lock().append_entries_request(&peer) else { return };
         let last_sent = request.prev_log_index + request.entries.len();

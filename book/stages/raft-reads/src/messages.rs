@@ -1,4 +1,4 @@
-//! What clients and nodes send each other. Every request and reply of Raft carries a term.
+//! What clients and nodes send each other. Every Raft request and reply carries a term.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,7 +10,7 @@ pub enum Request {
     Txn { txn: Txn },
     // Sent between nodes.
     Submit { id: u64, txn: Txn },
-    // Carries the term that the sender would start, not its current term.
+    // In a pre-vote, `term` is the sender's next term, not its current term.
     PreVote(RequestVote),
     RequestVote(RequestVote),
     AppendEntries(AppendEntries),

@@ -1,13 +1,13 @@
 //! Raft, part 2: the leader executes transactions, and replicates its whole state.
 //!
-//! A transaction is committed once a majority has saved the resulting state, during the term in which the leader
-//! executed the transaction. A node votes only for a candidate whose state is at least as up to date as its own, so
-//! every later leader has the transaction too.
+//! A transaction is committed once a majority has saved the resulting state. This must happen in the same term in which
+//! the leader executed the transaction. A node votes only for a candidate whose state is at least as up to date as its
+//! own, so every later leader has the transaction too.
 //!
 //! - `raft.rs` has the rules: figure 2 of the paper. Read it first.
 //! - `messages.rs` has the requests and replies.
 //! - `lists.rs` has the state machine.
-//! - This file has everything that waits: for a client's result, a timer, or a peer.
+//! - This file has the async code: client requests, timers and RPCs.
 //!
 //! Names and section numbers are from the Raft paper, <https://raft.github.io/raft.pdf>.
 
@@ -123,7 +123,7 @@ impl Server {
     /// Contacts every follower periodically, for as long as this node is the leader.
     async fn lead(self: &Arc<Self>) {
         while self.raft.lock().role() == Role::Leader {
-            // Don't let the election timer expire, or this node would start an election as soon as it is deposed.
+            // Keep resetting the timer. If it expired, this node would start an election as soon as it was deposed.
             self.raft.lock().reset_election_timer();
             for peer in self.node.peers() {
                 self.node.spawn(self.clone().append_entries(peer.clone()));

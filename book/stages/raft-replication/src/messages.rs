@@ -1,4 +1,4 @@
-//! What clients and nodes send each other. Every request and reply of Raft carries its sender's term.
+//! What clients and nodes send each other. Every Raft request and reply carries its sender's term.
 
 use serde::{Deserialize, Serialize};
 
@@ -37,7 +37,7 @@ pub struct AppendEntries {
     pub state: State,
 }
 
-/// The data after some number of transactions, which may not all be committed yet.
+/// The lists that result from executing all transactions up to `index`. Some of these transactions may be uncommitted.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct State {
     /// The term of the last transaction.

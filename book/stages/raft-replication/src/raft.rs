@@ -1,4 +1,4 @@
-//! The rules of Raft (figure 2 of the paper). No method waits, so each is one atomic step of the algorithm.
+//! The rules of Raft (figure 2 of the paper). No method is `async`, so each call is one atomic step of the algorithm.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -34,7 +34,7 @@ pub struct Raft {
     waiting: BTreeMap<usize, (oneshot::Sender<Txn>, Txn)>,
 }
 
-/// The state that survives a restart. Every change is saved before any message depends on it.
+/// The state that survives a restart. Every change is saved before the node sends a message based on it.
 #[derive(Default, Serialize, Deserialize)]
 struct Persistent {
     current_term: u64,
@@ -65,7 +65,7 @@ impl Raft {
             self.save();
             self.role = Role::Follower;
             self.leader_id = None;
-            // Stop waiting, because the next leader may commit other transactions at these indexes.
+            // Drop the waiting clients, because the next leader may commit other transactions at their indexes.
             self.waiting.clear();
         }
     }
@@ -181,8 +181,8 @@ impl Raft {
         self.role = Role::Follower;
         self.leader_id = Some(request.leader_id);
         self.reset_election_timer();
-        // Adopt only a newer state, so that a delayed request can't undo what this node has already acknowledged. As a
-        // result, this node may keep a deposed leader's uncommitted state until it receives a state from the new term.
+        // Adopt only a newer state, so that a delayed request can't undo what this node has acknowledged. This node may
+        // therefore keep uncommitted state from a deposed leader until the new leader executes a transaction.
         if (request.state.term, request.state.index) > (self.last_term(), self.last_index()) {
             self.persistent.state = request.state;
             self.save();
@@ -199,7 +199,7 @@ impl Raft {
             return;
         }
         let progress = self.progress_mut(&peer);
-        // Replies can arrive out of order, so `match_index` only ever increases.
+        // Replies can arrive out of order, so don't let an older reply lower `match_index`.
         if success && last_sent > progress.match_index {
             progress.match_index = last_sent;
             self.advance_commit_index();
@@ -212,8 +212,8 @@ impl Raft {
         indexes.push(self.last_index());
         indexes.sort();
         let index = indexes[indexes.len() - majority(&self.node)];
-        // If the leader's state is still from an earlier term, a follower may acknowledge that state without adopting
-        // it. Counting such an acknowledgement is harmless, because clients wait only for transactions of this term.
+        // A follower acknowledges a state even if it keeps a newer one from a deposed leader. That is harmless: it
+        // happens only with states from earlier terms, and clients wait only for transactions of this term.
         self.commit(index);
     }
 

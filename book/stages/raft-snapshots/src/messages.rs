@@ -1,4 +1,4 @@
-//! What clients and nodes send each other. Every request and reply of Raft carries a term.
+//! What clients and nodes send each other. Every Raft request and reply carries a term.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,7 +12,7 @@ pub enum Request {
     Txn { txn: Txn },
     // Sent between nodes.
     Submit { id: Id, txn: Txn },
-    // Carries the term that the sender would start, not its current term.
+    // In a pre-vote, `term` is the sender's next term, not its current term.
     PreVote(RequestVote),
     RequestVote(RequestVote),
     AppendEntries(AppendEntries),
@@ -26,8 +26,8 @@ pub enum Response {
     PreVoteOk { term: u64, vote_granted: bool },
     RequestVoteOk { term: u64, vote_granted: bool },
     AppendEntriesOk { term: u64, success: bool, conflict: Option<Conflict> },
-    // Unlike in the paper, this reply has `success`. A follower that rejects a request from an earlier term replies
-    // with the current term, so the term alone doesn't show whether the follower accepted the snapshot.
+    // The paper's reply has only `term`. We add `success`, because a follower may reject a delayed snapshot from an
+    // earlier term. That rejection carries the current term, so it would otherwise look like an acknowledgement.
     InstallSnapshotOk { term: u64, success: bool },
 }
 
@@ -66,7 +66,7 @@ pub struct InstallSnapshot {
     pub snapshot: Snapshot,
 }
 
-/// The state machine after it has applied the log up to an entry, with that entry's index and term.
+/// A copy of the state machine, with the index and term of the last entry that was applied to it.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Snapshot {
     pub last_included_index: usize,

@@ -1,4 +1,4 @@
-//! The rules of Raft (figure 2 of the paper). No method waits, so each is one atomic step of the algorithm.
+//! The rules of Raft (figure 2 of the paper). No method is `async`, so each call is one atomic step of the algorithm.
 
 mod leadership;
 mod reads;
@@ -40,7 +40,7 @@ pub struct Raft {
     state_machine: DedupLists,
 
     // Volatile, on a candidate or pre-candidate.
-    /// The nodes that voted for this node in this term. During a pre-vote, the nodes that would vote for it next term.
+    /// The nodes that have voted for this node in the current election or pre-vote.
     votes: BTreeSet<String>,
 
     // Volatile, on a leader.
@@ -49,14 +49,14 @@ pub struct Raft {
     waiting: BTreeMap<usize, oneshot::Sender<Txn>>,
     /// The current round of heartbeats. Each read starts a new round.
     ///
-    /// An election must not reset this counter. A request that this node sent in an earlier term may be delayed. The
-    /// follower's reply then carries the current term, so this node counts the reply. If the counter had been reset,
-    /// the old request's round could be high enough to confirm a read that arrived after the request was sent.
+    /// Never reset this counter, even after an election. A follower may answer a delayed request from an earlier term,
+    /// and that reply counts, because it carries the current term. After a reset, the old request could have a higher
+    /// round than a new read, so its reply would wrongly confirm the read.
     round: u64,
     pending_reads: Vec<PendingRead>,
 }
 
-/// The state that survives a restart. Every change is saved before any message depends on it.
+/// The state that survives a restart. Every change is saved before the node sends a message based on it.
 #[derive(Default, Serialize, Deserialize)]
 struct Persistent {
     current_term: u64,
@@ -104,7 +104,7 @@ impl Raft {
     fn step_down(&mut self) {
         self.role = Role::Follower;
         self.leader_id = None;
-        // Stop waiting, because the next leader may commit other transactions at these indexes.
+        // Drop the waiting clients, because the next leader may commit other transactions at their indexes.
         self.waiting.clear();
         self.pending_reads.clear();
     }
@@ -215,7 +215,7 @@ impl Raft {
         Some(result)
     }
 
-    /// If this node is still the leader, returns a follower's next request and the last index that it covers.
+    /// If this node is still the leader, returns the next request for `peer` and the last log index that it covers.
     pub fn next_request(&self, peer: &str) -> Option<(Request, usize)> {
         if self.role != Role::Leader {
             return None;
@@ -252,11 +252,11 @@ impl Raft {
         let last_new_index = request.prev_log_index + request.entries.len();
         let mut changed = false;
         for (index, entry) in (request.prev_log_index + 1..).zip(request.entries) {
-            // The leader may not know yet that this node has applied and discarded the entry.
+            // Skip entries that are already in this node's snapshot. The leader may not know that this node has them.
             if index <= self.snapshot_index() {
                 continue;
             }
-            // Keep entries that already match, or a delayed request could truncate entries that were acknowledged.
+            // Skip an entry that the log already has. Otherwise, a delayed request could truncate acknowledged entries.
             if index > self.last_index() || self.term_at(index) != entry.term {
                 self.persistent.log.truncate(self.offset(index));
                 self.persistent.log.push(entry);
@@ -273,7 +273,7 @@ impl Raft {
 
     /// The consistency check: returns a conflict unless this log has an entry with that index and term.
     fn find_conflict(&self, index: usize, term: u64) -> Option<Conflict> {
-        // The snapshot covers only committed entries. The leader has every committed entry, so these can't conflict.
+        // Entries in the snapshot can't conflict: they are committed, and the leader has every committed entry.
         if index <= self.snapshot_index() {
             return None;
         }
@@ -312,7 +312,7 @@ impl Raft {
         // Even a rejection shows that the link works in both directions.
         progress.last_reply = Instant::now();
         progress.acked_round = progress.acked_round.max(round);
-        // Replies can arrive out of order, so `match_index` only ever increases.
+        // Replies can arrive out of order, so don't let an older reply lower `match_index`.
         if success && last_sent > progress.match_index {
             progress.next_index = last_sent + 1;
             progress.match_index = last_sent;
@@ -325,12 +325,12 @@ impl Raft {
 
     /// Moves `next_index` back by a whole term at a time. Figure 2 moves it back by only one entry.
     fn backtrack(&mut self, peer: &str, conflict: Conflict) {
-        // If the leader also has entries of the conflicting term, the follower has all of those, so resume after them.
+        // Resume after the leader's last entry of the conflicting term, if any. The follower has that entry too.
         let has_term = |index: &usize| Some(self.term_at(*index)) == conflict.term;
         let last_shared = (self.snapshot_index()..=self.last_index()).rfind(has_term);
         let next_index = last_shared.map_or(conflict.index, |index| index + 1);
         let progress = self.progress_mut(peer);
-        // A rejection may be delayed, so never go back to entries that the follower has acknowledged.
+        // This rejection may be outdated, so don't go back to entries that the follower has already acknowledged.
         progress.next_index = next_index.max(progress.match_index + 1);
     }
 

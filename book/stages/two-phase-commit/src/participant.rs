@@ -1,7 +1,7 @@
 //! The rules for one key, which is a *participant* in every transaction that uses it.
 //!
-//! lin-kv runs no code of ours, so a node reads the key's row, applies a rule, and writes the row
-//! back by compare-and-set.
+//! These rules can't run inside lin-kv. Instead, a node reads the key's `Row`, applies a rule, and writes the row back
+//! with compare-and-set.
 
 use serde::{Deserialize, Serialize};
 
@@ -16,8 +16,8 @@ pub struct Row {
     /// The committed elements.
     pub list: List,
     lock: Option<Lock>,
-    /// Incremented whenever a transaction finishes, so that the compare-and-set of a delayed `prepare` fails.
-    /// Otherwise, that `prepare` could lock the key for a finished transaction, and nobody would release the lock.
+    /// Incremented whenever a transaction finishes, so that any delayed compare-and-set from its `prepare` fails.
+    /// Otherwise, the delayed request could lock the key again, and nobody would ever release that lock.
     revision: u64,
 }
 

@@ -9,7 +9,7 @@ pub struct Server {
     registers: Mutex<BTreeMap<u64, Option<u64>>>,
 }
 
-/// A read or a write of a key, with the value to write or the value that was read.
+/// One step of a transaction: `(kind, key, value)`. For a read, the server fills in the value.
 type Operation = (Kind, u64, Option<u64>);
 
 #[derive(Serialize, Deserialize)]

@@ -26,7 +26,7 @@ struct Replica {
     registers: BTreeMap<u64, Write>,
 }
 
-/// A write. Every node orders writes the same way: by these fields, from top to bottom.
+/// A write. Every node orders writes the same way: by `timestamp`, then `node`, then `index`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Write {
     /// All writes of a transaction have the same timestamp.
@@ -39,7 +39,7 @@ pub struct Write {
     value: Option<u64>,
 }
 
-/// A read or a write of a key, with the value to write or the value that was read.
+/// One step of a transaction: `(kind, key, value)`. For a read, the server fills in the value.
 type Operation = (Kind, u64, Option<u64>);
 
 #[derive(Serialize, Deserialize)]

@@ -5,7 +5,7 @@ use std::fmt::Write;
 /// The length of an excerpt, in characters.
 const MAX_CHARS: usize = 200;
 
-/// Returns the first 200 characters of `text`, followed by its length in bytes if there are more.
+/// Truncates `text` to 200 characters. If anything was cut off, appends the original length in bytes.
 ///
 /// Invalid UTF-8 becomes `�`. [Invisible](is_invisible) characters are escaped as in Rust, such as
 /// `\n` and `\u{1b}`, so that a sender cannot control a reader's terminal. Tabs, which are common
@@ -15,9 +15,9 @@ pub fn excerpt(text: impl AsRef<[u8]>) -> String {
     excerpt_of(text, text.len())
 }
 
-/// Like [`excerpt`], for a text of `length` bytes of which only `beginning` was kept.
+/// Like [`excerpt`], when only the `beginning` of the text is available. `length` is the whole text's length in bytes.
 pub fn excerpt_of(beginning: &[u8], length: usize) -> String {
-    // A character has at most four bytes, so this prefix shows whether the text is too long.
+    // Decode just enough to see whether there are more than `MAX_CHARS` characters. Each takes at most four bytes.
     let enough = beginning.len().min(4 * (MAX_CHARS + 1));
     let text = String::from_utf8_lossy(&beginning[..enough]);
     let end = text.char_indices().nth(MAX_CHARS).map(|(end, _)| end);

@@ -60,8 +60,8 @@ impl Raft {
 
     pub fn on_pre_vote_reply(&mut self, peer: String, reply: Response) {
         let Response::PreVoteOk { term, vote_granted } = reply else { return };
-        // Adopt the peer's term if it is later. Otherwise, peers would keep rejecting this node's outdated term, and
-        // this node may be the only one that can win an election.
+        // Adopt the peer's term if it is later. Otherwise, peers would reject this node's pre-votes forever. If only
+        // this node's log is recent enough to win an election, the cluster would then never get a leader.
         self.observe_term(term);
         // A pre-vote is not binding, so a late reply must not count as a vote in the real election.
         if vote_granted && self.role == Role::PreCandidate {

@@ -18,7 +18,7 @@ impl Raft {
     /// Makes a leader step down unless a quorum has replied recently.
     pub fn check_quorum(&mut self) {
         let is_active = |peer: &Progress| peer.last_reply.elapsed() < QUORUM_TIMEOUT;
-        // A leader has no `Progress` for itself.
+        // The only node without a `Progress` is the leader itself, which always counts as active.
         let has_quorum =
             self.configuration().is_quorum(|id| self.progress.get(id).is_none_or(is_active));
         if self.role == Role::Leader && !has_quorum {
@@ -62,8 +62,8 @@ impl Raft {
 
     pub fn on_pre_vote_reply(&mut self, peer: String, reply: Response) {
         let Response::PreVoteOk { term, vote_granted } = reply else { return };
-        // Adopt the peer's term if it is later. Otherwise, peers would keep rejecting this node's outdated term, and
-        // this node may be the only one that can win an election.
+        // Adopt the peer's term if it is later. Otherwise, peers would reject this node's pre-votes forever. If only
+        // this node's log is recent enough to win an election, the cluster would then never get a leader.
         self.observe_term(term);
         // A pre-vote is not binding, so a late reply must not count as a vote in the real election.
         if vote_granted && self.role == Role::PreCandidate {

@@ -1,7 +1,7 @@
 //! Membership change by joint consensus (§6; dissertation, §4.3).
 //!
 //! A configuration is a log entry. Each node uses the latest configuration in its log, even if that entry isn't
-//! committed. To replace n0 with n3, the leader takes three steps, and waits for each to finish before it takes the next:
+//! committed. To replace n0 with n3, the leader takes three steps, one at a time:
 //!
 //! ```text
 //! step                              a quorum is a majority of
@@ -10,8 +10,8 @@
 //! 3. append the new configuration   n1 n2 n3
 //! ```
 //!
-//! While a step is under way, some nodes still use the previous line. But every quorum of one line overlaps every quorum
-//! of the next, so two groups of nodes can never decide independently.
+//! During a step, some nodes still use the previous step's quorums. But the quorums of consecutive steps always
+//! overlap, so two groups of nodes can never decide independently.
 
 use tokio::sync::oneshot;
 
@@ -27,7 +27,7 @@ pub struct PendingChange {
 
 // Finding the configuration.
 impl Raft {
-    /// The configuration that this node uses. It is looked up every time, so it can't outlive an overwritten entry.
+    /// The configuration that this node uses. It isn't cached, because a new leader may overwrite its log entry.
     pub(super) fn configuration(&self) -> &Configuration {
         self.configuration_at(self.last_index())
     }
@@ -44,13 +44,13 @@ impl Raft {
         uncommitted.iter().all(|entry| entry.configuration.is_none())
     }
 
-    /// Whether this node may start an election. A node that is being removed still may, until it knows that its removal
-    /// is committed. If it has the longest log, the others may be unable to win without its vote (dissertation, §4.2.2).
+    /// Whether this node may start an election. A node that is being removed may campaign until it knows that its
+    /// removal is committed, because it could be the only node whose log can win (dissertation, §4.2.2).
     pub fn may_campaign(&self) -> bool {
         self.configuration().has_voter(self.node.id()) || !self.is_configuration_committed()
     }
 
-    /// The nodes that a leader sends its log to: the voters, and the learners that are about to become voters.
+    /// The nodes that a leader sends its log to: the voters, and the learners (new members that can't vote yet).
     pub fn followers(&self) -> Vec<String> {
         let is_learner = |id: &str| self.target().is_some_and(|target| target.has_voter(id));
         let is_follower = |id: &&String| self.configuration().has_voter(id) || is_learner(id);
@@ -75,7 +75,7 @@ impl Raft {
         Some(result)
     }
 
-    /// The configuration to change to next. A delayed request must not undo a later change, so versions only increase.
+    /// The newest requested configuration. Ignores outdated versions, so that a delayed request can't undo a change.
     fn target(&self) -> Option<&Configuration> {
         let targets = self.pending_changes.iter().map(|change| &change.target);
         let latest = targets.max_by_key(|target| target.version)?;
@@ -107,8 +107,8 @@ impl Raft {
         }
     }
 
-    /// Whether a majority of the future members has every committed entry. Otherwise, the joint configuration could
-    /// commit nothing until they have caught up.
+    /// Whether a majority of `target`'s members has every committed entry. The leader waits for this before it appends
+    /// the joint configuration. Otherwise, commits would stall while the new members catch up.
     fn has_caught_up(&self, target: &Configuration) -> bool {
         target.is_quorum(|id| self.match_index(id) >= self.commit_index)
     }

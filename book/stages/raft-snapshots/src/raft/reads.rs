@@ -5,8 +5,8 @@
 //!
 //! - An earlier leader committed the write, and this leader doesn't know that yet. So the read waits
 //!   until the no-op entry of this term is committed.
-//! - A later leader committed it. So the read waits until a majority has replied, in this term, to
-//!   heartbeats sent after the read arrived. That proves that no later leader existed when it arrived.
+//! - A later leader committed it. So the read waits until a majority has replied, in this term, to heartbeats sent
+//!   after the read arrived. Those replies prove that there was no later leader at the time.
 //!
 //! The dissertation also records the commit index, as `readIndex`, and waits until it is applied. Here,
 //! entries are applied as soon as they are committed, so that step is always complete.
@@ -17,7 +17,7 @@ use super::{Raft, Role, majority};
 use crate::lists::Txn;
 
 pub struct PendingRead {
-    /// The first round of heartbeats after the read arrived.
+    /// The round of heartbeats that this read started. A majority must reply to this round or a later one.
     round: u64,
     txn: Txn,
     client: oneshot::Sender<Txn>,
@@ -38,7 +38,7 @@ impl Raft {
         Some(result)
     }
 
-    /// Answers each read whose round a majority has replied to, but only once an entry of this term is committed.
+    /// Answers the reads that a majority has confirmed. Does nothing until an entry of this term is committed.
     pub(super) fn answer_reads(&mut self) {
         if self.term_at(self.commit_index) != self.current_term() {
             return;
