@@ -2,8 +2,8 @@
 
 use crate::page::{Fault, Mark};
 
-/// Adds the mark's callouts to `lines`. For example, the callout `① while node.rpc` appends `①` to the line that
-/// contains `while node.rpc`. The number follows `comment`, which is the language's comment marker, such as `//`.
+/// Adds the mark's callouts to `lines`. `comment` is the language's comment marker, such as `//`. For example, the
+/// callout `① while node.rpc` appends `// ①` to the line that contains `while node.rpc`.
 ///
 /// # Errors
 /// If a callout is malformed, or doesn't match exactly one line. Lines for which `may_hold` is false never match.
@@ -33,7 +33,7 @@ pub fn place(
     Ok(placed)
 }
 
-/// Splits a text that starts with a callout's number into that number and the rest.
+/// Splits `① some text` into `①` and `some text`. Returns `None` if the text doesn't start with a circled number.
 pub fn numbered(text: &str) -> Option<(char, &str)> {
     let number = text.chars().next().filter(|first| ('①'..='⑳').contains(first))?;
     Some((number, text[number.len_utf8()..].trim()))

@@ -111,7 +111,7 @@ fn end_of_code(lines: &[&str], first: usize) -> Result<Option<usize>, Fault> {
     let Some(fence) = fence(lines[first]) else { return Ok(None) };
     let next = (first + 1..lines.len()).find(|index| lines[*index].trim_start().starts_with(fence));
     match next {
-        // The next fence must have no language. If it has one, it opens another block, and this block isn't closed.
+        // A closing fence names no language. If the next fence names a language, this block was never closed.
         Some(last) if lines[last].trim().chars().all(|sign| fence.contains(sign)) => {
             Ok(Some(last + 1))
         }

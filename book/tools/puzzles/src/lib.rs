@@ -2,8 +2,8 @@
 //! stays hidden. The player adds steps, such as a partition, to expose the bug.
 //!
 //! The `puzzles` program shows each puzzle in the lab, the workbench's interactive page. For each request from the lab,
-//! the program starts a copy of itself that simulates the puzzle's server. With a process for each run, runs can't
-//! share a `static`, and the program can stop a node that blocks.
+//! the program starts a copy of itself that simulates the puzzle's server. Using a separate process keeps runs from
+//! sharing a `static`, and makes it possible to stop a node that blocks.
 //!
 //! The published book has no web server. Its pages send their requests to this crate's `simulator` example, which runs
 //! in the browser as WebAssembly.

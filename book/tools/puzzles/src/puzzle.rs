@@ -18,7 +18,7 @@ pub struct Puzzle {
     pub chapter: String,
     /// The name of the buggy server: an entry of `mutations.toml`, a solution that is wrong on purpose, or a stage.
     pub server: String,
-    /// The stage without the bug. It must keep the guarantee under the same steps that make `server` violate it.
+    /// The stage without the bug. The steps that break `server` must not break this stage.
     pub correct: String,
     /// What is wrong with the server.
     pub bug: String,

@@ -126,7 +126,7 @@ impl Film {
     fn animate(&mut self, shape: &str, ends: [(Time, (i32, i32)); 2]) {
         let name = format!("a{}", self.keyframes.len());
         let [first, last] = ends.map(|(at, (x, y))| {
-            // Every shape already has a keyframe at 0%, which hides it, so this keyframe must come later.
+            // Use at least 0.1%, because the keyframe at 0% is reserved for hiding the shape.
             let percent = (100.0 * at.seconds() / self.end.seconds()).max(0.1);
             format!("{percent:.1}% {{ opacity: 1; transform: translate({x}px, {y}px); animation-timing-function:")
         });

@@ -31,8 +31,8 @@ pub struct Make {
     seeds: Option<u64>,
 }
 
-/// Parses a command. Only `make simulate` with `SEED=`, and `make sweep` or `make compare` with `SEEDS=`, are accepted.
-/// Also fails if the command sets `SCENARIO=`, or a variable that its goal doesn't use.
+/// Parses a command. It must be `make simulate` with `SEED=`, `make sweep` with `SEEDS=`, or `make compare` with
+/// `SEEDS=`. It must not set `SCENARIO=`, or any variable that has no effect on it.
 impl FromStr for Make {
     type Err = String;
 

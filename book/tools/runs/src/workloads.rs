@@ -7,7 +7,7 @@ mod lock;
 
 use workbench::Stage;
 
-/// Allows flags and scenarios in this process to name these workloads.
+/// Registers these workloads for the whole process, so that flags and scenarios can refer to them by name.
 pub fn define_all() {
     let stage = Stage::with_flags("", "").with_workload::<lock::Lock>();
     drop(stage.with_workload::<causal_broadcast::CausalBroadcast>());

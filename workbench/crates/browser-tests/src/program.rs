@@ -34,7 +34,7 @@ pub fn program() -> Result<PathBuf> {
     })
 }
 
-/// The first of `NAMES` that is in a folder of `path`, or else the first of `applications` that exists.
+/// Searches the folders in `path` for each of `NAMES`, in order. If none is found, tries the files in `applications`.
 fn find(path: &OsStr, applications: &[&Path]) -> Option<PathBuf> {
     let in_path = NAMES.iter().flat_map(|name| env::split_paths(path).map(move |f| f.join(name)));
     let applications = applications.iter().map(|file| file.to_path_buf());

@@ -13,7 +13,7 @@
 //!
 //! Interception works on 64-bit Linux with a dynamically linked glibc. The definitions for macOS have never been run,
 //! so the `runner` crate checks that they work before it relies on them. Nothing is intercepted on other platforms.
-//! Fuzzing builds intercept nothing either, because their sanitizer needs its own definition of `pthread_create`.
+//! Interception is also disabled for fuzzing, because the sanitizer needs its own definition of `pthread_create`.
 //!
 //! All of the workspace's `unsafe` code is in `libc_functions.rs`. The workbench tests it through
 //! simulations, in `tests/standard_library.rs` and `tests/processes/unsimulated.rs`.

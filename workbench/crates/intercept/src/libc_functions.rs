@@ -63,8 +63,8 @@ replace! {
         unsafe { fill_random(buffer, length) }.map(|()| length as isize)
     }
 
-    // `rand` 0.8 bypasses `getrandom`, and makes the system call through this function. In C the function is variadic,
-    // but Linux passes its six arguments in the same way as ordinary ones.
+    // `rand` 0.8 gets its random bytes through `syscall` instead of `getrandom`. In C, `syscall` is variadic. We can
+    // declare six ordinary arguments instead, because Linux passes both kinds of argument in the same way.
     #[cfg(target_os = "linux")]
     fn syscall(
         number: libc::c_long,

@@ -23,8 +23,8 @@ pub fn simulation_of(stage: &str) -> String {
 }
 
 /// Compiler flags that turn debug assertions off in the example crate that simulates a stage. That crate is almost all
-/// generic code from other crates, so its assertions would only check the standard library. A cargo profile can't do
-/// this: it applies to a whole package, so it would also turn off the assertions in the stage's library.
+/// generic code from other crates, so its assertions would only check the standard library. We use flags because a
+/// cargo profile applies to the whole package, and would also turn off the assertions in the stage's library.
 const WITHOUT_ASSERTIONS: [&str; 2] = ["-Cdebug-assertions=off", "-Coverflow-checks=on"];
 
 /// How much a simulation executable is optimised.
@@ -109,7 +109,7 @@ pub fn optimised_workbench(packages: &[&str]) -> Result<PathBuf, MakeError> {
     output_folder(command, &packages.join(" and "))
 }
 
-/// Runs a cargo command that has [`JSON_MESSAGES`], and returns the folder of the last program that it built.
+/// Runs a cargo command, which must include [`JSON_MESSAGES`]. Returns the folder of the last program that was built.
 fn output_folder(mut command: Command, packages: &str) -> Result<PathBuf, MakeError> {
     command.stderr(Stdio::inherit());
     let output = command.output().map_err(MakeError::path("run", command.get_program()))?;
@@ -168,8 +168,8 @@ pub fn update_lock() -> Result<(), MakeError> {
     if status.success() { Ok(()) } else { Err(MakeError::Failed(status)) }
 }
 
-/// The cargo command. The variable `CARGO` may hold a path that cargo has set, which may contain spaces. It may also
-/// hold a command with arguments, such as `cargo +nightly`.
+/// The command that runs cargo, taken from the variable `CARGO` if it is set. A value such as `cargo +nightly` is split
+/// into words. The path of an existing file is not split, because it may contain spaces.
 fn cargo() -> Command {
     let cargo = std::env::var("CARGO").unwrap_or_default();
     let mut words = cargo.split_whitespace();

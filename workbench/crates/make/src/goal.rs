@@ -79,7 +79,7 @@ impl Goal {
         Goal::ALL.iter().copied().find(|goal| goal.name() == name).unwrap_or(Goal::Other)
     }
 
-    /// Whether `--draw` is the default, for this goal or the workbench's command of the same name.
+    /// Whether this goal uses `--draw` by default. The workbench's subcommand of the same name follows the same rule.
     ///
     /// With `--draw`, each seed also randomises the challenge's flags. It is the default for goals that search for a
     /// failing seed, with two exceptions:
@@ -127,8 +127,8 @@ impl Goal {
 }
 
 impl Variable {
-    /// The name under which the variable is read from the environment. The names `STAGE` and `CHALLENGE` work only on
-    /// the command line, because other programs may set them. In the environment, use `MODULE` and `WORKLOAD`.
+    /// The name under which the variable is read from the environment. We don't read `STAGE` or `CHALLENGE` from there,
+    /// because other programs may set them. We read `MODULE` and `WORKLOAD` instead.
     pub(crate) fn environment_name(self) -> &'static str {
         if self == Variable::Challenge { "WORKLOAD" } else { self.name() }
     }

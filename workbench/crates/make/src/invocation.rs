@@ -97,7 +97,7 @@ impl Invocation {
         kept
     }
 
-    /// Sets `CHALLENGE=`, or unsets it if `challenge` is the default, which is the challenge named after the stage.
+    /// Sets `CHALLENGE=`. If `challenge` is the stage's own name, unsets the variable, because that is the default.
     pub fn facing(self, challenge: &str) -> Invocation {
         match self.get(Stage) == Some(challenge) {
             true => self.without(Challenge),

@@ -5,7 +5,7 @@
 //! workbench-make --own-stages                lists the stages that the user has created
 //! workbench-make --stage-packages            lists the packages of the tutorial's stages
 //! workbench-make --package STAGE             prints the name of a stage's package
-//! workbench-make --last-stage                prints the last stage before the first one with --liveness
+//! workbench-make --last-stage                prints the name of the stage that `make soak` sweeps
 //! workbench-make --build-simulation PACKAGE  builds a stage's simulation, as `make simulate` does
 //! ```
 

@@ -15,9 +15,9 @@ use crate::error::MakeError;
 /// How many seeds are run to record the profile.
 const SEEDS: &str = "100";
 
-/// The cargo setting through which we pass our compiler flags. We can't use `build.rustflags`, because cargo ignores it
-/// if the user has set any `target.….rustflags`. So we use a `target` key too, with a `cfg` that is always true. Cargo
-/// may fail to merge two values of the same key, so we choose a `cfg` that the user's config is unlikely to contain.
+/// The cargo setting through which we pass our compiler flags. It is a `target` key, because cargo ignores
+/// `build.rustflags` if the user has set any `target.….rustflags`. The `cfg` is always true. Its unusual spelling
+/// avoids a clash with a key in the user's config, because cargo may fail to merge two values of the same key.
 const SETTING: &str = r#"target."cfg(not(any()))".rustflags"#;
 
 /// What profile-guided optimisation needs besides cargo.

@@ -70,7 +70,7 @@ fn commands(parts: &[Part]) -> Vec<(usize, &str)> {
         };
         let text = text.trim();
         if text.starts_with("```") {
-            // One block may directly follow another, so track the fences. A fence with a language always opens a block.
+            // Two blocks may be adjacent, so we track the fences ourselves. Only an opening fence can name a language.
             inside = !inside || text.len() > 3;
             shell = inside && text.trim_start_matches('`') == "sh";
         } else if shell && (text == "make" || text.starts_with("make ")) {

@@ -1,9 +1,9 @@
-//! Checks that the list below a listing explains exactly that listing's callouts.
+//! Checks that the callouts (①, ②, …) in each code listing match the numbered notes below the listing.
 
 use crate::callout::numbered;
 use crate::page::{Fault, Part};
 
-/// The callout numbers in a listing, and the numbers in the list below it.
+/// The numbers of a listing's callouts, and the numbers of the notes below it.
 struct Listing {
     line: usize,
     callouts: String,

@@ -131,7 +131,7 @@ fn without_references(text: &str) -> String {
     REFERENCE.replace_all(text, line_breaks).into_owned()
 }
 
-/// Whether a number looks like a year. Quantities don't match, because the book writes them with a comma: `2,000`.
+/// Whether a number looks like a year. A quantity isn't mistaken for a year, because it has a comma, as in `2,000`.
 fn is_year(number: &str) -> bool {
     number.parse().is_ok_and(|year: u16| (1900..2100).contains(&year))
 }

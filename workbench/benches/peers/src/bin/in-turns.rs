@@ -13,9 +13,9 @@ use nix::sys::resource::{UsageWho, getrusage};
 use nix::sys::time::TimeValLike;
 use serde_json::Value as Json;
 
-/// How long to repeat the programs when comparing message rates with the other simulators.
+/// How long to keep rerunning the programs when comparing message rates with madsim and turmoil.
 const MESSAGES_TIME: Duration = Duration::from_secs(15);
-/// How long to repeat the programs for each challenge.
+/// How long to keep rerunning the programs for each challenge.
 const VERDICTS_TIME: Duration = Duration::from_secs(4);
 
 /// The challenges, each with a number of seeds that takes about a second to run.
@@ -146,8 +146,8 @@ fn sweep(program: &str, challenge: &str, seeds: u32, flags: &str) -> Command {
     command
 }
 
-/// Runs the commands concurrently, repeating each one until `time` has passed, and returns their timings. A result is
-/// `None` if its command fails, as a build of an old commit does on a challenge that was added later.
+/// Runs the commands concurrently, repeating each one until `time` has passed, and returns their timings. A timing is
+/// `None` if its command fails. That happens when a build of an old commit doesn't know a newer challenge.
 fn in_turns(commands: Vec<Command>, time: Duration) -> Vec<Option<Timed>> {
     let end = Instant::now() + time;
     let start = |command| thread::spawn(move || repeat(command, end));

@@ -73,7 +73,7 @@ impl Manifest {
         self.span(&path).is_some()
     }
 
-    /// Sets `previous`, the stage to compare with. A new key goes after `flags`, in the same TOML style.
+    /// Sets `previous`, the stage to compare with. A missing key is added after `flags`, in the same TOML style.
     pub fn set_previous(&mut self, stage: &str) {
         let path = format!("{STAGE_TABLE}.previous");
         self.set(&path, stage);
@@ -84,8 +84,8 @@ impl Manifest {
         self.add(&path, flags.end, &format!(",{pair}"));
     }
 
-    /// Tries to create the key `path` by inserting `text` at byte offset `at`. Does nothing if the key exists, or if
-    /// the insertion wouldn't create it. TOML has several syntaxes for a table, so callers try one `text` for each.
+    /// Inserts `text` at byte offset `at`, but only if that creates the missing key `path`. TOML has several syntaxes
+    /// for a table, so a caller can try each syntax in turn, and only the first that works takes effect.
     fn add(&mut self, path: &str, at: usize, text: &str) {
         if self.span(path).is_none() {
             let changed = Manifest([&self.0[..at], text, &self.0[at..]].concat());

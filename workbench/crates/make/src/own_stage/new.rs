@@ -19,8 +19,8 @@ pub struct NewStage<'a> {
     pub name: &'a str,
     /// The stage or the solution to copy. If this is `None`, the new stage starts from scratch.
     pub from: Option<&'a str>,
-    /// The new stage's challenge. If the user doesn't name a challenge, this field has the same name as `from`. If
-    /// both fields name the same solution, the new stage gets that solution's challenge.
+    /// The new stage's challenge. If the user doesn't name one, pass the same name as in `from`. A solution's name then
+    /// stands for that solution's challenge.
     pub challenge: &'a str,
 }
 
@@ -118,8 +118,8 @@ impl NewStage<'_> {
         if let Some(solution) = solution {
             write(&target.join("src/lib.rs"), &read(&root.join(&solution.server))?)?;
         }
-        // If the challenge's stage defines a custom workload, copy that workload. Otherwise, copy the original stage's
-        // workload, if it has one. Also copy the same stage's simulation program, because it uses the workload.
+        // Look for a custom workload, first in the challenge's stage and then in the original stage. Copy the workload
+        // together with `examples/simulate.rs`, which uses it.
         let stages = [workspace.stage_crate(self.challenge), original.clone()];
         let with_workload = stages.iter().find(|stage| stage.has_workload(root));
         let mut workload = None;

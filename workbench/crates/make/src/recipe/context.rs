@@ -125,7 +125,7 @@ impl Context<'_> {
         Ok((Command::new(folder.join("workbench")), folder))
     }
 
-    /// The stage that defines a workload for this command: the stage itself, or else its challenge's stage.
+    /// Finds the stage that defines a custom workload, if any. Tries the stage in `MODULE=` first, then `CHALLENGE=`.
     fn stage_with_workload(&self) -> Option<StageCrate> {
         let names = [Stage, Challenge].into_iter().filter_map(|variable| self.asked.get(variable));
         names
@@ -134,7 +134,7 @@ impl Context<'_> {
     }
 
     /// Like [`Context::workbench`], but builds an optimised workbench if `flags` or `FLAGS=` set a high `--rate`. If a
-    /// stage defines the workload, the workbench is that stage's simulation program.
+    /// stage defines a custom workload, that stage's simulation program is used in place of the workbench.
     pub(super) fn workbench_for_processes(
         &self,
         packages: &[&str],

@@ -122,8 +122,8 @@ fn without_replaced_lists(words: Vec<String>) -> Vec<String> {
     kept
 }
 
-/// Removes a `--test-count` above 1, and returns how many times to start Maelstrom instead. A node's disk is named
-/// after the node's parent process, so tests that ran in one Maelstrom process would share their disks.
+/// Returns how many times to start Maelstrom, and removes a `--test-count` above 1 from `words`. Tests in a single
+/// Maelstrom process would share their disks, because a node's disk is named after the node's parent process.
 fn take_test_count(words: &mut Vec<String>) -> u32 {
     let mut others = words.clone();
     let count = take_flag(&mut others, "--test-count").and_then(|count| count.parse().ok());

@@ -8,8 +8,8 @@ pub struct Challenge {
     pub name: String,
     /// The flags of `workbench test`, separated by spaces. Flags that set targets, such as `--max-latency`, come last.
     pub flags: String,
-    /// What a user's stage is based on. This is the challenge that its flags refer to, as in `$(broadcast-3c)`, or else
-    /// its `previous` stage, or else its own name. `None` for the tutorial's challenges.
+    /// What a user's stage is based on: `echo` if its flags contain `$(echo)`. If the flags have no such reference, the
+    /// fallback is the stage's `previous` key, and then `name`. `None` for the tutorial's challenges.
     pub began_as: Option<String>,
 }
 

@@ -42,8 +42,8 @@ impl Definition {
         names.filter(|name| *name == old).for_each(|name| new.clone_into(name));
     }
 
-    /// Whether the user wrote this definition. It counts as the tutorial's only if it is in `challenges.mk` and refers
-    /// to no other challenge.
+    /// Whether the user wrote this definition. The tutorial's definitions are all in `challenges.mk`, and never refer
+    /// to another challenge.
     pub fn is_own(&self) -> bool {
         self.line.is_none() || !self.references.is_empty()
     }

@@ -29,7 +29,7 @@ use crate::error::{MakeError, one_of, reject};
 #[derive(Debug)]
 pub struct Workspace {
     root: PathBuf,
-    /// The definitions in `challenges.mk`, in file order, then those in stages' `Cargo.toml` files, sorted by name.
+    /// First the definitions from `challenges.mk`, in file order. Then the definitions from stages, sorted by name.
     definitions: Vec<Definition>,
 }
 
@@ -84,12 +84,12 @@ impl Workspace {
         unused::notes(&self.definitions, &self.root)
     }
 
-    /// Rewrites the names in each definition's `references` and `previous` to the names under which stages are listed.
+    /// Replaces each stage name in a definition's `references` and `previous` with that stage's canonical name.
     ///
-    /// The book's `stage-counter` is normally listed as `counter`. If the user also has a stage called `counter`, the
-    /// book's stage is listed as `stage-counter` instead. A reference to `counter` then means:
-    /// - the book's stage, if it is in one of the tutorial's definitions or in the user's `counter` itself,
-    /// - the user's stage, anywhere else.
+    /// The canonical name of the book's `stage-counter` is normally `counter`. If the user also has a stage called
+    /// `counter`, the book's stage keeps the name `stage-counter`, and a reference to `counter` is ambiguous:
+    /// - In the tutorial's definitions, and in the user's `counter` itself, it means the book's stage.
+    /// - Everywhere else, it means the user's stage.
     fn resolve_names(&mut self) {
         let in_book = |name: &str| StageCrate::in_book(name).exists(&self.root);
         let names = self.definitions.iter().map(|one| one.name.as_str());
@@ -161,8 +161,8 @@ impl Workspace {
         self.names(&|one| self.has_folder(one) && one.is_own())
     }
 
-    /// The name of the last tutorial stage that must pass however many messages are lost. That is the stage just before
-    /// the first one with `--liveness`, because no server reliably passes a liveness check while messages are lost.
+    /// The last tutorial stage that must pass even under heavy message loss. The search stops before the first stage
+    /// with `--liveness`, because no server reliably passes a liveness check while messages are lost.
     pub fn last_stage(&self) -> Option<&str> {
         let checks_liveness = |name| {
             let flags = self.flags(name, FlagsFor::Workbench { draws: false });
@@ -227,9 +227,9 @@ impl Workspace {
         Ok(flags)
     }
 
-    /// All challenges with their flags: first the lines of `challenges.mk`, then the user's stages. A stage comes after
-    /// the challenge that it refers to. If that challenge no longer exists, the stage's flags are the unexpanded
-    /// reference, `$(…)`.
+    /// All challenges with their flags. The lines of `challenges.mk` come first, then the user's stages. Each stage
+    /// comes after the challenge that it refers to. A reference to a challenge that no longer exists stays unexpanded:
+    /// the stage's flags are then just `$(name)`.
     ///
     /// Fails with a line number if a line refers to an unknown challenge, or sets targets for an unknown challenge.
     pub fn challenges(&self) -> Result<Vec<Challenge>, MakeError> {
@@ -284,8 +284,8 @@ impl Workspace {
         }
     }
 
-    /// The stage that `stage` is compared with: its `previous` stage, or else the stage whose challenge it
-    /// uses, or else the preceding stage of the tutorial.
+    /// The stage to compare `stage` with. The `previous` key takes precedence, followed by a `$(name)` in the flags. If
+    /// `stage` has neither, this returns the preceding stage of the tutorial.
     pub fn stage_before(&self, stage: &str) -> Result<&str, MakeError> {
         let Some(own) = self.find(stage) else {
             return reject(&format!("there is no stage `{stage}`"));

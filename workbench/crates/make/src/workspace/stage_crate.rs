@@ -16,7 +16,7 @@ pub(crate) const BOOK_STAGES: &str = "book/stages";
 /// The prefix of the package name of each stage in `BOOK_STAGES`.
 pub(crate) const PACKAGE_PREFIX: &str = "stage-";
 
-/// A server that answers only `init`. A stage that starts from scratch is copied from this one, and compared with it.
+/// A server that answers only `init`. It is the template for a stage that starts from scratch.
 pub(crate) const STARTER: &str = "starter";
 const STARTER_FOLDER: &str = "workbench/starter";
 
@@ -72,7 +72,7 @@ impl StageCrate {
         self.folder.join("src/lib.rs")
     }
 
-    /// Whether it defines a workload. If so, its simulation program replaces the workbench, even for real processes.
+    /// Whether the stage defines a custom workload. If so, even runs with real processes use its simulation program.
     pub fn has_workload(&self, root: &Path) -> bool {
         root.join(&self.folder).join(WORKLOAD_FILE).is_file()
     }

@@ -1,8 +1,8 @@
 //! Lines of `challenges.mk` that have no effect.
 //!
 //! An unused line normally causes only a note, because the user may refer to it on the command line, as in
-//! `FLAGS='$(name)'`. But a name such as `echo_tragets` is probably a typo in a line that was meant for a challenge.
-//! That challenge is then rejected, so that a run can't pass just because the line's checks were skipped.
+//! `FLAGS='$(name)'`. But a line called `echo_tragets` is probably a misspelt `echo_targets`. We then reject the
+//! challenge `echo`, because a run could otherwise pass without its targets being checked.
 
 use std::path::Path;
 

@@ -34,8 +34,8 @@ pub(crate) fn parts_of_folder(folder: &Path) -> Parts {
     files(folder).iter().map(|(path, file)| (name(path), file.len())).collect()
 }
 
-/// The fields of a simulated disk that holds JSON, such as `log` and `snapshot.sessions`. A nested object is divided
-/// further only if its keys look like the fields of a struct, rather than like data.
+/// Splits a simulated disk's JSON into parts, such as `log` and `snapshot.sessions`. An object is split only if it
+/// looks like a struct. A map with keys such as `n0` stays in one part.
 pub(crate) fn parts_of_json(json: &str) -> Parts {
     let is_field = |name: &str| name.chars().all(|letter| letter.is_alphabetic() || letter == '_');
     let (mut parts, mut objects) = (vec![], vec![(String::new(), json)]);

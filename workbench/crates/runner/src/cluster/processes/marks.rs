@@ -23,8 +23,8 @@ pub struct Marks {
     pub limits: Vec<RangeInclusive<u64>>,
 }
 
-/// The range of file lock limits that mark a run's nodes, one limit per node. `mark` is a string that identifies the
-/// run, and the range is derived from the random hexadecimal digits at its end.
+/// The range of `RLIMIT_LOCKS` values for a run's nodes, with one value per node. `mark` is the run's unique ID. The
+/// range is derived from the random hexadecimal digits at the end of that ID.
 pub fn limits_of_run(mark: &str) -> RangeInclusive<u64> {
     const NODES: u64 = (1 << 16) - 1;
     let digits = mark.rsplit('-').next().unwrap_or(mark);
@@ -112,8 +112,8 @@ impl Marks {
             .collect()
     }
 
-    /// Whether any of the groups still has a process, which we test by sending a null signal. This check is only for
-    /// macOS, and returns false elsewhere. On Linux, the signal also succeeds for zombies, which have already exited.
+    /// On macOS, tests with a null signal whether any of the groups still has a process. Elsewhere, returns false. The
+    /// test would be wrong on Linux, where signalling also succeeds for a process that has exited (a zombie).
     fn has_living_group(&self) -> bool {
         cfg!(target_vendor = "apple")
             && self.groups.iter().any(|&group| test_kill_process_group(group).is_ok())

@@ -21,9 +21,9 @@ pub struct NodeCommand {
 impl NodeCommand {
     /// Finds the file.
     ///
-    /// Nodes run in another folder, so a path is made absolute first. A symlink to a script is resolved, as under
-    /// Maelstrom, because the script may look for files next to it. Other symlinks are kept, because a program may
-    /// depend on the path it was called by, as Python does in a virtual environment.
+    /// The path is made absolute, because nodes run in another folder. A symlink to a script is resolved, as Maelstrom
+    /// does, so that the script can find the files next to it. Other symlinks are kept, because some programs depend on
+    /// the path that they were started with. Python in a virtual environment is an example.
     pub fn find(&self) -> Result<Executable<'_>, Error> {
         let is_name = self.file.components().count() == 1;
         if is_name && !self.file.exists() {

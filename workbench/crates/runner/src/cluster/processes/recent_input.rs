@@ -11,7 +11,7 @@ const COMMON_LINE_LIMIT: usize = 64 * 1024;
 pub struct RecentInput {
     /// Oldest first.
     lines: VecDeque<Line>,
-    /// The most recent client request that is older than `lines`.
+    /// The last client request that was dropped from `lines`.
     earlier_request: Option<Line>,
     /// The size of the first line above [`COMMON_LINE_LIMIT`], and how many lines have followed it.
     first_long_line: Option<(usize, usize)>,

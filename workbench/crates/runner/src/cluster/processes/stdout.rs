@@ -73,8 +73,8 @@ fn first_value(line: &[u8]) -> Result<(&RawValue, &[u8]), String> {
     }
 }
 
-/// Parses a message. If a field appears twice, the last value is used and a warning is returned
-/// too. Unknown fields are errors (Maelstrom protocol, Messages).
+/// Parses a message. If a field appears twice, the last value is used and a warning is returned too. An unknown field
+/// is an error, as specified under "Messages" in Maelstrom's protocol documentation.
 fn message(value: &RawValue) -> Result<(Message, Option<String>), String> {
     let kind = match value.get().as_bytes()[0] {
         b'{' => None,

@@ -7,8 +7,8 @@ use world::text::quoted;
 
 use super::program::NodeCommand;
 
-/// The nodes' shared working directory. `disks` also has a folder for each node's disk, named after the node. No node's
-/// name starts with `_`, so `_shared` can't clash with those folders.
+/// The nodes' shared working directory. It is next to the nodes' disk folders, which are named after the nodes. The
+/// name `_shared` can't clash with them, because no node's name starts with `_`.
 pub fn shared_folder(disks: &Path) -> PathBuf {
     disks.join("_shared")
 }
@@ -31,8 +31,8 @@ fn relative_paths(program: &NodeCommand) -> impl Iterator<Item = &Path> {
     words.map(Path::new).filter(|path| path.is_relative())
 }
 
-/// Advice for a program that failed to start in `folder`. Returns `None` unless the arguments or `stderr` name a file
-/// that is in the workbench's working directory but not in `folder`.
+/// Advice for a program that failed to start in `folder`, and seems to need a file from the user's current directory.
+/// We look for such a file in the program's arguments and in `stderr`, and return `None` if there is none.
 pub fn hint(program: &NodeCommand, folder: &Path, stderr: &[String]) -> Option<String> {
     let here =
         env::current_dir().ok().filter(|here| Some(here) != folder.canonicalize().ok().as_ref())?;

@@ -139,8 +139,7 @@ impl SimulatedDisk {
     fn add(&mut self, write: Unsynced, now: Instant) {
         self.settle(now);
         self.writes += 1;
-        // By default, a write replaces any write of the same kind at the same instant, so a crash can't separate the
-        // two.
+        // By default, simultaneous writes of the same kind are merged into one, so that a crash can't separate them.
         let simultaneous =
             self.unsynced.iter().rev().take_while(|last| last.is_simultaneous_with(&write));
         if simultaneous.count() >= if self.separates_writes { MAX_SEPARATE_WRITES } else { 1 } {
@@ -158,7 +157,7 @@ impl SimulatedDisk {
     }
 }
 
-/// The bytes as text. A long value keeps `kept` bytes from each end, because new entries are usually at the end.
+/// The bytes as text. A long value is cut to its first and last `kept` bytes. The end usually has the newest entries.
 fn both_ends(bytes: &[u8], kept: usize) -> String {
     if bytes.len() <= 2 * kept {
         return String::from_utf8_lossy(bytes).into_owned();

@@ -25,11 +25,11 @@ use super::recorder::Recorder;
 /// The most bytes of state that servers may show in one run. Unchanged states count too.
 const MAX_SHOWN_BYTES: usize = 512 * 1024 * 1024;
 
-/// A probe's fixed cost, expressed as an equivalent number of request or reply bytes.
+/// The cost of probing is measured in bytes. Each probe costs this much, plus the size of its request and reply.
 const PROBE_OVERHEAD: usize = 50;
 
-/// To detect side effects, a probe is repeated whenever its reply has changed. The repeats stop once all probes
-/// together have cost this many bytes.
+/// Whenever a probe's reply changes, we repeat the probe to detect side effects. We stop this extra check once the
+/// total cost of probing reaches this many bytes.
 const CONFIRMED_BYTES: usize = 16 * 1024;
 
 /// A client name that no run uses.

@@ -270,7 +270,7 @@ impl Tasks {
     pub fn stop(self) {
         for node in &self.nodes {
             node.incarnation.stop();
-            // An aborted task keeps its log open until the runtime drops it, which may be after the log is read.
+            // Flush now, because the log may be read before the runtime drops the aborted task and closes the file.
             node.wiring.log.flush();
         }
     }

@@ -74,7 +74,7 @@ impl NodeRuntime {
 }
 
 impl Drop for NodeRuntime {
-    /// Drops all tasks. Dropping the runtime itself would panic inside a task of the simulation.
+    /// Drops all tasks. We use `shutdown_background`, because tokio panics if a runtime is dropped inside a task.
     fn drop(&mut self) {
         if let Some(runtime) = self.runtime.take() {
             runtime.shutdown_background();

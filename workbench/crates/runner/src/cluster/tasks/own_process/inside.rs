@@ -39,7 +39,7 @@ pub fn live(start: &StartNode) -> io::Result<()> {
         let Turn { age, clocks, arrived } = turns::read(&mut simulation)?;
         let arrived: Vec<_> = arrived.into_iter().map(unpacked).collect::<io::Result<_>>()?;
         set_clocks(clocks);
-        // Delivering can't fail: the inbox is empty, and as large as the simulation's inbox.
+        // Delivering can't fail: this inbox is empty, and the messages come from an inbox of the same capacity.
         runtime.turn(age, || arrived.into_iter().for_each(|message| _ = deliver(message)));
         if is_shown
             && let Some(json) = runtime.enter(|| intercept::suspended(|| host.show()))
