@@ -1,5 +1,5 @@
-//! Terminal output. Progress goes to stderr. On a terminal, it is shown on a *live line*, which is updated in place.
-//! Otherwise, each update is printed as a new, plain line.
+//! Console output. Progress goes to stderr. If stderr is a terminal, progress appears on a *live line*, which is
+//! updated in place. Otherwise, each update is printed as a new, plain line.
 
 use std::io::{self, IsTerminal, Write};
 use std::path::Path;
@@ -185,8 +185,8 @@ pub(crate) fn is_printing() -> bool {
     PRINTING.load(Ordering::SeqCst) > 0
 }
 
-/// Prints to stdout, in colour if the terminal supports it. A closed pipe is ignored, because an error would replace
-/// the exit status that reports the verdict.
+/// Prints to stdout, in colour if the terminal supports it. A closed pipe is not an error, so that the exit status
+/// still reports the run's verdict.
 pub fn print(text: &str) -> Result<(), Error> {
     print_to(anstream::stdout().lock(), text)
 }

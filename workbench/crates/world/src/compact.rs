@@ -1,8 +1,8 @@
 //! Replacements for `sort` and `collect` that compile quickly.
 //!
-//! The standard library's sort is a lot of code, and it is compiled again for every call site. That includes each
-//! `collect` into a `BTreeMap`, which sorts its items first. The replacements here are slower at run time, so code that
-//! sorts many items still uses the standard sort.
+//! The standard library's sort is a lot of code, and it is compiled again for every call site. Each `collect` into a
+//! `BTreeMap` is such a call site too, because it sorts its items first. The replacements here are slower at run time,
+//! so code that sorts many items still uses the standard sort.
 
 use std::cmp::Ordering;
 use std::mem::replace;

@@ -120,7 +120,7 @@ impl Edn {
     }
 }
 
-/// A writer that fails once the line is full, so that a long value isn't formatted in vain.
+/// A writer that fails once the line is full, so that formatting stops early if a value doesn't fit.
 struct ShortLine {
     text: String,
     remaining: usize,

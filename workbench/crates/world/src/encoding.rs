@@ -3,7 +3,7 @@
 /// The byte-order mark, which some Windows programs write at the start of a UTF-8 file.
 pub const BYTE_ORDER_MARK: &str = "\u{feff}";
 
-/// Returns an error message with advice if `start`, the first bytes of a file, look like UTF-16.
+/// Returns an error message with advice if a file looks like UTF-16. `start` holds the file's first bytes.
 pub fn utf_16(start: &[u8]) -> Option<String> {
     // If there is no byte-order mark, assume that the first character is ASCII. In UTF-16, one of its bytes is then 0.
     let encoding = match start {

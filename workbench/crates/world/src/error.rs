@@ -28,7 +28,7 @@ pub enum Error {
         /// What the operating system said.
         source: io::Error,
     },
-    /// The nodes sent more messages than any reasonable run has.
+    /// The nodes sent far more messages than the workload can explain.
     Storm {
         /// How many were sent, as in "more than 100500 at one moment, and no end in sight".
         what: String,
@@ -57,7 +57,7 @@ impl Error {
         move |source| Error::System { doing, source }
     }
 
-    /// Whether `text`, the output of another process, is the message of an [`Error::System`].
+    /// Whether `text` looks like the message of an [`Error::System`]. Use this on the output of another process.
     pub fn is_system_message(text: &str) -> bool {
         let line = text.lines().next().unwrap_or_default();
         line.starts_with("could not ") && line.contains("(os error ")

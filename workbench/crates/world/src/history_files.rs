@@ -122,7 +122,7 @@ impl<'a> EventLine<'a> {
     }
 }
 
-/// Like [`error`], but for a malformed reply also adds the kind of mistake. The checkers group replies by that kind.
+/// Like [`error`], but appends the kind of mistake if the reply is malformed. The checkers group replies by that kind.
 fn error_and_kind(failure: &Failure) -> Json {
     let mut error = error(failure).to_json();
     if let (Failure::Malformed { kind, .. }, Json::Array(parts)) = (failure, &mut error) {

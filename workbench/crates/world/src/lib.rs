@@ -32,10 +32,9 @@ use unicode_ident as _;
 #[doc(hidden)]
 pub use compat::{arrange, fields, json_file, json_key};
 
-// These two files are copied from `common`. Depending on `common` instead would rebuild this crate after every change
-// to `common`, and this crate takes the longest to compile with optimisation. We can't include the originals by path
-// either, because a package can't include files from outside its folder. `.ci/packages` checks that the copies match
-// the originals.
+// These two files are copied from `common`. With a dependency instead, every change to `common` would rebuild this
+// crate, which is the slowest one to compile with optimisation. We can't include the originals by path either, because
+// a package can't include files from outside its folder. `.ci/packages` checks that the copies match the originals.
 #[path = "../from-common/error_code.rs"]
 mod error_code;
 #[path = "../from-common/excerpt.rs"]

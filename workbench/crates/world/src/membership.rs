@@ -1,7 +1,7 @@
 //! Membership change, as the operator of a cluster sees it.
 //!
-//! The workbench plays the operator. It asks the cluster for a new set of members, and destroys the nodes that are left
-//! out once the cluster has acknowledged the change. A later request replaces one that is still unacknowledged:
+//! The workbench plays the operator. It asks the cluster to change its members. Once the cluster has acknowledged the
+//! change, the workbench destroys the removed nodes. A new request replaces any unacknowledged request:
 //!
 //! ```text
 //!                        n0         n1       n2       n3         n4
@@ -39,7 +39,7 @@ impl Reconfiguration {
     }
 }
 
-/// A node's relation to the cluster. A node only ever moves down this list.
+/// A node's relation to the cluster. A node goes through these states in order, though it may skip some.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Standing {
@@ -76,8 +76,8 @@ impl Membership {
         (0..self.0.len()).filter(|node| standings.contains(&self.0[*node])).collect()
     }
 
-    /// The node that gets the requests that were planned for `node`. Clients use a member instead of a spare or a
-    /// destroyed node. They do use a removed node, as a client with an outdated list of servers would.
+    /// The node that a client contacts when its request was planned for `node`. A spare or destroyed node is replaced
+    /// by a member. A removed node is still contacted, which models a client with an outdated list of servers.
     pub fn contact_for(&self, node: usize) -> usize {
         if !matches!(self.0[node], Standing::Spare | Standing::Destroyed) {
             return node;
@@ -86,7 +86,7 @@ impl Membership {
         members[node % members.len()]
     }
 
-    /// Starts a request for `planned`, and returns the members to ask for. They exclude the nodes that have been removed.
+    /// Starts a change to the `planned` members. Returns `planned` without any nodes that have already been removed.
     pub fn request(&mut self, planned: &[usize]) -> Vec<usize> {
         for &node in planned {
             if self.0[node] == Standing::Spare {
@@ -98,7 +98,7 @@ impl Membership {
         planned.iter().copied().filter(is_usable).collect()
     }
 
-    /// Notes that the latest request, for `members`, was acknowledged. Returns the nodes that it removes.
+    /// Records that the cluster has acknowledged `members` as its new members. Returns the nodes that are now removed.
     pub fn acknowledge(&mut self, members: &[usize]) -> Vec<usize> {
         let mut removed = self.nodes(&[Standing::Joining, Standing::Member]);
         removed.retain(|node| !members.contains(node));

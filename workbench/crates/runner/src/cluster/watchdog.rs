@@ -19,7 +19,7 @@ use super::processes::usage::Usage;
 pub struct Watchdog {
     ticks: Arc<AtomicU64>,
     over: Arc<AtomicBool>,
-    /// The index of the running node plus 1, or 0 if none is running.
+    /// One more than the index of the running node, or 0 if no node is running.
     current_node: Arc<AtomicUsize>,
     /// The ID of the node process that the simulation is waiting for, or 0 if there is none.
     current_process: Arc<AtomicU32>,
@@ -31,7 +31,7 @@ pub struct Watchdog {
     is_set_up: Arc<AtomicBool>,
     usage: Arc<Mutex<Option<Usage>>>,
     has_called_service: Arc<AtomicBool>,
-    /// Why the workbench can't simulate a node, for example because its process didn't start.
+    /// The error that prevents the simulation of a node, such as a process that failed to start.
     cannot_simulate: Arc<Mutex<Option<Error>>>,
 }
 
@@ -42,8 +42,7 @@ pub struct Delay {
     /// How long the delay was.
     pub time: Duration,
     /// True if the cause was a backlog: the nodes sent messages faster than the workbench could handle them. The run's
-    /// clock keeps running during a backlog, because otherwise a node that never stops sending would keep the run from
-    /// ending.
+    /// clock doesn't skip a backlog. If it did, a node that sends forever would prevent the run from ending.
     ///
     /// False if the workbench or a node was stopped or starved of CPU. The run's clock skips such a delay.
     pub is_backlog: bool,
@@ -106,7 +105,7 @@ impl Watchdog {
         done
     }
 
-    /// The node that is running now. `None` if the running code is the workbench's, or a task from `tokio::spawn`.
+    /// The node that is running now. `None` while the workbench itself or a task from `tokio::spawn` is running.
     pub fn current_node(&self) -> Option<usize> {
         self.current_node.load(Ordering::Relaxed).checked_sub(1)
     }

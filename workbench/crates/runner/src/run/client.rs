@@ -71,8 +71,8 @@ impl<P> Clients<P> {
         number < self.opened
     }
 
-    /// Makes a request from `body`, a JSON object without `msg_id`. From then on, the client waits for this request's
-    /// reply, and no longer for an earlier one. Returns `None` if the client is closed.
+    /// Makes a request from `body`, a JSON object without `msg_id`. The client now waits for the reply to this request,
+    /// and stops waiting for any earlier reply. Returns `None` if the client is closed.
     pub fn request(&mut self, number: u64, mut body: Json, purpose: P) -> Option<Sending> {
         let client = self.open.get_mut(&number)?;
         client.last_msg_id += 1;

@@ -14,11 +14,11 @@
 //!
 //! Two rules decide how much time to *discount*, that is, to leave out of the run time:
 //!
-//! - The event loop reads the clock at least once per [`HEARTBEAT`]. A much longer gap between two readings means
-//!   that the workbench was stopped, starved or blocked, and counts only as [`MAX_STEP`].
+//! - The event loop reads the clock at least once per [`HEARTBEAT`]. A much longer gap between two readings means that
+//!   the workbench was stopped, starved or blocked. Such a gap adds only [`MAX_STEP`] to the run time.
 //! - Once per [`WINDOW`], the event loop reports how long the most starved thread (in the workbench or a node) had no
-//!   CPU. The window then counts for at most twice the time in which that thread wasn't starved. For example, if
-//!   the thread was starved for 450 ms of a 500 ms window, the window counts as 100 ms.
+//!   CPU. The window adds at most `2 * (window - starved)` to the run time. For example, if the thread was starved for
+//!   450 ms of a 500 ms window, the window adds 100 ms.
 //!
 //! The nodes' own clocks don't stop, so a long delay can still trigger their timeouts and retries. The total discounted
 //! time is therefore reported, and considered when the run is judged.
@@ -47,7 +47,7 @@ pub struct RunClock {
     read_at: Instant,
     /// How far run time is behind wall time.
     offset: Duration,
-    /// The part of `offset` that is reported as a delay. It excludes the first `WINDOW` of each call to `skip`.
+    /// The part of `offset` that is reported as a delay. `skip` adds to it only the time beyond one `WINDOW`.
     delay: Duration,
     /// The wall time and the offset at the start of the current window.
     window: (Instant, Duration),
@@ -81,7 +81,7 @@ impl RunClock {
         due.map_or(heartbeat, |due| heartbeat.min(due + self.offset))
     }
 
-    /// Whether the current window had ended at the latest reading.
+    /// Whether the current window is over, as of the latest reading.
     pub fn is_window_over(&self) -> bool {
         self.read_at >= self.window.0 + WINDOW
     }
@@ -106,7 +106,7 @@ impl RunClock {
         self.window = (self.read_at, self.offset);
     }
 
-    /// The total delay: all discounted time, plus the part of each `skip` that exceeded one window.
+    /// The total delay to report: all discounted time, plus any delay that `skip` has added.
     pub fn delay(&self) -> Duration {
         self.delay
     }

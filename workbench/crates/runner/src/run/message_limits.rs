@@ -8,8 +8,8 @@ use world::network::Envelope;
 
 use crate::cluster::max_messages_at_once;
 
-/// Counts messages, and reports when there are too many, either in the whole run or at one instant. The second limit
-/// matters in virtual time, where an endless exchange of messages would stop the clock forever.
+/// Counts messages, and reports when there are too many, either in the whole run or at one instant. The limit per
+/// instant matters in virtual time, where an endless exchange of messages would stop the clock forever.
 ///
 /// A correct node can send many messages too, but the number is bounded: at worst, it fetches every key from a
 /// key-value service for each client request. To allow for that, the limits grow with the number of requests and stored
@@ -38,7 +38,7 @@ pub struct MessageLimits {
 
 impl MessageLimits {
     const MAX_EXAMPLES: usize = 8;
-    /// After how many messages at one instant to count the queued messages again, which takes a lock.
+    /// Counting the queued messages takes a lock, so `sent` counts them only once per this many messages.
     const QUEUE_INTERVAL: u64 = 256;
     /// Requests show the cause of a storm better than replies do, so `examples` skips up to this many replies.
     const MAX_SKIPPED_REPLIES: u64 = 1000;
@@ -46,8 +46,8 @@ impl MessageLimits {
     const FETCH: u64 = 4;
     const MAX_BYTES_IN_FLIGHT: usize = 1024 * 1024 * 1024;
 
-    /// Creates the limits. The limit for the whole run allows forty messages per operation from every node to every
-    /// node, plus a fixed allowance.
+    /// Creates the limits. For each operation, every node may send forty messages to every node. The limit for the
+    /// whole run is that total, plus a fixed allowance.
     pub fn new(nodes: &NodeNames, workers: u64, operations: u64) -> MessageLimits {
         let pairs = (nodes.count() * nodes.count()) as u64;
         MessageLimits {
@@ -80,8 +80,8 @@ impl MessageLimits {
 
     /// Counts a sent message. Once a limit is exceeded, collects a few messages as examples, and then returns an error.
     ///
-    /// `queued` counts the messages that wait behind this one. They count too: if each message causes a hundred more,
-    /// the nodes would otherwise send a hundred times the limit before the run is stopped.
+    /// `queued` returns the number of messages that wait behind this one. They count towards the limit too. Otherwise,
+    /// a storm in which each message causes a hundred more would overshoot the limit a hundredfold.
     pub fn sent(&mut self, envelope: &Envelope, queued: impl FnOnce() -> usize) -> Option<Error> {
         if self.moment != Some(envelope.sent) {
             self.moment = Some(envelope.sent);

@@ -102,7 +102,7 @@ impl Workers {
         })
     }
 
-    /// Moves a free worker to `node`. It gets a new client, because what a client knows applies to only one node.
+    /// Moves a free worker to `node`. The worker gets a new client, because a client's state is specific to one node.
     pub fn connect<P>(
         &mut self,
         worker: usize,

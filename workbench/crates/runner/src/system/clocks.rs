@@ -23,11 +23,11 @@ const WALL_TICK: Duration = Duration::from_micros(1);
 pub struct Clocks {
     /// Virtual time since the simulation started.
     elapsed: Duration,
-    /// How many times the monotonic clock has been read. Each reading advances that clock by a nanosecond. The clock
-    /// stays ahead of virtual time by these nanoseconds, because otherwise a sleep could seem shorter than it was.
+    /// How many times the monotonic clock has been read. Each reading advances that clock by a nanosecond. The count is
+    /// never reset, because a reset could make a sleep seem shorter than it was.
     ///
-    /// A blocking wait such as `recv_timeout` polls the clock until its deadline. At one nanosecond per reading,
-    /// reaching the deadline takes so long that the workbench usually reports that the node is blocking.
+    /// A blocking wait such as `recv_timeout` polls the clock until its deadline. At one nanosecond per reading, that
+    /// takes very long, so the workbench usually reports the node as blocked.
     monotonic_readings: u64,
     /// The last wall clock reading, measured from `EPOCH` and without any clock skew. It may be ahead of `elapsed`.
     last_wall: Duration,

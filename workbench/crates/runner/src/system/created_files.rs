@@ -68,7 +68,7 @@ pub fn take_created_files() -> Vec<PathBuf> {
     std::mem::take(&mut CREATED.lock().paths).into_iter().collect()
 }
 
-/// Removes the files that simulated nodes have created. Call this before exiting while a simulation is running.
+/// Removes the files that simulated nodes have created. Call this if the program exits during a simulation.
 pub fn remove_created_files() {
     CREATED.lock().remove();
 }

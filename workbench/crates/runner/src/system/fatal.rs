@@ -1,9 +1,9 @@
 //! If a simulated node aborts or exits, the whole program ends. This module tells the user what happened.
 //!
-//! Rust reports a stack overflow or a failed allocation on stderr, and aborts without a panic. But a node's stderr goes
-//! to its log, which is never written in that case. This module therefore keeps the last bytes, and prints them when
-//! the program ends. The code may run in a signal handler or without free memory, so it neither allocates nor takes a
-//! lock.
+//! Rust reports a stack overflow or a failed allocation on stderr, and aborts without a panic. But a node's stderr is
+//! redirected to its log, and an abort prevents that log from being written. So this module keeps the end of the stderr
+//! text, and prints it when the program ends. The code may run in a signal handler or without free memory, so it
+//! neither allocates nor takes a lock.
 
 use std::fmt::Arguments;
 use std::io::Write;
@@ -19,12 +19,12 @@ pub enum Purpose {
     Trial,
 }
 
-/// The last bytes that a simulation's nodes wrote to stderr, and that weren't printed.
+/// The last bytes of the nodes' stderr output, which was intercepted instead of printed.
 pub struct DiscardedStderr {
     bytes: [u8; KEPT_BYTES],
     length: usize,
     is_cut: bool,
-    /// Whether a backtrace has started. It is not kept, because it would push the error message out of the buffer.
+    /// Whether a backtrace has started. A backtrace is dropped, so that the error message stays in the buffer.
     is_in_backtrace: bool,
 }
 
@@ -46,7 +46,7 @@ impl DiscardedStderr {
         self.bytes[old..self.length].copy_from_slice(new);
     }
 
-    /// Prints the kept text, followed by a message that starts with "A simulated node" and `what`.
+    /// Prints the kept text, followed by a message that starts with "A simulated node {what}".
     pub fn print_with(&self, purpose: Purpose, what: Arguments) {
         let mut buffer = [0; 200];
         let mut rest = &mut buffer[..];

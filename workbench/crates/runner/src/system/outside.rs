@@ -17,8 +17,8 @@ thread_local! {
     static WAKER: RefCell<Option<Waker>> = const { RefCell::new(None) };
 }
 
-/// Like [`Runtime::block_on`], but leaves the runtime whenever a task has called [`outside_runtime`]. The jobs run
-/// before `future` is polled again, and before virtual time advances.
+/// Like [`Runtime::block_on`], but also runs the jobs that tasks pass to [`outside_runtime`]. Each job runs outside the
+/// runtime, before `future` is polled again, and before virtual time advances.
 pub(crate) fn block_on(runtime: &Runtime, mut future: Pin<&mut dyn Future<Output = ()>>) {
     loop {
         let mut has_waker = false;

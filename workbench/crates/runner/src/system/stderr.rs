@@ -1,8 +1,8 @@
-//! Collects what a simulated node writes to stderr, so that the text reaches the node's log as it does for a process.
+//! Collects what a simulated node writes to stderr, so that the text reaches the node's log, as in a real run.
 
 use std::cell::{Cell, RefCell};
 
-/// The text may be written in a signal handler, or when memory has run out. So this much is allocated in advance.
+/// How much to allocate in advance. A node may write to stderr from a signal handler, or after memory has run out.
 const RESERVED_BYTES: usize = 4 * 1024;
 
 /// The most that a node may write between two calls of [`take_stderr`]. The rest is dropped.
@@ -10,7 +10,7 @@ const MAX_BYTES: usize = 16 * 1024 * 1024;
 
 thread_local! {
     static WRITTEN: RefCell<Vec<u8>> = const { RefCell::new(vec![]) };
-    /// Whether `WRITTEN` has any bytes. This is checked after every poll, and is cheaper to read.
+    /// Whether `WRITTEN` has any bytes. Checking this flag after every poll is cheaper than borrowing `WRITTEN`.
     static HAS_BYTES: Cell<bool> = const { Cell::new(false) };
 }
 

@@ -26,7 +26,7 @@ pub enum Use {
     OwnProcess,
     /// The node sent a message to a service.
     Service,
-    /// The node called `tokio::spawn`. Only a trial before the run looks for this.
+    /// The node called `tokio::spawn`. This is detected only in a short trial before the run (see `stray_tasks`).
     StrayTask,
 }
 

@@ -7,9 +7,8 @@ use super::thread_time::is_hardly_any;
 /// How long a simulation may loop or sleep without progress. Time spent waiting for a processor doesn't count.
 pub const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Some systems don't report whether an idle thread is asleep or waiting for a processor. On those systems, an idle
-/// interval without progress counts as only `1 / UNSURE` of its length, so that a busy machine isn't mistaken for a
-/// stall.
+/// Some systems don't report whether an idle thread is asleep or waiting for a processor. On those systems, idle time
+/// is divided by this number before it counts towards `PATIENCE`, so that a busy machine isn't mistaken for a stall.
 const UNSURE: u32 = 10;
 
 /// One sample of a simulation's progress.

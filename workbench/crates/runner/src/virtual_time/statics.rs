@@ -53,8 +53,8 @@ pub fn hosting(program: &Program, settings: &RunSettings, plan: &Plan) -> Result
     Ok(Hosting { program, note })
 }
 
-/// Why the nodes need separate processes, if they do. A static may be harmless, like a logger or a lookup table. So in
-/// a run without kills, a static is a reason only if the test in `state_leak` finds that state leaks into replies.
+/// Why the nodes need separate processes, if they do. A static may be harmless, like a logger or a lookup table. So a
+/// run without kills uses processes only if the test in `state_leak` also shows that state leaks into replies.
 fn why_processes(program: &Program, settings: &RunSettings, plan: &Plan) -> Option<String> {
     match (program.server.as_ref()?.own_static(), plan.has_kills()) {
         (Some(name), true) => Some(format!("A kill has to clear the static {name}.")),

@@ -2,8 +2,8 @@
 //!
 //! A *stray task* is a task from `tokio::spawn`. On the shared runtime, it belongs to no node, so it would survive a
 //! kill, keep running during a pause, and read the true time under clock faults. Before a run with such faults, a short
-//! trial therefore looks for stray tasks. The trial doesn't depend on the run's flags or seed, so a seed's nodes are
-//! hosted in the same way whether the seed runs alone or in a sweep.
+//! trial therefore looks for stray tasks. The trial doesn't depend on the run's flags or seed, so the decision is the
+//! same for a single run and for a sweep over many seeds.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -38,7 +38,7 @@ pub fn needs_runtimes(program: &Program, settings: &RunSettings, plan: &Plan) ->
         && server.has_stray_tasks(workload, || trial(program, settings, custom))
 }
 
-/// Runs a few operations through a partition. Returns whether any node called `tokio::spawn`.
+/// Runs a short simulation with a few operations and partitions. Returns whether any node called `tokio::spawn`.
 fn trial(
     program: &Program,
     settings: &RunSettings,

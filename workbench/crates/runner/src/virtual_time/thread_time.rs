@@ -103,7 +103,7 @@ impl ThreadFiles {
         Some(state.starts_with('S'))
     }
 
-    /// The thread's CPU time or, if that isn't available, the whole process's.
+    /// The thread's CPU time. Falls back to the CPU time of the whole process.
     pub fn worked(&self) -> Duration {
         self.nanoseconds(0).unwrap_or_else(|| read(ClockId::ProcessCPUTime))
     }

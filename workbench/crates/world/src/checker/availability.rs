@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::Verdict;
 use crate::record::history::{History, Kind};
 
-/// The share of operations that must succeed. Its JSON form is its [`Display`](fmt::Display) text.
+/// The share of operations that must succeed. It is serialised as a string, using [`Display`](fmt::Display).
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub enum Availability {

@@ -1,4 +1,4 @@
-//! Names for the problems found in a run, whether or not they make it invalid.
+//! Names for the problems found in a run, whether or not they make the run invalid.
 
 /// A kind of problem, identified by its name in `results.json`. The constants are common findings;
 /// workloads define others.
@@ -20,12 +20,12 @@ impl Finding {
     pub const NEVER_OK: Finding = Finding("never-ok");
     /// After the faults ended, the nodes that the liveness check tested did not answer in time (`--liveness`).
     pub const NO_PROGRESS: Finding = Finding("no-progress");
-    /// After the faults ended, the cluster did not acknowledge a change of its members in time.
+    /// After the faults ended, the cluster did not acknowledge a membership change in time.
     pub const STALLED_RECONFIGURATION: Finding = Finding("stalled-reconfiguration");
     /// Too much time passed without a successful operation, although only a minority of the nodes had faulty links
     /// (`--max-downtime`).
     pub const DOWNTIME: Finding = Finding("downtime");
-    /// A disk held too many bytes besides the clients' data (`--max-disk-overhead`).
+    /// A disk held too many bytes in addition to the clients' data (`--max-disk-overhead`).
     pub const DISK_OVERHEAD: Finding = Finding("disk-overhead");
     /// Reads caused nodes to write to their disks (`--write-free-reads`).
     pub const WRITES_ON_READ: Finding = Finding("writes-on-read");

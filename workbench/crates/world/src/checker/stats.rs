@@ -55,9 +55,8 @@ pub struct StatsResults {
 }
 
 impl StatsResults {
-    /// Sets `unreachable`. If outages are excused, this may also change the verdict from invalid to unknown. That
-    /// happens if every attempt at every operation in `never_ok` failed during an outage, because those operations
-    /// never had a chance to succeed.
+    /// Sets `unreachable`. With `--excuse-outages`, also changes the verdict from invalid to unknown if the operations
+    /// in `never_ok` had no chance to succeed, that is, if every attempt failed during an outage.
     pub fn with_unreachable(mut self, unreachable: Unreachable) -> StatsResults {
         let had_no_chance = |f: &&str| unreachable.by_f.get(f) == Some(&self.by_f[f].count());
         if unreachable.is_excused
@@ -81,7 +80,7 @@ impl StatsResults {
 pub struct Failures {
     /// The number of operations.
     pub count: usize,
-    /// The text of the error replies. If their texts differ, `…` replaces the words in which they do.
+    /// The text of the error replies. Words that differ between the replies are replaced by `…`.
     pub text: String,
 }
 
@@ -110,14 +109,14 @@ pub fn check(history: &History, must_succeed: impl Fn(&str) -> bool) -> StatsRes
     StatsResults { verdict, never_ok, total, by_f, failures, unreachable: Unreachable::default() }
 }
 
-/// The words that two different texts start and end with, with `…` between them. Empty if there are no such words.
+/// Merges two texts: `key 1 is gone` and `key 2 is gone` give `key … is gone`. Empty if they share no prefix or suffix.
 fn common_words(one: &str, other: &str) -> String {
     let [one, other] = [one, other].map(|text| text.split(' ').collect::<Vec<_>>());
     let is_same = |(one, other): &(&&str, &&str)| one == other;
     let start = one.iter().zip(&other).take_while(is_same).count();
     let rests = one[start..].iter().rev().zip(other[start..].iter().rev());
     let end = one.len() - rests.take_while(is_same).count();
-    // `one` may already have a gap, and everything from the first to the last difference must merge with that gap.
+    // `one` may already contain a `…` from an earlier call. Include it in the replaced range, to avoid a second `…`.
     let gap = one.iter().position(|word| *word == "…");
     let (start, end) = gap.map_or((start, end), |gap| (start.min(gap), end.max(gap + 1)));
     let text = [&one[..start], &["…"], &one[end..]].concat().join(" ");

@@ -48,8 +48,8 @@ pub const MESSAGES: &str = "server-msgs-per-op";
 /// The name of the target that limits the bytes sent between servers.
 pub const BYTES: &str = "server-bytes-per-op";
 
-/// The name of the target that limits the hottest key's share of all bytes written to the services. The *hottest key*
-/// is the key that receives the most bytes. The limit is a percentage.
+/// The name of the target for the *hottest key*, which is the key that receives the most bytes. The target limits that
+/// key to a percentage of all bytes written to the services.
 pub(crate) const HOT_KEY: &str = "hot-key-share";
 
 /// The hottest key's share is judged only if at least this many operations succeeded, not counting final operations. In
@@ -65,12 +65,12 @@ pub struct Target {
     /// What is limited: `server-msgs-per-op`, `server-bytes-per-op`, `hot-key-share`, `failures`, `median-latency`
     /// or `max-latency`.
     pub name: &'static str,
-    /// The unit as it follows a number, such as ` ms` or `%`; empty for a plain number.
+    /// The suffix to print after a number, such as ` ms` or `%`; empty for a plain number.
     pub unit: &'static str,
     /// The highest value that is allowed.
     pub limit: f64,
-    /// The measurement, or `None` if there was nothing to measure. For example, there is no latency if no value became
-    /// stable, that is, appeared in all later reads.
+    /// The measurement, or `None` if there was nothing to measure. For example, a latency can be measured only if some
+    /// value eventually appeared in all reads.
     pub measured: Option<f64>,
 }
 

@@ -21,11 +21,11 @@ const MAX_KEYS: usize = 8;
 /// JavaScript represents every integer with up to this many digits exactly.
 const MAX_DIGITS: usize = 15;
 
-/// Shortens a JSON value. A short value is returned unchanged, unless it has a number that the replay's JavaScript
-/// would round.
+/// Shortens a JSON value. A value is returned unchanged if it is short, and the replay's JavaScript can read all its
+/// numbers without rounding.
 ///
-/// Otherwise, the result depends on the value's type. An array without nested arrays is cut to its first elements, and
-/// each of those is abridged. Any other value becomes a truncated string.
+/// Otherwise, a flat array keeps only its first elements, each of them abridged. Any other value, including an array of
+/// arrays, becomes a truncated string.
 pub(crate) fn abridge(json: &str) -> String {
     if json.len() <= MAX_CHARS && is_exact(json) {
         return json.to_owned();

@@ -120,11 +120,11 @@ pub fn in_words(error: &serde_json::Error) -> String {
     if error.line() == 0 { words } else { format!("{words}, at column {}", error.column()) }
 }
 
-/// Describes a parse error in a value that was taken from a larger text. The column is omitted, because it would count
-/// from the start of the value, not of that text.
+/// Describes a parse error in a value that was taken from a larger text. Omits the column, which would be misleading
+/// because it is relative to the start of the value.
 pub fn value_in_words(error: &serde_json::Error) -> String {
     match without_place(error) {
-        // Serde reports "trailing characters" if an array is longer than the tuple that is read from it.
+        // Serde reports "trailing characters" if an array has more elements than the expected tuple.
         words if words == "trailing characters" => "an array has too many values".to_owned(),
         words => words,
     }

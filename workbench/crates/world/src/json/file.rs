@@ -101,8 +101,8 @@ fn lines_before(text: &str, part: &str) -> usize {
 }
 
 /// Removes the whitespace from an object that an editor has reformatted. We recognise such an object by the whitespace
-/// around its first field name or colon. The workbench never writes whitespace there, so the objects that it wrote are
-/// returned unchanged. This ensures that message bodies stay exactly as nodes sent them.
+/// around its first field name or colon. The workbench never writes whitespace there. So an unedited object is returned
+/// unchanged, and any message body in it stays exactly as the node sent it.
 fn compact(object: &str) -> Cow<'_, str> {
     let is_space = |character: char| character.is_ascii_whitespace();
     let spaced =

@@ -50,8 +50,8 @@ fn word_length(text: &[u8]) -> usize {
     text.iter().position(ends_it).unwrap_or(text.len())
 }
 
-/// The length of the array or object that `text` starts with. Only `opening` and `closing` are counted. Brackets of the
-/// other kind can be ignored, because in valid JSON they are balanced within the value.
+/// The length of the array or object that `text` starts with. It is enough to track one kind of bracket (`opening` and
+/// `closing`), because brackets in valid JSON are always properly nested.
 fn nested_length(text: &[u8], opening: u8, closing: u8) -> usize {
     let (mut depth, mut end) = (1_usize, 1);
     while depth > 0 {

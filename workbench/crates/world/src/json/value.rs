@@ -54,7 +54,7 @@ impl JsonValue {
         json_written_as(self.0.get())
     }
 
-    /// Whether the text has only digits, commas and brackets. Two such values are equal only if their texts are equal.
+    /// Whether the text has only digits, commas and brackets. Two such values can be compared by their text alone.
     fn is_only_digits(&self) -> bool {
         self.0.get().bytes().all(|byte| matches!(byte, b'0'..=b'9' | b',' | b'[' | b']'))
     }

@@ -52,7 +52,7 @@ impl Conditions {
             Distribution::Constant => return self.latency,
             Distribution::Uniform => random * 2.0 * mean,
             Distribution::Spiky => return self.latency * if random < 0.1 { 10 } else { 0 },
-            // libm's logarithm is the same on every platform; the system's may differ.
+            // Use `libm`, because `f64::ln` may give different results on different platforms.
             Distribution::Exponential => -libm::log(1.0 - random) * mean,
         };
         Duration::from_millis(millis as u64)

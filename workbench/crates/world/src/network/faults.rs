@@ -35,8 +35,8 @@ pub struct MessageFault {
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 pub struct MessageFaults {
     messages: BTreeMap<MessagePlace, MessageFault>,
-    /// The latencies of second copies. They are separate because a new field in `MessageFault` would be a breaking
-    /// change.
+    /// For each duplicated message, the latency of the duplicate. This isn't a field of `MessageFault`, because adding
+    /// a field there would be a breaking change.
     duplicate_latencies: BTreeMap<MessagePlace, Duration>,
     // These three fields aren't faults of individual messages. They are stored here only because adding a field to the
     // public struct `Scenario` would be a breaking change. See `plan::scenario::timeline`.
@@ -61,7 +61,7 @@ impl MessageFaults {
         self.duplicate_latencies.retain(|place, _| is_duplicated(place));
     }
 
-    /// A copy without the timed steps.
+    /// A copy without the clock steps, holds and reconfigurations.
     pub(crate) fn without_steps(&self) -> MessageFaults {
         MessageFaults {
             clock_steps: vec![],
@@ -71,12 +71,12 @@ impl MessageFaults {
         }
     }
 
-    /// The latency of a duplicated message's second copy, if the copy has its own.
+    /// The latency of a message's duplicate, if one has been set.
     pub fn duplicate_latency(&self, place: MessagePlace) -> Option<Duration> {
         self.duplicate_latencies.get(&place).copied()
     }
 
-    /// Sets or removes the latency of a message's second copy. Does nothing unless the message is duplicated.
+    /// Sets or removes the latency of a message's duplicate. Does nothing unless the message is duplicated.
     pub fn set_duplicate_latency(&mut self, place: MessagePlace, latency: Option<Duration>) {
         let is_duplicated = self.messages.get(&place).is_some_and(|fault| fault.is_duplicated);
         match latency.filter(|_| is_duplicated) {

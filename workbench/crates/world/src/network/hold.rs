@@ -2,9 +2,9 @@
 
 use crate::time::Time;
 
-/// A period in which one node's messages to another are held back. A message that is sent between `at` and the cutoff
-/// (`sent_before` if set, otherwise `until`) arrives no earlier than `until`. Unlike a partition, a hold loses no
-/// messages, so the receiver gets messages that are long out of date.
+/// A period in which one node's messages to another are held back. Messages sent after `at` arrive no earlier than
+/// `until`, unless `sent_before` exempts them. Unlike a partition, a hold loses no messages, so the receiver gets
+/// messages that are long out of date.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Hold {

@@ -1,9 +1,9 @@
 //! A link from one server to another. It counts its messages and samples their random faults.
 //!
 //! Each link has its own random generator, derived from the run's seed, and every message consumes the same amount of
-//! randomness. So the third message from n0 to n1 gets the same random numbers whatever the other links carry. The
-//! shrinker, which minimises a failing run, relies on this: when it removes an operation, the faults on unrelated links
-//! stay the same.
+//! randomness. So the third message from n0 to n1 gets the same random numbers, regardless of the traffic on other
+//! links. The shrinker, which minimises a failing run, relies on this: when it removes an operation, the faults on
+//! unrelated links stay the same.
 
 use std::time::Duration;
 

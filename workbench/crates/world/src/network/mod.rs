@@ -119,8 +119,8 @@ impl Network {
         }
     }
 
-    /// Starts to record latencies. If `planned` has a `Delay` with the same departure (link and send time) as a
-    /// message, the message gets that latency.
+    /// Starts to record latencies. Each `Delay` in `planned` also sets the latency of one message, which is identified
+    /// by its link and send time.
     pub fn track_delays(&mut self, planned: &[Delay]) {
         let planned = planned.iter().map(|delay| (delay.departure, delay.latency));
         self.planned_delays = Some(planned.collect_compact());
@@ -132,7 +132,7 @@ impl Network {
         self.latency_end = Some(end);
     }
 
-    /// Holds the messages that one node sends to another from now on, until `release`.
+    /// Holds back all new messages from one node to another until `release`.
     pub fn hold(&mut self, from: usize, to: usize, release: Instant) {
         self.hold_sent_before(from, to, release, release);
     }
@@ -222,8 +222,8 @@ impl Network {
         self.faults.places()
     }
 
-    /// How many messages `src` has sent to `dest`. The count can be too low: the network skips counting whenever its
-    /// conditions aren't random, no planned message faults remain, and it isn't tracking latencies.
+    /// How many messages `src` has sent to `dest`. The count can be too low, because the network counts messages only
+    /// while it needs to: for random conditions, for remaining planned faults, or to track latencies.
     pub fn sent(&self, src: Endpoint, dest: Endpoint) -> u64 {
         self.links.get(&(src, dest)).map_or(0, |link| link.sent)
     }

@@ -1,8 +1,8 @@
 //! Churn: a plan in which nodes are cut off or restarted in quick succession.
 //!
-//! The deep bugs of a consensus protocol appear only after several changes of leader in a row, each while a request is
-//! in progress. Churn makes such sequences likely without knowing which node leads. At random intervals, it injects a
-//! fault at a random node:
+//! Subtle consensus bugs often appear only when the leader changes several times in a row, each time during a request.
+//! Churn makes such sequences likely without knowing which node leads. At random intervals, it injects a fault at a
+//! random node:
 //!
 //! ```text
 //! 0.21 s  partition n1 | n0 n2   n1 is cut off with a minority,
@@ -12,7 +12,7 @@
 //! 0.55 s  kill n2                a restart takes 1 ms, so the node only loses its memory
 //! ```
 //!
-//! Besides the requests to nodes that were just cut off, requests go to random nodes at the run's rate. If all of a
+//! Each node that is cut off gets a request at once. Further requests go to random nodes at the run's rate. If all of a
 //! node's clients are busy, a new client sends the request. The plan is a scenario, so it is stored, reproduced and
 //! shrunk like any other scenario.
 
@@ -77,7 +77,7 @@ pub fn churn(
     Scenario { steps, time_limit: Some(end), ..Scenario::default() }
 }
 
-/// Returns the fault steps before `end`, and a list with the start time and the cut-off node of each partition.
+/// Returns the fault steps before `end`. Also returns a `(start time, cut-off node)` pair for each partition.
 fn faults(
     nodes: &NodeNames,
     strikes: &[Strike],

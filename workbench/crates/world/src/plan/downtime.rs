@@ -106,9 +106,9 @@ impl DowntimeCheck {
 
     /// Schedules the check's requests (probes), given that the minority's links failed at the time `failed`.
     ///
-    /// While the majority recovers, one probe is sent per `PROBE_INTERVAL`, to each possible leader in turn. These
-    /// probes are needed because some servers elect a leader only when a request arrives. During the measurement, every
-    /// possible leader gets a probe in each interval, because some servers accept requests only at the leader.
+    /// Probes go to each possible leader in turn. While the majority recovers, one probe is sent per `PROBE_INTERVAL`,
+    /// because some servers elect a leader only when a request arrives. During the measurement, all possible leaders
+    /// are probed within each interval, because some servers accept requests only at the leader.
     pub fn probes(
         &self,
         failed: Time,

@@ -26,7 +26,7 @@ pub const PROBE_INTERVAL: Duration = Duration::from_millis(200);
 
 const SOLO_PROBES: u32 = 20;
 
-/// How many probes each remaining node gets after one node was probed alone. Three cover every kind of operation.
+/// In a check of one node, how many probes each other node gets afterwards. Three probes cover every kind of operation.
 const PEER_PROBES: usize = 3;
 
 pub(super) fn probed_node(nodes: usize, seed: u64) -> usize {
@@ -52,8 +52,8 @@ impl LivenessCheck {
         LivenessCheck { majority, limit, solo: None, seed }
     }
 
-    /// Plans a check in which all nodes are connected, and one node, chosen by `seed`, must answer. The node has twice
-    /// `limit` to answer, because the cluster may need the first half of that time to recover.
+    /// Plans a check in which all nodes are connected, and one node, chosen by `seed`, must answer. The node must
+    /// answer within `2 * limit`, because the cluster may first need up to `limit` to recover.
     pub fn of_one_node(nodes: usize, limit: Duration, seed: u64) -> LivenessCheck {
         let solo = Some(probed_node(nodes, seed));
         LivenessCheck { majority: (0..nodes).collect(), limit: limit * 2, solo, seed }
@@ -100,8 +100,8 @@ impl LivenessCheck {
         (self.majority.len() < nodes.count()).then(|| Partition::blocking(number, nodes, pairs))
     }
 
-    /// The probes of a check that starts at `start`. Each probed node gets every kind of operation in turn. A check of
-    /// a majority probes all of the majority's nodes, so the leader gets requests even if no node forwards them.
+    /// The probes of a check that starts at `start`. Each probed node gets every kind of operation in turn. When a
+    /// majority is checked, all of its nodes are probed, so the leader gets requests even if no node forwards them.
     pub fn probes(
         &self,
         start: Time,

@@ -1,9 +1,9 @@
 //! Runs a simulated node on its own tokio runtime, so that kills and pauses stop all of its tasks.
 //!
 //! Normally, all nodes share the simulation's runtime, and `Host` wraps each task so that it can be paused. But a
-//! library calls `tokio::spawn`, and tokio has no hook that would tell us which node such a task belongs to. If the node
-//! has its own runtime, every task in that runtime belongs to the node. A proxy task stands in for the node in the
-//! simulation, and gives the runtime its turns:
+//! library may call `tokio::spawn` directly, and tokio has no hook that would tell us which node such a task belongs
+//! to. If the node has its own runtime, every task in that runtime belongs to the node. In the simulation, a proxy task
+//! represents the node. The node's runtime runs only when the proxy gives it a turn:
 //!
 //! ```text
 //! fault    the proxy       the node's runtime

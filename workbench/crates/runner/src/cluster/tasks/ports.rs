@@ -23,7 +23,7 @@ use crate::cluster::NodeEvent;
 use crate::cluster::watchdog::Watchdog;
 use crate::system::{self, Use, Uses};
 
-/// Why a run has no verdict if a node is active while it is paused.
+/// The advice to show when a paused node sends a message or writes to its disk.
 const CANNOT_PAUSE: &str = "A simulated pause cannot stop a thread. It stops the tasks from tokio::spawn only if the server \
                             already starts one in a short trial before the run. Use node.spawn, or use `make run`, \
                             which pauses whole processes.";
@@ -72,7 +72,7 @@ pub struct Ports {
     /// How many tasks `common` and the disk have spawned for the node.
     spawn_count: OnceLock<Arc<AtomicUsize>>,
     is_killed: AtomicBool,
-    /// Whether the node has run since the inspector, which records servers' states, last visited it.
+    /// Whether the node has run since the inspector last recorded the server's state.
     pub has_run: Arc<AtomicBool>,
     /// Set when the node is first paused or first saves to disk. Until then, nothing can be held back, so `send`
     /// doesn't need to lock `held`.
@@ -88,7 +88,7 @@ struct Held {
     /// Each claim is also paired with the end time of its sync. Claims have a separate queue, so that they don't count
     /// towards the limit on held messages.
     claims: VecDeque<(Option<Instant>, Claim)>,
-    /// When the sync in progress completes, if there is one. A real node would block until then.
+    /// The end time of the current disk sync, if any. A real node would block until then.
     sync_end: Option<Instant>,
     is_paused: bool,
 }
@@ -113,7 +113,7 @@ impl Ports {
         (ports, host)
     }
 
-    /// Pauses the node's output, or sends what has been held back.
+    /// Pauses or resumes the node's output. Resuming sends the output that was held back.
     pub fn set_paused(&self, is_paused: bool) {
         self.hold().is_paused = is_paused;
         self.release();
@@ -135,8 +135,8 @@ impl Ports {
                 self.log_stderr();
             }
             if self.wiring.finds_stray_tasks {
-                // No other task can end during a poll. So this difference changes only if the poll spawns a task that
-                // isn't counted.
+                // A stray task is a task from `tokio::spawn`, which `spawn_count` doesn't include. No task can end
+                // during another task's poll, so `strays` changes during a poll only if that poll spawns a stray task.
                 let counted =
                     self.spawn_count.get().map_or(0, |count| count.load(Ordering::Relaxed));
                 let strays = self.runtime.metrics().num_alive_tasks().wrapping_sub(counted);
@@ -168,7 +168,7 @@ impl Ports {
         });
     }
 
-    /// Ends the run without a verdict if the node is paused, because the pause has evidently failed.
+    /// Call this when the node acts. A paused node shouldn't be able to act, so in that case the run gets no verdict.
     fn require_running(&self, held: &Held, action: &str) {
         let Wiring { node, unread, watchdog, log, .. } = &self.wiring;
         if held.is_paused && unread.lock().room() > 0 {

@@ -1,4 +1,4 @@
-//! The code that each simulated node runs, as a task, on its own runtime or in a separate process.
+//! The code of a simulated node, and the three ways to run it: as a task, on its own runtime or in a separate process.
 
 use std::future::poll_fn;
 use std::process::ExitCode;
@@ -82,8 +82,8 @@ impl Program {
         }
     }
 
-    /// Implements a `main` function. Normally, this calls `simulate` with a program whose nodes can run in separate
-    /// processes. If a simulation has started the current process as one of those nodes, this runs the node instead.
+    /// Implements a `main` function. Normally, it calls `simulate`. The simulation may then start this executable
+    /// again, once per node. In such a child process, this method runs the node instead.
     pub fn main(self, simulate: fn(Program) -> ExitCode) -> ExitCode {
         if !own_process::is_a_node() {
             let status = simulate(Program { is_main: true, ..self });
@@ -104,7 +104,7 @@ impl Program {
         Program { has_runtimes: true, ..self.clone() }
     }
 
-    /// A copy that records whether its nodes call `tokio::spawn`. Its uses are separate from those of other runs.
+    /// A copy that records whether its nodes call `tokio::spawn`. The copy starts with a new, empty `uses` set.
     pub(crate) fn finding_stray_tasks(&self) -> Program {
         Program { finds_stray_tasks: true, uses: Uses::default(), ..self.clone() }
     }
@@ -134,9 +134,8 @@ impl Program {
         self.server.as_ref()?.own_static()
     }
 
-    /// A copy that adds the cost of running nodes in separate processes to the counter `turns`. The cost is measured in
-    /// *turns*: in one turn, the simulation lets a node's process run once. Starting a process counts as a fixed number
-    /// of turns.
+    /// A copy that measures the cost of running nodes in separate processes. It adds one to `turns` each time the
+    /// simulation lets a node's process run, and a larger, fixed amount each time it starts a process.
     pub fn counting_turns(&self, turns: Arc<AtomicU64>) -> Program {
         Program { turns, ..self.clone() }
     }

@@ -1,5 +1,5 @@
-//! Data about a server type. All simulations of that type in this process share the data, because they also share the
-//! server's statics. A *state leak* is state that passes between nodes or runs, for example through a static.
+//! What the workbench has learned about a server type, such as whether it has a *state leak*: state that passes between
+//! nodes or runs, for example through a static. All simulations of the same server type share this data.
 
 use std::any::{TypeId, type_name};
 use std::collections::BTreeMap;
@@ -48,7 +48,7 @@ impl ServerType {
         self.in_use.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Whether the server calls `tokio::spawn` under this workload. Calls `trial` only once.
+    /// Whether the server calls `tokio::spawn` under this workload. Calls `trial` to find out, and caches the result.
     pub fn has_stray_tasks(&self, workload: &'static str, trial: impl FnOnce() -> bool) -> bool {
         *self.stray_tasks.lock().entry(workload).or_insert_with(trial)
     }

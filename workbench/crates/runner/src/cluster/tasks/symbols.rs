@@ -7,11 +7,11 @@ use rustc_demangle::demangle;
 
 use crate::cluster::processes::reaper::this_program;
 
-/// The statics that the macros of `tracing` declare wherever they are used. They only cache whether a line is enabled.
+/// Harmless statics that each `tracing` macro call declares. They only cache whether that log statement is enabled.
 const CALLSITES: [&str; 2] = ["__CALLSITE", "CALLSITE"];
 
-/// The name of a `static` or `thread_local!` in `of_crate` whose value can change. Returns `None`
-/// if the crate has no such variable, or if the program has been stripped.
+/// The name of a mutable `static` or `thread_local!` in the crate `of_crate`. Returns `None` if the crate has no such
+/// variable, or if the program has been stripped.
 pub fn changeable_static(of_crate: &str) -> Option<String> {
     let file = ReadCache::new(File::open(this_program().ok()?).ok()?);
     let program = object::File::parse(&file).ok()?;
@@ -27,7 +27,7 @@ pub fn changeable_static(of_crate: &str) -> Option<String> {
     own.map(|path| name(&path).to_owned()).filter(|name| !CALLSITES.contains(&name.as_str())).min()
 }
 
-/// The variable's name in a symbol path: the first upper-case segment. `thread_local!` adds more segments after it.
+/// The variable's name in a symbol path: the first upper-case segment. A `thread_local!` has more segments after it.
 fn name(path: &str) -> &str {
     let is_name = |part: &&str| part.chars().all(|c| matches!(c, 'A'..='Z' | '0'..='9' | '_'));
     path.split([':', '.']).filter(|part| !part.is_empty()).find(is_name).unwrap_or(path)

@@ -13,8 +13,8 @@ impl EventLoop<'_> {
         }
     }
 
-    /// If there were clock faults but no node read its wall clock, records this fact in the history. If the run fails,
-    /// the report then won't blame the clock faults.
+    /// Adds a note to the history if there were clock faults but no node read its wall clock. The note keeps the report
+    /// from blaming a failure on the clock faults.
     pub(super) fn record_unread_clocks(&mut self) {
         if system::with(|system| system.clocks.borrow().are_errors_unread()) == Some(true) {
             record_unread(&mut self.history);

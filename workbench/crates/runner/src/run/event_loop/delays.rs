@@ -8,8 +8,7 @@ use super::EventLoop;
 use crate::cluster::Cluster;
 use crate::cluster::watchdog::Delay;
 
-/// The shortest delay that is reported. A shorter delay rarely matters, because most nodes' timeouts are at least this
-/// long.
+/// The shortest delay that is reported. Shorter delays rarely trigger a node's timeouts.
 const SIGNIFICANT: Duration = Duration::from_secs(1);
 
 impl EventLoop<'_> {

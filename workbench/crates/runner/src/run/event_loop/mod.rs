@@ -119,11 +119,11 @@ enum Scheduled {
     ClockSteps(Time),
     /// Start the holds that are planned up to this time. A hold delays the messages on one link.
     Holds(Time),
-    /// Start to ask for new members.
+    /// Start a membership change.
     Reconfiguration(Box<Reconfiguration>),
-    /// Ask again for the change of members that has this version.
+    /// Retry the membership change that has this version.
     RetryChange(u64),
-    /// Destroy these nodes, which a change of members has removed.
+    /// Destroy these nodes, which a membership change has removed.
     Destroy(Vec<usize>),
     /// Send `init` to this restarted node.
     Init(usize),
@@ -189,8 +189,8 @@ pub(crate) struct EventLoop<'a> {
     origin: Instant,
     /// How many nodes have yet to answer during set-up, or after a restart.
     unready: usize,
-    /// When the current phase ended, or `None` if it hasn't. An operation that completes later moves this time forward
-    /// to its completion.
+    /// When the current phase ended, or `None` if it hasn't. If an operation completes after the planned end, this
+    /// field is updated to the operation's completion time.
     phase_end: Option<Time>,
     /// Why the run cannot continue.
     failure: Option<Error>,
@@ -200,7 +200,7 @@ impl<'a> EventLoop<'a> {
     pub fn new(settings: &'a RunSettings, inputs: RunInputs<'a>) -> EventLoop<'a> {
         let RunInputs { seed, mut plan, cluster, journal, console, ctrl_c, watchdog } = inputs;
         // The message limits grow with the number of operations. A scenario may list only a few operations, but nodes
-        // also send messages while they are idle. So count at least as many operations as a normal run has.
+        // also send messages while they are idle. So never use a lower count than a normal run would.
         let operations = settings.operations.max(plan.written_operations() as u64);
         let plan_size = Some(plan.written_operations())
             .filter(|written| *written > 0)
@@ -367,8 +367,8 @@ impl<'a> EventLoop<'a> {
                 self.inject_node_faults(planned.time);
                 self.set_clocks(planned.time);
                 self.start_holds(planned.time);
-                // An operation after the end of the plan is a probe, sent by the liveness check or a later check. No
-                // planned operation follows a probe.
+                // An operation after the end of the plan is a probe from a check, such as the liveness check. The plan
+                // is finished by then, so don't ask it for another operation.
                 self.may_plan = planned.time < self.plan.end();
                 match planned.assignment {
                     Assignment::Turn(worker) => self.workers.enqueue(worker, planned.request),

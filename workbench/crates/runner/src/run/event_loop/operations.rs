@@ -15,7 +15,7 @@ pub(super) struct OpenOperation {
     worker: usize,
     id: OperationId,
     request: Request,
-    /// If the operation's latest request was sent to a restarted node before `init`, the time of that restart.
+    /// The node's restart time. Set only if this operation's latest request was sent between that restart and `init`.
     before_init: Option<Time>,
 }
 

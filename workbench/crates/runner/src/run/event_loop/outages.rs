@@ -35,17 +35,17 @@ pub(super) struct NodeState {
     init_client: Option<u64>,
     /// Whether this incarnation has answered `init`.
     pub has_answered_init: bool,
-    /// The first unexpected reply since the node started or last answered a set-up request. It is shown if a set-up
-    /// request times out, because it may explain the timeout.
+    /// The node's first unexpected reply, which may explain why a set-up request times out. Cleared when the node is
+    /// killed or answers a set-up request.
     pub unexpected_reply: Option<String>,
-    /// The first invalid line since the node started or last answered a set-up request.
+    /// The node's first invalid line of output. Cleared together with `unexpected_reply`.
     pub invalid_line: Option<String>,
     /// When the node was last resumed.
     pub resumed: Option<Instant>,
     /// The node's latest restart. Tracked only for real processes.
     pub restart: Option<Restart>,
-    /// Whether this incarnation has sent a peer a message other than a reply. Tracked only in
-    /// workloads with a topology.
+    /// Whether this incarnation has sent any message to a peer, not counting replies. Tracked only in workloads with a
+    /// topology.
     pub has_contacted_peer: bool,
     /// Messages that arrived during a pause, and have not been delivered yet.
     waiting: VecDeque<Envelope>,
@@ -187,8 +187,8 @@ impl EventLoop<'_> {
         (init_due.is_some() || init_client.is_some()) && !has_answered_init
     }
 
-    /// Whether this client sent `init` to a node that is paused, or was resumed less than `SET_UP_LIMIT` ago. If so,
-    /// the caller extends the timeout of that `init`.
+    /// Whether a pause may be delaying the reply to this client's `init`: the node is paused, or it resumed less than
+    /// `SET_UP_LIMIT` ago. If so, the caller extends the timeout.
     pub(super) fn is_init_held_up(&self, client: u64) -> bool {
         self.unready > 0
             && self.nodes.iter().any(|node| {

@@ -124,8 +124,8 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Records which key in the services has had the most bytes written to it so far. Does nothing unless the plan
-    /// limits a single key's share of those bytes.
+    /// Records the hottest key: the key in the services that has received the most bytes so far. Does nothing unless
+    /// the plan sets `max_key_share`.
     pub fn record_hottest_key(&mut self) {
         if let Some(limit) = self.plan.max_key_share
             && let Some(hottest) = HottestKey::of(&self.services, limit)

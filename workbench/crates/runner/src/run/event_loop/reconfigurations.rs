@@ -1,7 +1,7 @@
-//! Reconfigurations: asks the cluster for new members, and destroys the nodes that it has removed.
+//! Reconfigurations: asks the cluster to change its membership, and then destroys the removed nodes.
 //!
-//! The workbench doesn't know which node can make the change. So it asks the old and the new members in turn, each from
-//! a new client, until one of them acknowledges. An attempt never times out, because a late reply is as good as any.
+//! The workbench doesn't know which node can make the change. So it asks the old and the new members in turn, until one
+//! of them acknowledges. Each attempt uses a new client and never times out, so a late reply still counts.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -23,7 +23,7 @@ use super::{EventLoop, PendingRequest, Scheduled};
 /// The time between two attempts.
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
-/// How long a cluster has to finish a change after the faults. `--liveness` can only extend this time.
+/// The time allowed for finishing a pending change once the faults have ended. `--liveness` may allow more.
 const MIN_TIME_TO_FINISH: Duration = Duration::from_secs(10);
 
 /// The state of the operator who changes the members.
@@ -39,7 +39,7 @@ pub(super) struct Operator {
 struct PendingChange {
     members: Vec<usize>,
     grace_period: Duration,
-    /// The node that gets the next attempt, or else the next node that is involved in the change.
+    /// The node to ask next. If it is neither a member nor joining, it is skipped.
     next_node: usize,
     attempts: Vec<ChangeAttempt>,
 }
@@ -53,7 +53,7 @@ struct ChangeAttempt {
 }
 
 impl PendingChange {
-    /// Counts how the attempts from `start` on have ended.
+    /// Counts the attempts made since `start`, by outcome.
     fn outcomes_since(&self, start: Time) -> BTreeMap<String, u64> {
         let mut outcomes = BTreeMap::new();
         for attempt in self.attempts.iter().filter(|attempt| attempt.at >= start) {
@@ -76,7 +76,7 @@ impl Operator {
 }
 
 impl EventLoop<'_> {
-    /// The `init` request for a node. A restarted node gets the same request, however the members have changed.
+    /// The `init` request for a node. A restarted node gets the same request again, even if the members have changed.
     pub fn init_request(&self, node: usize) -> Json {
         let mut request = init(&self.settings.nodes, node);
         if let Some(operator) = &self.operator {
@@ -85,12 +85,12 @@ impl EventLoop<'_> {
         request
     }
 
-    /// The node that gets the requests that were planned for `node`.
+    /// The node to contact for a request planned for `node`. Spares and destroyed nodes are replaced by a member.
     pub(super) fn contact_for(&self, node: usize) -> usize {
         self.operator.as_ref().map_or(node, |operator| operator.membership.contact_for(node))
     }
 
-    /// Connects a free worker to the node that it should use now.
+    /// Reconnects a free worker if a membership change has given it a different node to contact.
     pub(super) fn follow_members(&mut self, worker: usize) {
         if self.operator.is_some() {
             let node = self.contact_for(worker % self.nodes.len());
@@ -111,7 +111,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Starts to ask for a change, instead of any earlier one. Skips a step whose members have all been removed.
+    /// Starts a change, replacing any pending change. Does nothing if all nodes in `step` have already been removed.
     pub(super) fn request_change(&mut self, step: &Reconfiguration) {
         let Some(operator) = &mut self.operator else { return };
         let members = operator.membership.request(&step.members);
@@ -131,7 +131,7 @@ impl EventLoop<'_> {
         self.attempt_change(version);
     }
 
-    /// Replaces the pending change, and returns the previous one. Further replies about that change count as late.
+    /// Replaces the pending change, and returns the previous one. Replies to the previous change are now ignored.
     fn set_pending_change(&mut self, change: Option<PendingChange>) -> Option<PendingChange> {
         let previous = std::mem::replace(&mut self.operator.as_mut()?.pending, change)?;
         previous.attempts.iter().for_each(|attempt| self.clients.close(attempt.client));
@@ -182,18 +182,18 @@ impl EventLoop<'_> {
         self.queue.add(self.moment + change.grace_period, Scheduled::Destroy(removed));
     }
 
-    /// Destroys those of `nodes` that haven't been destroyed yet.
+    /// Destroys `nodes`, skipping any that are already destroyed.
     pub(super) fn destroy(&mut self, mut nodes: Vec<usize>) {
         let Some(operator) = &mut self.operator else { return };
         nodes.retain(|node| operator.membership.destroy(*node));
         self.kill_for_good(&nodes);
     }
 
-    /// Gives a pending change time to finish without faults, and then destroys all removed nodes. The main phase has
-    /// ended at `end`. Returns the time at which the members are certain, or `None` if the change has stalled.
+    /// Gives a pending change time to finish without faults, and then destroys all removed nodes. `end` is the end of
+    /// the main phase. Returns the time at which the wait ended, or `None` if the change stalled.
     ///
-    /// All nodes stay connected meanwhile. A bare majority of the old and of the new members would be enough for joint
-    /// consensus, but not for a design that passes through other sets of members.
+    /// All nodes stay connected while we wait. Joint consensus would need only a majority of the old members and a
+    /// majority of the new members, but other algorithms use intermediate configurations, which may need other nodes.
     pub async fn finish_reconfigurations(&mut self, mut end: Time) -> Result<Option<Time>, Error> {
         if self.has_pending_change() {
             let limit =
@@ -203,7 +203,7 @@ impl EventLoop<'_> {
                 self.act(since, NemesisAction::Stop);
             }
             self.end_outages(since);
-            // The retries wake up this loop.
+            // `advance` can't wait forever here, because a retry is always scheduled.
             while self.has_pending_change() && self.now() < deadline {
                 self.advance().await?;
             }

@@ -49,7 +49,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Call this for each message from a node. Records whether the node has sent a peer a message that isn't a reply.
+    /// Call this for each message from a node. Records whether the node has contacted a peer, not counting replies.
     pub(super) fn note_departure(&mut self, node: usize, dest: Endpoint, body: &RawValue) {
         if !self.nodes[node].has_contacted_peer && self.has_topology() {
             self.nodes[node].has_contacted_peer =
@@ -86,9 +86,8 @@ impl EventLoop<'_> {
         state.init_due.and(state.restart).map(|restart| restart.at)
     }
 
-    /// If the node got a message between its restart and `init`, and may still be handling that message, returns the
-    /// time of the restart. Once `GRACE` has passed since the node answered `init`, we assume that it has handled the
-    /// message.
+    /// Returns the node's restart time if the node may still be handling a message that arrived before `init`. We
+    /// assume that the node handles such a message within `GRACE` of answering `init`.
     pub(super) fn reacts_to_early_message_since(&self, node: usize) -> Option<Time> {
         let Restart { at, has_early_message, answered } = self.nodes[node].restart?;
         let is_recent = answered.is_none_or(|answered| self.now() < answered + GRACE);

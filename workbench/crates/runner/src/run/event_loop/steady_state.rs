@@ -1,5 +1,5 @@
-//! Checks that run once the liveness check has passed. They measure the size of each disk, whether reads cause disk
-//! writes, and downtime.
+//! Checks that run once the liveness check has passed. They measure disk usage and downtime, and test whether reads
+//! cause disk writes.
 
 use std::time::Duration;
 

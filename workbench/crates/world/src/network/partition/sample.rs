@@ -70,8 +70,8 @@ fn exact_ring(nodes: &NodeNames, ring: &[usize]) -> (Vec<FixedBitSet>, String) {
     (senders, words)
 }
 
-/// Repeatedly takes the node with the fewest links, and links it to the least connected node that it isn't linked to
-/// yet. Stops when every node can receive messages from a majority.
+/// Adds links one at a time. Each new link joins the node with the fewest links to its least connected non-neighbour.
+/// Stops when every node can receive messages from a majority.
 fn linked_majorities(order: &[usize], rng: &mut StdRng) -> (Vec<FixedBitSet>, String) {
     let nodes = order.len();
     let majority = nodes / 2 + 1;
@@ -202,7 +202,7 @@ mod tests {
         }
     }
 
-    /// If a node needs an odd number of neighbours, it has one more neighbour before it in the ring than after it.
+    /// If a node needs an odd number of neighbours, the extra neighbour comes before the node in the ring.
     #[test]
     fn a_node_in_a_ring_is_reached_by_its_nearest_neighbours() {
         for (nodes, before, after) in [(3, 1, 0), (4, 1, 1), (5, 1, 1)] {

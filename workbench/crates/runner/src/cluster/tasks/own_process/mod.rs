@@ -33,8 +33,8 @@ use crate::cluster::processes::reaper::this_program;
 use crate::cluster::watchdog::Watchdog;
 use crate::system;
 
-/// The environment variable that makes this program run as a simulated node. It can't be a
-/// command-line argument, because `main` may use the arguments to choose its server.
+/// The environment variable that makes this program run as a simulated node. A command-line argument wouldn't work,
+/// because `main` may use its arguments to choose a server.
 const VARIABLE: &str = "WORKBENCH_SIMULATED_NODE";
 
 /// Whether this process has been started as a node of a simulation.
@@ -150,7 +150,7 @@ impl OwnProcess {
         }
     }
 
-    /// Kills the process and its children, unless it has already exited. Returns how it ended.
+    /// Kills the process and its children, unless an earlier call has done so. Returns how the process ended.
     fn end(&mut self) -> String {
         // Kill only once, because the system may reuse the process ID.
         if !std::mem::replace(&mut self.has_ended, true) {
@@ -160,7 +160,7 @@ impl OwnProcess {
     }
 }
 
-/// Updates this process's simulated system with the effects that a node's process has reported.
+/// Merges the effects from a node's process into the simulation's own `SimulatedSystem`.
 fn apply(SystemEffects { clocks, uses, created_files }: SystemEffects) {
     system::with(|system| {
         system.clocks.borrow_mut().catch_up_with(clocks);
