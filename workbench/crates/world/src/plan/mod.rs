@@ -37,7 +37,7 @@ use crate::record::outages::Verb;
 use crate::time::Time;
 use crate::workload::{CustomWorkload, Session};
 
-/// How long nodes have to recover between the last heal and the final operations. Maelstrom waits equally long.
+/// The time that nodes get to recover between the last heal and the final operations. Maelstrom waits just as long.
 const RECOVERY: Duration = Duration::from_secs(10);
 
 /// The parameters of a random plan, apart from the seed.
@@ -51,8 +51,7 @@ pub struct Draw {
     pub rate: f64,
     /// How long the main phase lasts.
     pub time_limit: Duration,
-    /// The mean time from the start of a partition to its heal, and from a heal to the next partition. `None` means no
-    /// partitions.
+    /// The mean duration of a partition, and of the gap between partitions. `None` means no partitions.
     pub nemesis_interval: Option<Duration>,
 }
 
@@ -65,7 +64,7 @@ pub struct Plan {
     pub delays: Option<Vec<Delay>>,
     /// The liveness check that follows the main phase (`--liveness`).
     pub liveness: Option<LivenessCheck>,
-    /// How many bytes a disk may hold besides the data, after the liveness check (`--max-disk-overhead`).
+    /// How many bytes a disk may hold beyond twice the data's size, after the liveness check (`--max-disk-overhead`).
     pub max_disk_overhead: Option<u64>,
     /// Whether reads must succeed without disk writes after the liveness check (`--write-free-reads`).
     pub requires_write_free_reads: bool,
@@ -81,17 +80,17 @@ pub struct Plan {
     pub read_fraction: Option<f64>,
     /// How many bytes servers may receive from each other per operation (`--max-bytes-per-op`).
     pub max_bytes_per_op: Option<u64>,
-    /// The maximum percentage of the bytes written to the services that may go to one key (`--max-key-share`).
+    /// One key may receive at most this percentage of all bytes written to the services (`--max-key-share`).
     pub max_key_share: Option<u64>,
-    /// How long nodes have to recover before the final operations, if not the default (`--recovery-time`).
+    /// Overrides the time that nodes get to recover before the final operations (`--recovery-time`).
     pub recovery_time: Option<Duration>,
     /// Whether only node 0 gets final reads (`--one-final-reader`).
     pub has_one_final_reader: bool,
     /// Whether the clients of `lin-kv` only read and write (`--no-cas`).
     pub is_without_cas: bool,
-    /// Whether the run is invalid if a `lin-kv` read reports a written key as missing (`--consensus`).
+    /// Whether it is a violation for a `lin-kv` read to report a written key as missing (`--consensus`).
     pub requires_keys: bool,
-    /// How many nodes are members at first, if the other nodes are spares (`--initial-members`).
+    /// How many nodes start as members of the cluster (`--initial-members`). The other nodes are spares.
     pub initial_members: Option<usize>,
     source: Source,
     seed: u64,
@@ -332,7 +331,7 @@ impl Plan {
         self.has_partitions || self.liveness.is_some()
     }
 
-    /// When the final operations start, given that the network was healed at `healed`.
+    /// When the final operations start, if the network healed at the time `healed`.
     pub fn final_time(&self, healed: Time) -> Time {
         let recovery = self.recovery_time.unwrap_or(RECOVERY);
         self.final_time.map_or(healed + recovery, |time| time.max(healed))

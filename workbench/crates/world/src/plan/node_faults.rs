@@ -22,9 +22,9 @@ pub struct NodeFault {
     pub nodes: Vec<usize>,
 }
 
-/// Generates node faults by Jepsen's rules. Each kind of outage has a series of steps. The kill series alternately
-/// kills some nodes and starts all nodes. The pause series alternately pauses some nodes and resumes all nodes. For
-/// each step, the nemesis picks a series at random. By default, the first step is due at once.
+/// Generates node faults by Jepsen's rules. Each kind of outage has its own series of faults. The kill series
+/// alternates between killing some nodes and starting all nodes, and the pause series does the same with pausing and
+/// resuming. Each step takes the next fault from a random series. By default, the first step is due at once.
 #[derive(Debug)]
 pub struct NodeNemesis {
     rng: StdRng,

@@ -1,8 +1,8 @@
 //! Generates random reconfigurations. They depend only on the seed.
 //!
-//! Each reconfiguration adds some spare nodes and drops some members, until no spare node is left. So a run has only a
-//! few of them, and a random fault would rarely interrupt one. If the times of the faults are known, each
-//! reconfiguration therefore starts a few round trips before a fault.
+//! Each reconfiguration adds some spare nodes and drops some members. The spares soon run out, so a run has only a few
+//! reconfigurations, and a random fault would rarely interrupt one. To make that more likely, each reconfiguration
+//! starts a few round trips before a fault, if the times of the faults are known.
 
 use std::time::Duration;
 
@@ -19,11 +19,11 @@ use crate::time::Time;
 /// How many members the cluster may have beyond its initial size.
 const MAX_GROWTH: usize = 2;
 
-/// Destroying the removed nodes at once finds a premature acknowledgement. Leaving them running for a while finds
-/// removed nodes that still form a majority.
+/// How long removed nodes keep running before they are destroyed. Zero exposes a change that was acknowledged too
+/// early. The longer period exposes removed nodes that still form a majority among themselves.
 const GRACE_PERIODS: [Duration; 2] = [Duration::ZERO, Duration::from_secs(3)];
 
-/// How long before a fault a reconfiguration may start, in latencies.
+/// A reconfiguration starts at most this many network latencies before a fault.
 const MAX_LEAD: u32 = 12;
 
 /// Plans the reconfigurations of a cluster that starts with `initial` members. `faults` has the times of the other
@@ -61,7 +61,7 @@ fn sets_of_members(nodes: usize, initial: usize, rng: &mut StdRng) -> Vec<Vec<us
     let mut sets = vec![(0..initial).collect::<Vec<_>>()];
     let mut next_spare = initial;
     while next_spare < nodes {
-        // Sometimes the operator has a change of mind, and starts again from the set before the last.
+        // Sometimes derive the new set from the second-to-last set, like an operator who abandons the last change.
         let back = if sets.len() > 1 && rng.random_ratio(1, 4) { 2 } else { 1 };
         let mut members = sets[sets.len() - back].clone();
         let added = rng.random_range(0..=initial.min(nodes - next_spare));

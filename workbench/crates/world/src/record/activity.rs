@@ -39,8 +39,8 @@ pub struct Activity<T = Time> {
     pub node: usize,
     /// How many times the node had been restarted.
     pub incarnation: usize,
-    /// The ID of the last message delivered to this incarnation. If several messages arrive at the same instant, the ID
-    /// shows which of them this entry follows.
+    /// The ID of the last message delivered to this incarnation. If several messages arrive at the same instant, this
+    /// ID places the entry among them.
     pub last_message: Option<u64>,
     /// What the node did.
     pub kind: ActivityKind,
@@ -54,7 +54,7 @@ pub enum ActivityKind {
     LoadedNothing,
     /// The node loaded this value.
     Loaded(String),
-    /// The node loaded this fragment, which a kill left behind by tearing a write.
+    /// The node loaded this fragment of a value. A kill had interrupted the write (a torn write).
     LoadedTorn(String),
     /// The node saved this value, with a sync.
     Saved(String),
@@ -62,7 +62,7 @@ pub enum ActivityKind {
     Wrote(String),
     /// The node logged this line.
     Logged(String),
-    /// The node reported an invariant, or *claim* (see `claims`). The entry's time is when the claim left the node.
+    /// The node made a *claim*: it reported an invariant (see `claims`). The time is when the claim left the node.
     Claimed {
         /// The claim's key.
         key: String,

@@ -64,8 +64,8 @@ impl Claim {
     }
 }
 
-/// The text from the `{` that follows `claim:`. After a lowercase word, as in `received claim: {…}`, the marker is part
-/// of an ordinary sentence.
+/// Returns the rest of the line, starting at the `{` after `claim:`. Returns `None` if a lowercase word precedes
+/// `claim:`, as in `received claim: {…}`, because such a line is an ordinary log message.
 fn after_marker(line: &[u8]) -> Option<&[u8]> {
     const MARKER: &[u8] = b"claim:";
     let (prefix, rest) = line.split_at(line.iter().position(|byte| *byte == b'{')?);
@@ -90,7 +90,7 @@ pub struct Conflict {
 pub struct ClaimedValue {
     /// The node that made the claim.
     pub node: String,
-    /// When the claim left the node. If the claim was delayed until a disk sync finished, this time is after the sync.
+    /// When the claim left the node. A claim that waits for a disk sync leaves only after the sync.
     pub time: Time,
     /// The value that the node claimed.
     pub value: JsonValue,

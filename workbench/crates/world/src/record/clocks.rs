@@ -76,7 +76,7 @@ impl ClockChange {
         self.after.after(time.since(self.at))
     }
 
-    /// How many seconds the clock jumped back, if it did. A clock that starts out wrong has not jumped.
+    /// How many seconds the clock jumped back, if it did. An offset that is set at time zero doesn't count as a jump.
     pub fn jump_back(&self) -> Option<f64> {
         let seconds = self.before.offset() - self.after.offset();
         (seconds > 0.0 && self.at > Time::ZERO).then_some(seconds)

@@ -1,4 +1,4 @@
-//! A server's descriptions of its opaque messages.
+//! Readable descriptions that a server can provide for its opaque messages, such as encoded bytes.
 //!
 //! The journal stores a description beside the body, which stays exactly as the node wrote it:
 //!
@@ -17,7 +17,7 @@ use crate::json::fields::Fields;
 /// Describes a message, given its body as JSON text. Returns `None` if the body needs no description.
 pub type Describe = fn(&str) -> Option<Json>;
 
-/// A body that can replace `body` for display. It keeps the IDs that pair requests with replies, and has a `type`.
+/// Describes `body` for display. Copies `type`, `msg_id` and `in_reply_to` from `body` if the description omits them.
 pub(super) fn describe(describe: Describe, body: &RawValue) -> Option<Json> {
     let panicked = |_| Some(json!({"error": "describe panicked", "body": body}));
     let mut described = match catch_unwind(|| describe(body.get())).unwrap_or_else(panicked)? {

@@ -35,7 +35,7 @@ impl fmt::Display for Process {
     }
 }
 
-/// Whether an event starts an operation, or else how the operation ended.
+/// The kind of an event: the start of an operation, or one of three ways in which it can end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     /// The operation starts.
@@ -67,8 +67,8 @@ pub enum Value {
     None,
     /// A JSON value, such as a text to echo, a value to broadcast, an ID or a partition.
     Json(Json),
-    /// A value from a node that is kept as text, because parsing it as [`Json`] would alter it. Examples are `1E2` and
-    /// integers of more than 64 bits.
+    /// A node's value as raw text. Used when parsing the value as [`Json`] would alter it, as with `1E2` or an integer
+    /// of more than 64 bits.
     Text(JsonValue),
     /// The values that a read returned.
     Set(ValueSet),
@@ -151,7 +151,7 @@ impl Failure {
         Some(ErrorCode::from(u32::try_from(code.as_u64()?).ok()?))
     }
 
-    /// How an operation with side effects ends after this failure: `Fail` if the failure is definite, otherwise `Info`.
+    /// The outcome for an operation with side effects: `Fail` if it definitely had no effect, otherwise `Info`.
     pub fn ending(&self) -> Kind {
         if self.is_definite() { Kind::Fail } else { Kind::Info }
     }

@@ -9,7 +9,7 @@ use crate::text::cut;
 
 const MAX_KEY_CHARS: usize = 60;
 
-/// The key to which the most bytes were written. Only the values of successful writes before the final phase count.
+/// The key to which the most bytes were written. Counts the value sizes of successful writes before the final phase.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct HottestKey {
@@ -22,7 +22,7 @@ pub struct HottestKey {
     /// How many keys were written. `all_bytes` is the total size of the writes to all keys.
     pub(crate) all_keys: u64,
     pub(crate) all_bytes: u64,
-    /// The limit: the maximum percentage of `all_bytes` that may be written to one key.
+    /// The limit: one key may receive at most this percentage of `all_bytes`.
     pub(crate) max_percent: u64,
 }
 

@@ -44,7 +44,7 @@ pub enum Fate<T = Time> {
     UnderWay,
 }
 
-/// Message counts, like the send-count, recv-count and msg-count of Maelstrom's `net` checker.
+/// Message counts. They correspond to `send-count`, `recv-count` and `msg-count` in Maelstrom's `net` checker.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MessageCounts {
     /// Messages sent, including those dropped later.
@@ -198,7 +198,7 @@ impl Journal {
         }
     }
 
-    /// Adds a [description] to the line of each message between nodes that `describe` recognises.
+    /// Calls `describe` on each message between nodes, and adds the resulting [description], if any, to the journal.
     pub fn described_by(self, describe: Option<Describe>) -> Journal {
         Journal { describe, ..self }
     }
@@ -304,7 +304,7 @@ impl Journal {
             && let Some(describe) = self.describe
             && let Some(description) = description::describe(describe, &envelope.body)
         {
-            // `JournalLine` can't get a new field, so replace the closing brace.
+            // Adding a field to `JournalLine` would be a breaking change, so append the field to the JSON text.
             self.line.pop();
             self.line.extend(format!(r#","description":{description}}}"#).bytes());
         }

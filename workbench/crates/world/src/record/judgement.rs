@@ -1,5 +1,5 @@
-//! What the checker of a custom workload found. The checker is the user's code, so the run keeps its result, and can be
-//! opened by programs that don't have that code.
+//! The result of a custom workload's checker. The checker is the user's code, so its result is stored with the run.
+//! That way, a program without the checker can still open the run.
 
 use serde::{Deserialize, Serialize};
 

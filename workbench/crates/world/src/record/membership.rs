@@ -22,12 +22,12 @@ pub const MEMBERSHIP: &str = "membership";
 pub enum MembershipEvent {
     /// The run starts with these members.
     Initial { members: Vec<String> },
-    /// The workbench starts to ask for these members.
+    /// The workbench starts asking the cluster to change to these members.
     Requested { version: u64, members: Vec<String> },
     /// `node` acknowledges the latest request.
     Acknowledged { version: u64, node: String, removed: Vec<String> },
-    /// The faults ended at `since`, but the latest request is still unacknowledged. `outcomes` counts how the attempts
-    /// since then have ended.
+    /// The faults ended at `since`, but the latest request is still unacknowledged. `outcomes` counts the attempts
+    /// after `since`, by outcome.
     Stalled { since: Time, outcomes: BTreeMap<String, u64> },
 }
 

@@ -27,7 +27,7 @@ pub struct Message<Body = Box<RawValue>> {
     pub fate: Fate,
     /// Whether this is the second copy (`--duplicate`).
     pub duplicate: bool,
-    /// The body, exactly as its sender wrote it, or the server's description of it.
+    /// The body, exactly as its sender wrote it. If the server described the message, this is the description instead.
     pub body: Body,
 }
 

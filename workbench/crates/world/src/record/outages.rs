@@ -10,7 +10,7 @@ use crate::record::history::{History, Process, Value};
 use crate::text::{joined, natural_order};
 use crate::time::Time;
 
-/// The damage to the disk of a node that is destroyed, after a reconfiguration has removed it.
+/// The value of `Outage::disk` for a destroyed node. A node is destroyed after a reconfiguration removes it.
 pub const DESTROYED: &str = "was destroyed";
 
 /// What the nemesis can do to a node.

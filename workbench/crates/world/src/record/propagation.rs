@@ -41,7 +41,7 @@ impl Propagation {
         self.reached(value, node, time);
     }
 
-    /// Records that a client broadcast `value`. The request may never arrive.
+    /// Records that a client sent a request to broadcast `value`. The request may never arrive.
     pub fn issue(&mut self, value: usize, time: Time) {
         // Values are issued in order, so this loop runs at most once.
         while self.values.len() <= value {
@@ -58,8 +58,7 @@ impl Propagation {
         }
     }
 
-    /// Whether `node` is missing a value. If it has them all, the caller needn't search its incoming messages for
-    /// values.
+    /// Whether `node` is missing any value. If not, the caller can skip searching that node's messages for values.
     pub fn lacks_any(&self, node: usize) -> bool {
         self.known[node] < self.values.len()
     }
@@ -122,8 +121,8 @@ impl Propagation {
         self.values.iter().filter_map(took).max().unwrap_or_default()
     }
 
-    /// Returns how many distinct values were in the messages that `partition` dropped, and how many of those values
-    /// still reached every node before the time `healed`. If `healed` is `None`, there is no deadline.
+    /// Counts the distinct values in the messages that `partition` dropped. Returns that count, and how many of those
+    /// values still reached every node before the time `healed`. If `healed` is `None`, there is no deadline.
     pub fn dropped_by(&self, partition: usize, healed: Option<Time>) -> (usize, usize) {
         let Some(dropped) = self.dropped.get(partition) else { return (0, 0) };
         let is_delivered_before_heal = |&value: &usize| {

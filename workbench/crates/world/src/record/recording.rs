@@ -32,7 +32,7 @@ pub struct Recording {
     pub invalid_output: InvalidOutput,
     /// Replies that match no request. A reply that arrives after its request has timed out is not included.
     pub unexpected_replies: InvalidOutput,
-    /// Copies of some fields under their names from earlier releases, for compatibility. Created on first use.
+    /// Copies of some fields under their old names, for compatibility with earlier releases. Created on first use.
     pub earlier: OnceLock<EarlierFields>,
 }
 

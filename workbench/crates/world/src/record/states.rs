@@ -65,7 +65,7 @@ impl<T: Ord> Track<T> {
         &self.changes
     }
 
-    /// Discards the values that are older than the value in effect at `time`.
+    /// Discards the values that had already been replaced by `time`.
     pub fn forget_before(&mut self, time: T) {
         let past = self.changes.partition_point(|(since, _)| *since <= time);
         self.changes.drain(..past.saturating_sub(1));
@@ -81,7 +81,7 @@ pub enum StateKind {
     Shown,
     /// The node's disk: an excerpt as `text`, and the flags `synced` and `torn`.
     Disk,
-    /// The node's replies to probes (requests that sample its state), as an array. Only runs with probes record this.
+    /// An array of the node's replies to probes (requests that sample its state). Recorded only if the run uses probes.
     Replies,
     /// The node's log. Each change is a new line. `null` means that later lines are omitted.
     Logged,
@@ -115,8 +115,8 @@ pub struct NodeTrack {
     pub kind: StateKind,
     /// The values.
     pub changes: Track,
-    /// For each change, the last message that the node had read in that instant, if any. This list is empty if the
-    /// workbench could not see when the node read its messages. In that case, the track has one value per instant.
+    /// For each change, the message that the node read just before it, if that was in the same instant. The list is
+    /// empty if the workbench couldn't observe the node's reads. The track then has at most one value per instant.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub after: Vec<Option<MessageCopy>>,
 }

@@ -82,7 +82,7 @@ impl ValueSet {
         self.issued.contains(value)
     }
 
-    /// The duplicates: every occurrence of an issued value after its first, in the order returned.
+    /// The extra copies of issued values that the read returned more than once, in the read's order.
     pub fn repeated(&self) -> &[usize] {
         &self.repeated
     }

@@ -262,7 +262,7 @@ mod tests {
         assert_eq!(text(&cas("4", "6"), Some(json!([5]))), "the value is [5], and not 4");
     }
 
-    /// seq-kv relies on this property to decide whether it may answer a request from an old state.
+    /// `seq-kv` relies on this property, because it may use an old state only for a request that changes nothing.
     #[test]
     fn a_write_or_cas_to_an_equal_value_changes_nothing() {
         let held = JsonValue::of(&json!({"a": 1.0, "b": 2}));

@@ -28,7 +28,7 @@ use crate::json::value::JsonValue;
 /// A service that nodes can send requests to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Service {
-    /// A sequentially consistent store. Reads may be stale, but no sender sees an older state than it has seen before.
+    /// A sequentially consistent store. Reads may be stale, but a sender never sees the state go back in time.
     SeqKv,
     /// A linearizable store.
     LinKv,

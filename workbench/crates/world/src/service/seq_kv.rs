@@ -16,8 +16,8 @@ use crate::json::fields::Fields;
 use crate::json::value::JsonValue;
 use crate::random;
 
-/// How many states are kept. A sender whose last seen state was discarded skips ahead to a kept state. In Maelstrom,
-/// the state number wraps around, so such a sender may go back to older values. No correct node depends on this.
+/// How many states are kept. If the last state that a sender saw has been discarded, the sender skips ahead. Maelstrom
+/// differs: its state numbers wrap around, so that sender may see older values. No correct node relies on that.
 const STATES: u64 = 32;
 
 #[derive(Debug)]
@@ -182,7 +182,7 @@ mod tests {
                 reads += 1;
             }
         }
-        // With 32 states, a reader expects 1/1 + 1/2 + … + 1/31 stale reads, which is about 4.
+        // With 32 states, the expected number of stale reads per reader is 1/1 + 1/2 + … + 1/31, or about 4.
         assert!((3800..4300).contains(&reads), "{reads} stale reads of 1000 readers");
     }
 
@@ -196,7 +196,7 @@ mod tests {
         }
     }
 
-    /// A `cas` that keeps the value can succeed in an old state, so the sender doesn't catch up.
+    /// A `cas` that doesn't change the value can succeed in an old state, so the sender doesn't catch up.
     #[test]
     fn a_cas_to_the_same_value_is_not_a_barrier() {
         let mut reads = BTreeSet::new();
@@ -245,8 +245,8 @@ mod tests {
 
     #[test]
     fn a_reapplied_request_adds_a_state_even_without_a_change() {
-        // The write repeats the newest value. If the store picks an older state, the write would change that state, so
-        // the store applies the write to the newest state instead.
+        // n1 writes 2, which the newest state already holds. If the store picks an older state, the write counts as a
+        // change, so the store applies it to the newest state.
         let mut newest = BTreeSet::new();
         for seed in 0..100 {
             let mut store = written(seed, 2);

@@ -15,7 +15,7 @@ use crate::record::history::{Failure, Kind, Value};
 
 /// The client that executes one process's operations. It is replaced after an operation with an unknown outcome.
 pub trait Client {
-    /// Adapts a planned request to the replies that this client has received, just before the request is invoked.
+    /// Called just before a planned request is invoked, so that the client can adapt it based on earlier replies.
     fn prepare(&mut self, _request: &mut Request) {}
 
     /// Starts an operation.
@@ -40,13 +40,13 @@ pub trait Client {
 pub enum ClientStep {
     /// Send this body to the node, with a `msg_id` added, and wait for the reply.
     Send(Json),
-    /// The operation succeeded with this result. For [`Value::None`], the history records the operation's argument.
+    /// The operation succeeded with this result. If it is [`Value::None`], the history repeats the argument.
     Done(Value),
     /// The client crashes: the outcome is unknown.
     Crash,
 }
 
-/// A stateless client, whose operations each take one request and one reply.
+/// A stateless client. Each of its operations consists of one request and one reply.
 pub trait Exchange {
     /// The body of the request.
     fn body(&self, request: &Request) -> Json;
@@ -140,7 +140,7 @@ pub(super) fn fields<'a, const N: usize>(
         let should = format!("its type should be \"{kind}\"");
         return Err(MalformedReply::new(should, format!(" and is {found}")));
     }
-    // Maelstrom rejects `"msg_id":null`, which serde writes for an `Option` that is not skipped.
+    // Like Maelstrom, reject `"msg_id":null`. A node may send it by accident, as serde writes `None` as null.
     if let Some(msg_id) = reply.take_text("msg_id").filter(|msg_id| !is_whole_number(msg_id)) {
         let should = "its \"msg_id\" should be a whole number or left out";
         return Err(MalformedReply::new(should, format!(" and is {}", excerpt(msg_id))));
@@ -170,7 +170,7 @@ pub(super) fn read(name: &str, value: &str) -> Result<Value, MalformedReply> {
     read.map_err(|error| unreadable(name, &error))
 }
 
-/// The error for a field that accepts any JSON value, but could not be parsed.
+/// The error for a field that may hold any JSON value, but whose text could not be parsed.
 pub(super) fn unreadable(name: &str, error: &serde_json::Error) -> MalformedReply {
     MalformedReply::new(
         format!("\"{name}\" cannot be read"),
@@ -196,8 +196,8 @@ pub(super) fn read_as<'a, T: Deserialize<'a>>(
     })
 }
 
-/// Checks that `reply` is the acknowledgement of type `kind` that a node sends during setup. As in Maelstrom, an
-/// `init_ok` only needs the right type, whereas a `topology_ok` is validated like any other reply.
+/// Checks a node's reply to a setup message. The reply must have the type `kind`. As in Maelstrom, an `init_ok` only
+/// needs the right type, whereas a `topology_ok` is validated like any other reply.
 pub fn is_ready(kind: &str, reply: Fields) -> Result<(), MalformedReply> {
     if kind == "init_ok" && reply.is("type", kind) {
         return Ok(());

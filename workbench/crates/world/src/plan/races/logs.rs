@@ -29,8 +29,8 @@ pub fn handover(plan: &mut Planner) {
     plan.wait(plan.timeout * 2);
 }
 
-/// Cuts Left off while the other groups write, and then reads from Left. Middle's last replies from before the cut are
-/// held, and reach Left during the read. A leader must not take those replies as proof that it still leads.
+/// Cuts Left off while the other groups write, and then reads from Left. The replies that Middle sent just before the
+/// cut are held until the read. A leader must not take those replies as proof that it still leads.
 pub fn late_replies(plan: &mut Planner) {
     plan.start_round_with(plan.node(Right));
     plan.cut(&[(Left, Right), (Right, Left)]);
@@ -66,8 +66,8 @@ pub fn slow_link(plan: &mut Planner) {
 }
 
 /// Restarts all nodes, so that Left and Right start elections at about the same time. Middle keeps restarting, so it
-/// may vote for both if it doesn't save its vote. In half of the rounds, Middle's vote for Left is held. Otherwise,
-/// Left might win and append to Middle's log before Right asks for Middle's vote.
+/// may vote for both if it doesn't save its vote. Left could spoil the race by winning and appending to Middle's log
+/// before Right asks for a vote. To prevent that, half of the rounds hold Middle's vote for Left.
 pub fn restarted_voter(plan: &mut Planner) {
     plan.start_round();
     plan.restart(&[Left, Middle, Right]);
@@ -90,7 +90,7 @@ pub fn restarted_voter(plan: &mut Planner) {
 }
 
 /// Cuts Left off, and reads from Left while the majority writes. The last replies to Left arrive late, so a leader in
-/// Left notices its isolation later than its followers do.
+/// Left is slower than its followers to notice the partition.
 pub fn stale_leader(plan: &mut Planner) {
     plan.start_round_with(plan.node(Right));
     let start = plan.now();
@@ -115,9 +115,9 @@ pub fn stale_leader(plan: &mut Planner) {
 /// acknowledgements are held, so it appears to lag. Left commits the first writes with Right's acknowledgements,
 /// compacts its log, and sends Middle a snapshot of those writes.
 ///
-/// The last write isn't in the snapshot, and never reaches Right. Left commits it when Middle's acknowledgements are
-/// released, and is then cut off. If Middle discarded the last write when it installed the snapshot, a committed write
-/// is lost.
+/// The last write isn't in the snapshot, and never reaches Right. Left commits that write when Middle's
+/// acknowledgements are released. Then Left is cut off. If Middle discarded the write when it installed the snapshot, a
+/// committed write is lost.
 pub fn needless_snapshot(plan: &mut Planner) {
     plan.start_round_with(plan.node(Right));
     let start = plan.now();
@@ -143,11 +143,10 @@ pub fn needless_snapshot(plan: &mut Planner) {
     plan.wait(plan.timeout);
 }
 
-/// Sends a write to each group, and holds the messages with which followers forward those writes to the leader. The
-/// followers retry, and their first attempts arrive only after many other writes. This race has a single round, which
-/// lasts for the whole run.
+/// Sends a write to each group, and holds the copies that followers forward to the leader. The followers retry, and the
+/// held copies arrive only after many other writes. This race has a single round, which lasts for the whole run.
 pub fn late_duplicate(plan: &mut Planner) {
-    // Long enough for any server to retry a forwarded request, which it must do before its client times out.
+    // Long enough for any server to retry a forwarded request, since a retry must come before the client's timeout.
     const RETRY_TIME: Duration = Duration::from_millis(2_500);
     const WRITES: usize = 128;
 
@@ -176,7 +175,7 @@ pub fn late_duplicate(plan: &mut Planner) {
     plan.wait_until_over();
 }
 
-/// Restarts all nodes during a burst of writes, when they are likely to be saving or compacting their logs. The reads
+/// Restarts all nodes during a burst of writes, when the nodes are probably saving or compacting their logs. The reads
 /// that follow are far apart, so that even slow servers elect a leader before the last read.
 pub fn interrupted_saves(plan: &mut Planner) {
     plan.start_round();
@@ -194,8 +193,8 @@ pub fn interrupted_saves(plan: &mut Planner) {
 }
 
 /// Makes a leader in Left send requests in one term, and receive the replies in a later term. Left loses its majority
-/// and steps down. Only Left can win the next election, because it has the latest write. The last requests of Left's
-/// old term reach Middle after that election, so Middle's rejections carry Left's *current* term.
+/// and steps down. Only Left can win the next election, because it has the latest write. Left's last requests from the
+/// old term reach Middle after that election, so Middle's rejections carry Left's *new* term.
 ///
 /// The reads make Left send requests to Middle in the old term. If requests have sequence numbers, the reads also
 /// drive those numbers up.
@@ -228,8 +227,8 @@ pub fn reelection(plan: &mut Planner) {
 fn read_from_deposed_leader(plan: &mut Planner) {
     const REPLIES: usize = 8;
 
-    // Record the periods in which Middle's replies will be held. A read usually makes the leader send heartbeats, which
-    // Middle answers. Even if reads trigger no heartbeats, the loop lasts long enough for a few periodic ones.
+    // Make Middle send the replies that are held below. A read usually makes the leader send a heartbeat, which Middle
+    // answers. Even if reads trigger no heartbeats, the loop lasts long enough for a few periodic heartbeats.
     let mut periods = vec![];
     for _ in 0..REPLIES {
         let start = plan.now();

@@ -2,7 +2,7 @@
 //!
 //! A run repeats one [`Race`] in rounds. Each round has a new key, new roles for the nodes and new random delays. A
 //! race knows nothing about the protocol, and never looks at a reply. It doesn't know the servers' timeouts either, so
-//! it relies on some of its many rounds having the right timing.
+//! it runs many rounds in the hope that some have the right timing.
 //!
 //! A round divides the cluster into three groups, so that a race works for any cluster of three or more nodes.
 

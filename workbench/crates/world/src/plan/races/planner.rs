@@ -27,14 +27,14 @@ const TICK: Duration = Duration::from_millis(1);
 /// How long a restarted node may take to receive its `init` message.
 const STARTUP: Duration = Duration::from_millis(20);
 
-/// How long an operation may take, in latencies: two round trips, a third if the request is forwarded, and a margin.
+/// An operation may take this many network latencies: two round trips, one more for forwarding, and a margin.
 const LATENCIES_PER_OPERATION: u32 = 8;
 
 /// The first value of a round whose writes count down.
 const HIGHEST_VALUE: i64 = 99;
 
-/// A part of the cluster. `Left` and `Right` each have as many nodes as a minority can have, and `Middle` has the rest.
-/// So `Middle` forms a majority with either `Left` or `Right`.
+/// A part of the cluster. `Left` and `Right` are each the largest possible minority, and `Middle` is the rest. So
+/// `Middle` forms a majority with either `Left` or `Right`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Group {
     Left,
@@ -192,12 +192,12 @@ impl Planner {
         self.push(Action::Heal);
     }
 
-    /// Delays the messages that one group has sent to another since `start`, so that they are released now.
+    /// Holds the messages that one group has sent to another since `start`, and releases them now.
     pub fn hold_since(&mut self, start: Time, from: Group, to: Group) {
         self.hold(start..self.now, from, to, self.now);
     }
 
-    /// Delays the messages that one group sends to another in the period `sent`, until the time `release`.
+    /// Holds the messages that one group sends to another during the period `sent`, and releases them at `release`.
     pub fn hold(&mut self, sent: Range<Time>, from: Group, to: Group, release: Time) {
         let hold = |link| Hold::new(link, sent.start, release).only_sent_before(sent.end);
         let holds: Vec<Hold> =
@@ -253,8 +253,8 @@ impl Planner {
         value
     }
 
-    /// Sends a request that suits the workload. `lin-kv` uses `register`, which is an operation's name and argument.
-    /// `txn-list-append` uses `list` as a transaction's only micro-operation. Any other workload gets a `generate`.
+    /// Sends the request in the form that the workload needs. `register` is the operation's name and argument for
+    /// `lin-kv`. `list` is the micro-operation for `txn-list-append`. Other workloads always send `generate`.
     fn request(&mut self, group: Group, register: (&'static str, Json), list: Json) {
         let (f, value) = match self.setting.workload {
             WorkloadKind::LinKv => (register.0, Some(register.1)),

@@ -8,7 +8,7 @@ use super::planner::Group::{Left, Middle, Right};
 use super::planner::Planner;
 
 /// Sends writes so close together that replicas get them in different orders. Then reads from three different
-/// majorities, so that each read includes a replica that the previous read could not repair.
+/// majorities, because a read may repair the replicas that it reaches, and so hide their disagreement.
 pub fn concurrent_writes(plan: &mut Planner) {
     plan.start_round();
     for _ in 0..plan.rng.random_range(2..=3) {
@@ -45,8 +45,8 @@ pub fn duel(plan: &mut Planner) {
     plan.read_in_turn([Left, Right]);
 }
 
-/// Left writes, restarts, and writes again to a different majority. Left also restarts before the first write. So if
-/// Left numbers its writes with a counter that it doesn't save, both writes get the same number.
+/// Left restarts and writes, then restarts again and writes to a different majority. If Left numbers its writes with a
+/// counter that it doesn't save, both writes get the same number.
 pub fn restarted_writer(plan: &mut Planner) {
     plan.start_round();
     plan.restart(&[Left]);

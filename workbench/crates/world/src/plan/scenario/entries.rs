@@ -16,7 +16,7 @@ use crate::time::Time;
 /// The latest time that a scenario may contain. `--time-limit` has the same maximum.
 const MAX_SECONDS: i64 = 1_000_000;
 
-/// The entries of a TOML table. The parser removes the entries that it recognises, so any others have unknown keys.
+/// The entries of a TOML table. The parser removes each entry that it recognises, so only unknown keys remain.
 pub struct Entries<'a> {
     item: &'a Item<'a>,
     what: &'static str,
@@ -47,7 +47,7 @@ impl<'a> Entries<'a> {
         self.left.remove(key)
     }
 
-    /// Takes a required entry. `meaning` describes the entry in the error if it is missing.
+    /// Takes a required entry. If the entry is missing, the error message describes it with `meaning`.
     pub fn need(&mut self, key: &str, meaning: &str) -> Result<&'a Item<'a>, Mistake> {
         self.take(key).ok_or_else(|| self.missing(key, meaning))
     }

@@ -105,7 +105,7 @@ impl ScenarioFile {
         self.read_with(|file| read::read(file, setting, workload))
     }
 
-    /// The number of steps as they are written. One such step may affect several links or clocks.
+    /// The number of entries in the file's `steps` list. One entry may affect several links or clocks.
     pub fn written_steps(&self) -> usize {
         let count = |file: &DeTable| Some(file.get("steps")?.get_ref().as_array()?.len());
         self.read_with(|file| Ok(count(file))).ok().flatten().unwrap_or(0)
@@ -117,7 +117,7 @@ impl ScenarioFile {
     }
 }
 
-/// Opens the file at a path, so that clap can parse an argument into a `ScenarioFile`.
+/// Treats the string as a path and opens that file, so that clap can parse an argument into a `ScenarioFile`.
 impl FromStr for ScenarioFile {
     type Err = Error;
 

@@ -46,7 +46,7 @@ impl Reader<'_> {
 
     /// Parses a partition: either the [links](Self::links) to cut, or `"none"`.
     pub(super) fn partition(&self, item: &Item) -> Result<Partition, Mistake> {
-        // `"none"` is needed because, as in Maelstrom, a random partition of a small cluster may cut no links.
+        // A random partition of a small cluster may cut no links, as in Maelstrom. Scenarios write that as `"none"`.
         if item.get_ref().as_str() == Some("none") {
             return Ok(Partition::blocking(self.partitions, self.setting.nodes, []));
         }

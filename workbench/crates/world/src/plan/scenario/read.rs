@@ -239,7 +239,7 @@ impl Reader<'_> {
         self.node_named(string("node", item)?, item)
     }
 
-    /// Parses an entry of `messages`. Also returns the latency of the second copy, if there is one.
+    /// Parses an entry of `messages`. The last element of the result is the entry's `duplicate-latency`, if any.
     fn fault(
         &self,
         item: &Item,

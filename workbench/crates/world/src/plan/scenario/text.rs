@@ -69,8 +69,8 @@ const TYPOGRAPHIC: [(&[char], &str, &str); 4] = [
     (&['‐', '‑', '–', '—', '−'], "a typographic dash", "-"),
 ];
 
-/// Explains a syntax error that was caused by pasting: the line is a Markdown code fence, or has a typographic
-/// character at or before the error. Returns `None` for other errors.
+/// Explains a syntax error that comes from pasted text: a Markdown code fence, or a typographic character such as a
+/// curly quote. Returns `None` for other errors.
 fn typographic(text: &str, place: &Range<usize>) -> Option<String> {
     let start = text.get(..place.start)?.rfind('\n').map_or(0, |end| end + 1);
     if text[start..].trim_start().starts_with("```") {

@@ -1,8 +1,8 @@
 //! A scenario's timeline: its steps of every kind, in one list.
 //!
-//! [`Scenario`] and [`Action`] were released before clock steps, holds and reconfigurations existed, and extending either
-//! type would be a breaking change. So those steps are stored in private fields of `Scenario::faults`. The timeline hides
-//! that detail, so use the timeline whenever you edit steps. For example, this code removes every fault step:
+//! [`Scenario`] and [`Action`] were released before clock steps, holds and reconfigurations existed, and extending
+//! either type would be a breaking change. So those steps are stored in private fields of `Scenario::faults`. The
+//! timeline hides that detail, so always edit steps through it. For example, this code removes every fault step:
 //!
 //! ```
 //! # use workbench_world::plan::scenario::Scenario;
@@ -120,7 +120,7 @@ impl TimedStep {
         )
     }
 
-    /// Applies the function `time` to the step's times. Returns `None` if that leaves a hold with no duration.
+    /// Maps the step's times through the function `time`. Returns `None` if the step is a hold and becomes empty.
     pub fn retimed(self, time: impl Fn(Time) -> Time) -> Option<TimedStep> {
         let at = time(self.at());
         match self {
@@ -173,7 +173,7 @@ impl TimedStep {
 }
 
 impl Scenario {
-    /// All steps in time order. At equal times, clock steps come first, then holds, then reconfigurations, then the rest.
+    /// All steps in time order. At equal times, the order is clock steps, holds, reconfigurations, and then the rest.
     pub fn timeline(&self) -> Vec<TimedStep> {
         let actions = self.steps.iter().cloned().map(TimedStep::Action);
         let mut timeline: Vec<TimedStep> = self.hidden_steps().chain(actions).collect();

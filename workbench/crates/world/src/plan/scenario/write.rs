@@ -19,7 +19,7 @@ use crate::time::Time;
 pub fn render(flags: &[(String, String)], scenario: &Scenario, nodes: &NodeNames) -> String {
     let mut file = String::new();
     for (name, value) in flags {
-        // A JSON number is also a TOML number, so it needs no quotes. `007` is neither, so it is quoted.
+        // Numbers need no quotes. Every JSON number is valid TOML, so use the JSON parser, which rejects `007`.
         let is_bare = value == "true" || value.parse::<Number>().is_ok();
         let value = if is_bare { value.clone() } else { quoted(value) };
         file += &format!("{name} = {value}\n");
@@ -161,7 +161,7 @@ fn toml(value: &Json) -> String {
     }
 }
 
-/// Quotes a string. TOML has JSON's escapes, but also requires DEL to be escaped.
+/// Quotes a string. TOML uses the same escapes as JSON, but also requires the DEL character to be escaped.
 fn quoted(text: &str) -> String {
     Json::from(text).to_string().replace('\u{7f}', "\\u007f")
 }

@@ -18,7 +18,7 @@ use crate::json::value::JsonValue;
 use crate::text::{ID, cut};
 use crate::time::Time;
 
-/// A `cas` that took effect, although the first reply to reach its node was the rejection of the other copy.
+/// A duplicated `cas`. One copy took effect, but the error for the other copy reached the node first.
 #[derive(Debug, Clone)]
 pub struct DuplicatedCas {
     pub node: String,

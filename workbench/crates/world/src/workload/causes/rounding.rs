@@ -14,7 +14,7 @@ use crate::json::value::{JsonKey, JsonValue};
 /// 2^53. A float can represent every integer up to this limit.
 const MAX_EXACT: f64 = (1_u64 << f64::MANTISSA_DIGITS) as f64;
 
-/// The phrase with which explanations describe numbers that look rounded.
+/// The phrase that explanations use for numbers that look rounded.
 pub const LOOK_ROUNDED: &str = "are above 2^53 and look rounded to 64-bit floats";
 
 /// Whether `values` contain at least one number above 2^53, and every such number looks rounded.
@@ -23,9 +23,9 @@ pub fn look_rounded<'a>(values: impl IntoIterator<Item = &'a JsonValue>) -> bool
     let is_shortest =
         |&(text, float): &(&str, f64)| text.contains(['.', 'e', 'E']) || text == float.to_string();
     let is_exact = |&(text, float): &(&str, f64)| text == format!("{float:.0}");
-    // Equalling a float exactly doesn't prove rounding: an ID that is a timestamp shifted left ends in zero bits, so it
-    // can fit a float without loss. But the lowest mantissa bit of such a float is 0. So exact matches count as rounded
-    // only if at least one of the floats has that bit set.
+    // An integer can equal a float exactly without having been rounded. For example, an ID made by shifting a timestamp
+    // left ends in zero bits, so it fits a float without loss. In that case the float's last mantissa bit is 0 too. So
+    // treat exact matches as rounded only if at least one float has that bit set.
     let uses_last_bit = |(_, float): &(&str, f64)| float.to_bits() % 2 == 1;
     !large.is_empty()
         && (large.iter().all(is_shortest)

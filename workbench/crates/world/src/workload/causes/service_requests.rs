@@ -24,7 +24,7 @@ pub struct ServiceRequest {
     pub node: String,
     pub key: ServiceKey,
     pub sent: Time,
-    /// When the service executed the request or, if it never arrived, when it was sent.
+    /// When the service executed the request. Equals `sent` if the request never arrived.
     pub at: Time,
     /// When the reply reached the node, if it did.
     pub replied: Option<Time>,

@@ -21,13 +21,13 @@ use crate::workload::{ValueOperation, WorkloadResults};
 
 const MAX_TYPES: usize = 4;
 
-/// Counts of the messages between servers, by what they achieved.
+/// Counts of the messages between servers, grouped by their effect.
 #[derive(Debug, Clone, Default, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Costs {
-    /// Messages that brought a node a value that it had not received before.
+    /// Messages with at least one value that was new to the receiving node.
     new: u64,
-    /// Messages that brought a node only values that it had already received.
+    /// Messages whose values were all known to the receiving node.
     known: u64,
     /// Messages that carried values to a service.
     to_services: u64,

@@ -2,8 +2,8 @@
 //! with the number of operations.
 //!
 //! Disks are measured after the faults, while the cluster is idle. Measuring earlier would be unfair: during a
-//! partition, even a correct leader collects log entries that it can't compact. A disk may hold twice the data's size
-//! as compact JSON, because a snapshot may use a larger encoding. Everything beyond that is overhead:
+//! partition, even a correct leader collects log entries that it can't compact. The data is measured as compact JSON. A
+//! snapshot may use a larger encoding, so only bytes beyond twice the data's size count as overhead:
 //!
 //! ```text
 //! data {"0":[1,2,3],"1":[1]}   21 bytes

@@ -42,9 +42,9 @@ pub fn unexcused(input: &Input) -> BTreeSet<&'static str> {
             first_success[operation.node] = first_success[operation.node].min(ok.index);
         }
     }
-    // Until `RECOVERY` has elapsed, a new cluster may still be electing its first leader. That excuses a failure
-    // only if there is evidence that the nodes depend on each other. Usually the evidence is a message between servers.
-    // But nodes send no messages before their first election timeout, so an "unavailable" reply also counts.
+    // A new cluster may need `RECOVERY` to elect its first leader. That excuses a failure only if the nodes seem to
+    // depend on each other, which any message between servers shows. Before the first election timeout there are no
+    // such messages, so an "unavailable" reply counts as evidence too.
     let may_have_no_leader = |failure: &Failure, from: Time| {
         let is_waiting = failure.code() == Some(ErrorCode::TemporarilyUnavailable);
         (is_custom || workload.may_elect_leader())

@@ -1,5 +1,5 @@
-//! Explains a run with too many failed requests. A run may *excuse* (not count) failures at unreachable nodes. Those
-//! can far outnumber the rest, so this module reports the first unexcused failure, and what its node did at the time.
+//! Explains a run with too many failed requests, by showing the first failure and what its node did at the time. If the
+//! run *excuses* (doesn't count) failures at unreachable nodes, they are skipped, as they can far outnumber the rest.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead};
@@ -40,7 +40,7 @@ pub struct FailedRequest {
     /// The outages that may have kept the node from answering.
     #[serde(skip)]
     outages: Vec<Outage>,
-    /// The exchange that the node kept repeating, as it does when it waits for a lock or loses every race.
+    /// A request and reply that kept repeating, for example because the node was polling a lock or losing every race.
     #[serde(skip_serializing_if = "Option::is_none")]
     repeated: Option<String>,
     /// How many more requests failed without an excuse.

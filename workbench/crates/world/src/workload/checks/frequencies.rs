@@ -22,7 +22,7 @@ pub(super) fn most_frequent(counts: &BTreeMap<String, u64>, max_chars: usize) ->
     shown.chain(more).collect::<Vec<_>>().join(", ")
 }
 
-/// Counts how often a node got the same reply to the same request. A node that waits for something repeats one.
+/// Counts how often a node got the same reply to the same request. A high count suggests a polling loop.
 #[derive(Debug, Default)]
 pub(super) struct Exchanges {
     /// The unanswered requests, by `msg_id`.
@@ -43,7 +43,7 @@ impl Exchanges {
         }
     }
 
-    /// Describes the most frequent exchange, unless it is too rare to be a loop.
+    /// Describes the most frequent pair of request and reply. Returns `None` if it is too rare to suggest a loop.
     pub fn most_repeated(&self) -> Option<String> {
         const MIN_REPEATS: u64 = 5;
         const MAX_CHARS: usize = 160;
@@ -53,7 +53,7 @@ impl Exchanges {
     }
 }
 
-/// Separates the field `id` of a message from the rest of its body.
+/// Returns the value of the field named by `id`, and the message's body without `msg_id` and `in_reply_to`.
 fn split_id(message: &MessageRef, id: &str) -> Option<(String, String)> {
     let fields = Fields::of(message.body).ok()?;
     let others = fields.iter().filter(|(name, _)| !["msg_id", "in_reply_to"].contains(name));

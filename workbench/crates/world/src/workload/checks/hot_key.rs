@@ -2,8 +2,8 @@
 //! to the services.
 //!
 //! The limit is a share rather than a number of bytes, because a share doesn't depend on how a server encodes its data.
-//! A server that stores its whole database under one key scores 100% in any encoding. The share counts bytes rather
-//! than writes, so a small key that is written often, such as a counter, stays far below the limit.
+//! A server that stores its whole database under one key scores 100% in any encoding. The share is computed from bytes,
+//! not from the number of writes, so a small key that is written often, such as a counter, stays far below the limit.
 
 use crate::json::value::JsonValue;
 use crate::record::hottest_key::HottestKey;

@@ -28,11 +28,11 @@ use crate::edn::Edn;
 use crate::names::NodeNames;
 use crate::record::history::History;
 
-/// What a disk check reports if every node's disk is empty. The check then proves nothing, because a node that runs as
-/// a real process may keep its files somewhere else.
+/// What a disk check reports if every node's disk is empty. The check then proves nothing, because a real process may
+/// keep its files outside the disk that the workbench measures.
 const EMPTY_DISKS: &str = "not checked, because the nodes' disks are empty";
 
-/// The entry in `results.edn` of a check that compares a number with a limit.
+/// Builds the `results.edn` entry for a check that compares a number with a limit.
 fn limit_edn(limit: u64, measured: u64) -> Edn {
     Edn::map([
         ("valid?", Edn::Bool(measured <= limit)),

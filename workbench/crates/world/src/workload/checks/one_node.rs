@@ -1,10 +1,8 @@
-//! The liveness check that sends test requests (*probes*) to one node alone. In a healthy cluster, that node must
-//! answer.
+//! A liveness check that sends test requests (*probes*) to a single node of a healthy cluster. That node must answer.
 //!
-//! A node that completes no probe may be stuck. It may also be a correct follower that doesn't forward requests to the
-//! leader. To tell the two cases apart, the check then probes the other nodes. If only the leader accepts requests, at
-//! most one node completes every probe. So if two other nodes complete every probe, followers do serve requests, and
-//! the node that was probed alone is stuck.
+//! If all of the node's probes fail, the node is either stuck, or a correct follower that doesn't forward requests to
+//! the leader. To find out which, the check then probes the other nodes. If two of them complete every probe, one of
+//! the two must be a follower. That shows that followers do serve requests, so the original node is stuck.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -40,8 +38,8 @@ pub(super) struct OneNode {
 }
 
 impl OneNode {
-    /// Evaluates the probes. Returns `None` unless one node was probed alone. In such a check, `start.majority` lists
-    /// every node in order, so a node's name can be looked up there by its index.
+    /// Evaluates the probes. Returns `None` unless the check targeted a single node. In such a check, `start.majority`
+    /// lists all nodes in order, so it maps a node's index to its name.
     pub fn of(start: &LivenessStart, history: &History) -> Option<OneNode> {
         let node = start.solo.clone()?;
         let (mut outcomes, mut first_success, mut has_peer_succeeded) =

@@ -1,7 +1,7 @@
-//! Checks that the cluster acknowledges the last request for new members, once the faults have ended.
+//! Checks that, once the faults have ended, the cluster acknowledges the last request to change its members.
 //!
-//! Without this check, a cluster could pass by never changing its members. The opposite mistake, an acknowledgement
-//! without a change, needs no check of its own: the removed nodes are destroyed, and the other checks then fail.
+//! Without this check, a cluster could pass by never changing its members. A cluster could also acknowledge a change
+//! without making it. Other checks catch that, because the workbench destroys the removed nodes.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead};
@@ -37,15 +37,15 @@ struct Stall {
     /// When the faults ended.
     since: Time,
     until: Time,
-    /// How the attempts ended, after the faults.
+    /// How often each outcome occurred, among the attempts that were made after the faults.
     outcomes: BTreeMap<String, u64>,
     last_change: Option<LastChange>,
-    /// The nodes that may have been asked. They include those of requests that were replaced.
+    /// The nodes that may have received the request: the initial members, and the members of every requested change.
     #[serde(skip)]
     involved: Vec<String>,
 }
 
-/// The last acknowledged change. If a cluster makes no progress, it may not have completed that change.
+/// The last acknowledged change. It can explain a stuck cluster, which may have acknowledged the change too early.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct LastChange {
     requested: Time,
@@ -182,7 +182,7 @@ impl Reason for Stall {
         Focus { words, messages: FocusMessages::AskedAt(asked.collect()) }
     }
 
-    // All outages ended before the time that the cluster was given.
+    // No outage is to blame, because all outages had ended before the check started waiting for the acknowledgement.
     fn suspects(&self) -> Vec<(String, Time)> {
         vec![]
     }

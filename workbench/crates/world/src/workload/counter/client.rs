@@ -24,8 +24,8 @@ pub struct Counter {
 }
 
 impl Counter {
-    /// The grow-only counter. Only a third of its operations are adds, because Maelstrom generates the operations of
-    /// `pn-counter` and drops the negative adds.
+    /// The grow-only counter. Maelstrom generates its operations by dropping the negative adds from `pn-counter`, so
+    /// only a third of the remaining operations are adds.
     pub const GROW_ONLY: Counter = Counter { name: "g-counter", deltas: 0..=4, adds: (1, 3) };
 
     /// The counter that goes up and down.

@@ -21,7 +21,7 @@ pub struct Add {
 pub type Adds<'a> = BTreeMap<&'a str, Vec<Add>>;
 
 impl Add {
-    /// Whether the add had been invoked by the time `invoked_by`, and was unacknowledged until at least `not_before`.
+    /// Whether the add was invoked by the time `invoked_by`, and was not acknowledged before the time `not_before`.
     pub fn is_open(&self, invoked_by: Time, not_before: Time) -> bool {
         let is_over = self.acknowledged.is_some_and(|acknowledged| acknowledged < not_before);
         self.invoked <= invoked_by && !is_over

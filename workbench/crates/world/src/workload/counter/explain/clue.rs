@@ -14,14 +14,14 @@ pub enum Clue {
     Altered {
         /// The service.
         service: String,
-        /// The value that the reader read, or the sum if it read several keys.
+        /// The value that the reader got from the service. If it read several keys, this is their total.
         read: i64,
         /// When the last reply from the service arrived.
         at: Time,
         /// The sum that the reader returned.
         returned: i64,
     },
-    /// The reader's result doesn't match the adds that it received from clients and other nodes.
+    /// The reader's sum doesn't match the adds that the reader received from clients and other nodes.
     Disregarded {
         /// The total that clients added at the reader.
         asked: String,
@@ -96,7 +96,7 @@ pub enum Clue {
         #[serde(flatten)]
         fate: Fate,
     },
-    /// An add at another node never reached the reader: all deltas that did arrive were sent before this add started.
+    /// An add at another node never reached the reader. Every delta that the reader received is older than this add.
     Untold {
         /// The node.
         node: String,
@@ -107,7 +107,7 @@ pub enum Clue {
         /// When the add was acknowledged.
         at: Time,
     },
-    /// The reader received an add twice from a node, and so received more than clients had added at that node.
+    /// A node's add reached the reader twice, so the reader received more than clients had added at that node.
     ToldTwice {
         /// The node.
         node: String,
@@ -160,7 +160,7 @@ pub enum Clue {
     CutOff {
         /// The node.
         node: String,
-        /// When the node sent the last message that arrived, if any did.
+        /// The send time of the last message from the node that reached the reader, if any did.
         #[serde(skip_serializing_if = "Option::is_none")]
         last: Option<Time>,
         /// The total of the adds that the node acknowledged after that message.

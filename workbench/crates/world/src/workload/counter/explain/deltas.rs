@@ -21,7 +21,7 @@ use crate::workload::counter::check::{in_words, off_by};
 pub struct Deltas {
     /// The messages with a `delta` field, by receiver and sender.
     sent: BTreeMap<(String, String), Vec<SentDelta>>,
-    /// The nodes that were sent content other than a `delta`, which may have carried adds in another form.
+    /// The nodes that were sent messages with data but no `delta` field. That data may hold adds in another form.
     got_other_messages: BTreeSet<String>,
     /// The send time of the last delivered message, by receiver and sender.
     last: BTreeMap<(String, String), Time>,
@@ -58,8 +58,8 @@ impl Deltas {
         }
     }
 
-    /// Finds clues to why `reader` had received the wrong total from other nodes when it answered. If `deduplicates` is
-    /// true, assumes that the reader ignores duplicate messages.
+    /// Finds out why the deltas that `reader` had received by the time `answered` have the wrong total. If
+    /// `deduplicates` is true, assumes that the reader ignores duplicate messages.
     pub fn miscounted(
         &self,
         reader: &str,
@@ -105,7 +105,7 @@ impl Deltas {
     }
 
     /// Returns a clue if the sum that `reader` returned doesn't match its own clients' adds plus the deltas that it
-    /// received. Returns `None` if the reader was also sent other content, which may have carried adds.
+    /// received. Returns `None` if the reader is in `got_other_messages`, because it may have received more adds.
     pub fn disregarded(
         &self,
         reader: &str,
@@ -124,8 +124,8 @@ impl Deltas {
         is_known.then_some(Clue::Disregarded { asked, told: received, returned, off })
     }
 
-    /// Finds a node that was cut off from `reader`. For each other node, totals the acknowledged adds since its last
-    /// message that reached `reader`. Returns a clue if exactly one node's total equals `shortfall`.
+    /// Looks for a node that was cut off from `reader`. The reader misses the adds that started at a node after that
+    /// node's last message to reach the reader. Returns a clue if exactly one node's missed adds total `shortfall`.
     pub fn cut_off(&self, reader: &str, shortfall: i128, adds: &Adds) -> Option<Clue> {
         let others = adds.iter().filter(|(node, _)| **node != reader);
         let mut fitting = others.filter_map(|(node, adds)| {
