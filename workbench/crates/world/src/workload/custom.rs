@@ -1,8 +1,8 @@
-//! The interface of a *custom workload*, which a user has defined, and the results that its judgement becomes.
+//! The interface for *custom workloads*, which users define, and the code that reports their results.
 //!
-//! [`WorkloadKind`] can't get a variant for such workloads, because that would break existing
-//! programs. So a run's plan carries the workload, and its history carries the [`Judgement`]. Fields of the type
-//! `WorkloadKind` then hold [`PLACEHOLDER`].
+//! Adding a variant to [`WorkloadKind`] for custom workloads would break existing programs. Instead, the run's plan
+//! stores the workload, and the history stores the checker's [`Judgement`]. Any field of type `WorkloadKind` is set to
+//! [`PLACEHOLDER`].
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
@@ -52,7 +52,7 @@ pub fn in_words(value: &Value) -> String {
     kind.into_iter().chain(others).collect::<Vec<_>>().join(" ")
 }
 
-/// The events in which a node understood a request and rejected it. Only the user's checker knows if that was justified.
+/// The events in which a node understood a request but rejected it. Only the user's checker can judge such errors.
 pub(super) fn definite_errors(history: &History) -> BTreeSet<usize> {
     let is_answer = |event: &&Event| {
         let code = event.failure.as_ref().and_then(|failure| failure.code());
@@ -71,7 +71,7 @@ impl ObjectionKind {
         })
     }
 
-    /// A predicate for the subject "the checker".
+    /// Completes a sentence that starts with "The checker".
     fn in_words(self) -> &'static str {
         match self {
             ObjectionKind::Violation => "found a violation",

@@ -96,7 +96,7 @@ mod tests {
 
     #[test]
     fn cells_are_aligned_and_wrong_ones_are_marked() {
-        // A character in the last cell is two columns wide.
+        // Each character in the last cell is two columns wide.
         let expected = "offset     9  10            11    12\n\
                         n0      1, 2  ·!  a long mess…  日本\n";
         let texts = ["1, 2", "", "a long message", "日本"];

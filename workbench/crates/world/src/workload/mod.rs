@@ -149,8 +149,8 @@ pub trait Workload: Sync {
         value.to_string()
     }
 
-    /// Plural phrases for findings, as `(name, phrase)`. A summary such as `3 runs with unseen messages` uses the
-    /// phrase instead of the finding's name. A name needs an entry only if it has no natural plural.
+    /// How summaries describe findings, as `(name, phrase)`. The phrase completes a text such as `3 runs with …`, so
+    /// `unseen` becomes `unseen messages`. A finding needs an entry only if its name doesn't read well there.
     fn findings_in_words(&self) -> &'static [(&'static str, &'static str)] {
         &[]
     }
@@ -160,14 +160,14 @@ pub trait Workload: Sync {
         false
     }
 
-    /// Parses the result of operation `f` as stored in `history.json`, or returns `None` if the result is invalid. If
-    /// the result is a read of a set, its last `never_broadcast` elements are values that no client had sent.
+    /// Parses the result of operation `f` as stored in `history.json`, or returns `None` if the result is invalid. For
+    /// a read of a set, `never_broadcast` says how many elements at the end are values that no client had sent.
     fn reread(&self, _f: &str, value: &RawValue, _never_broadcast: usize) -> Option<Value> {
         JsonValue::read(value).ok().map(Value::from)
     }
 
-    /// The part of a request or a reply to show in a picture. A workload can return `None` if the picture only needs to
-    /// show the message's type or the broadcast values in the message.
+    /// The part of a request or a reply to show in a picture. Return `None` if the picture needs only the message's
+    /// type and any broadcast values.
     fn content(&self, _body: &Fields) -> Option<JsonValue> {
         None
     }

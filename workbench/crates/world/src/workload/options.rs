@@ -74,7 +74,7 @@ impl Default for SessionOptions {
     }
 }
 
-/// One value of `--consistency-models`, for a command that has this flag but not the others.
+/// One value of `--consistency-models`, for a command that takes this flag without the rest of `WorkloadOptions`.
 #[derive(Debug, Clone, Copy)]
 pub struct ModelName(Model);
 

@@ -188,7 +188,8 @@ pub fn check_scenario(input: &Input) -> Results {
     Results { verdict: results.worst_verdict(), ..results }
 }
 
-/// Adds the shared checks to the workload's own `check`. A custom workload's checker has already run.
+/// Runs the workload's `check` and the shared checks. A custom workload's result is already stored in the history, so
+/// `check` is skipped for such a workload.
 fn check_with(check: impl FnOnce() -> Arc<dyn WorkloadResults>, input: &Input) -> Results {
     let (history, nodes) = (input.history, input.nodes);
     let workload = history.judgement().map_or_else(check, |judgement| Arc::new(judgement.clone()));

@@ -48,9 +48,8 @@ pub(super) fn possible_effects(history: &History) -> impl Iterator<Item = (&'sta
 
 /// Generates the operations of one run.
 pub trait Session {
-    /// The next operation, which is due at time `at`. The choice may depend on `rng`, but never on a reply. If the
-    /// chosen operation needs another to go first, such as a Kafka `assign`, this call returns that other operation,
-    /// and a later call returns the chosen one.
+    /// The next operation, which is due at time `at`. The choice may depend on `rng`, but never on a reply. A session
+    /// may postpone the operation that it chose, and return a preparatory operation first, such as a Kafka `assign`.
     fn next(&mut self, at: Time, rng: &mut StdRng) -> Request;
 
     /// Builds the request for operation `f` with the argument `value`, as given in a scenario (a scripted run).

@@ -26,7 +26,7 @@ pub const ENDS: usize = 4;
 /// How many violations are explained in the summary.
 const MAX_SHOWN: usize = 3;
 
-/// The maximum number of sentences in a paragraph, not counting notes on outages. A longer paragraph loses its middle.
+/// The maximum number of sentences in a paragraph, excluding outage notes. Extra sentences are cut from the middle.
 const MAX_LINES: usize = 30;
 
 /// The explanation of one violation: what happened to a value, an ID, an echo, …
@@ -61,7 +61,7 @@ pub trait Reason: Any + fmt::Debug + Send + Sync {
 /// They are kept in this wrapper because the types that implement `Reason` are public, so adding a field to them would
 /// be a breaking change.
 ///
-/// Don't add another type of wrapper: [`Explanation::of`] unwraps only this type, so it would miss the wrapped reasons.
+/// Don't add a second wrapper type: [`Explanation::of`] can find a wrapped reason only inside an `Annotated`.
 #[derive(Debug)]
 pub(crate) struct Annotated {
     reason: Box<dyn Reason>,
@@ -205,8 +205,8 @@ pub struct TextBox {
 }
 
 impl Explanation {
-    /// Keeps the first [`MAX_EXPLAINED`] `reasons`. `counts` has the noun and the total number of each kind of
-    /// violation. It must list the kinds in the order in which they appear in `reasons`.
+    /// Keeps the first [`MAX_EXPLAINED`] `reasons`, and counts the rest. `counts` gives `(noun, total)` for each kind
+    /// of violation, and must list the kinds in the same order as `reasons`.
     pub fn new<R: Reason>(
         reasons: impl IntoIterator<Item = R>,
         counts: impl IntoIterator<Item = (&'static str, usize)>,

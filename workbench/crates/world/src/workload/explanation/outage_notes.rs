@@ -16,7 +16,7 @@ const MAX_DESCRIBED: usize = 3;
 const PAUSE_MATTERS_FOR: Duration = Duration::from_secs(5);
 
 /// Describes the `outages` that may explain a violation. Each suspect is a node, paired with the latest time at which
-/// its outages matter. The violation is taken to start at the earliest of `at` and the suspects' times.
+/// its outages matter. The violation starts at `at`, or at a suspect's time if that is earlier.
 pub(super) fn describe(outages: &[Outage], suspects: &[(String, Time)], at: Time) -> Vec<String> {
     let times = || suspects.iter().map(|(_, time)| *time);
     let Some(end) = times().max() else { return vec![] };
@@ -34,8 +34,8 @@ pub(super) fn describe(outages: &[Outage], suspects: &[(String, Time)], at: Time
     described.into_iter().map(Outage::in_words).chain(omitted).collect()
 }
 
-/// The outages of `suspects`, most relevant first. For each node, selects the first of these that exists: the kills
-/// since `start`, the last kill before `start`, or the recent pause that is nearest to `start`.
+/// The outages of `suspects`, most relevant first. Selects each node's kills since `start`. If there are none, falls
+/// back to the node's last earlier kill, and then to the recent pause that is nearest to `start`.
 fn by_relevance<'a>(
     outages: &'a [Outage],
     suspects: &[(String, Time)],

@@ -14,9 +14,9 @@ use crate::workload::session::{is_made_read_only, possible_effects};
 use crate::workload::{Client, ClientStep, MalformedReply, Request, Session};
 
 /// How many operations a key gets before a new key replaces it. Keys are replaced because indeterminate operations
-/// accumulate on a key, and each one makes the linearizability search harder. Maelstrom has a different rule: it
-/// replaces a key once 20 processes have used the key. An indeterminate operation ends its process, so Maelstrom
-/// reaches that limit after about ten indeterminate operations.
+/// accumulate on a key, and each one makes the linearizability search harder. Maelstrom instead replaces a key once 20
+/// processes have used it. That takes about ten indeterminate operations, because each of them ends a process and
+/// starts a new one.
 const OPERATIONS_PER_KEY: u32 = 100;
 
 /// The largest value that clients write. The smallest is 0.
@@ -31,7 +31,7 @@ pub struct KeySession {
     /// The next unused key.
     next: i64,
     has_cas: bool,
-    /// Whether a read that finds no value counts as observing an empty key. Maelstrom ignores such reads.
+    /// Whether the checker verifies that the key was empty when a read finds no value. Maelstrom ignores such reads.
     reads_nothing: bool,
     read_fraction: Option<f64>,
 }
@@ -120,10 +120,10 @@ impl Session for KeySession {
         }
     }
 
-    /// Returns a request that tests whether the cluster is available. The requests cycle through a read, a write of 0
-    /// and (if `has_cas` is set) a `cas` from 0 to 0, all on the most recently written key. Once the write of 0 has
-    /// succeeded, a correct server rejects none of these requests. If no key has been written, the cycle starts with
-    /// the write, so that the read finds a value.
+    /// Returns a request that tests whether the cluster is available. All probes use the most recently written key.
+    /// They cycle through a read, a write of 0 and (if `has_cas` is set) a `cas` from 0 to 0. Once the write has
+    /// succeeded, a correct server accepts all three. If no key has been written yet, the cycle starts with the write,
+    /// so that the read finds a value.
     fn probe(&self, main_phase: &History, _number: usize, turn: usize) -> Option<Request> {
         let written = last_written_key(main_phase);
         let kinds = if self.has_cas { 3 } else { 2 };

@@ -117,7 +117,7 @@ impl Exchange for ValueClient {
 
     fn accept(&self, f: &str, reply: Fields) -> Result<Value, MalformedReply> {
         if f == self.workload.values.f {
-            // An acknowledgement has no result. For `Value::None`, the history repeats the invocation's value.
+            // An acknowledgement has no result. `Value::None` makes the history reuse the invocation's value.
             return fields(reply, &[f, "_ok"].concat(), []).map(|[]| Value::None);
         }
         let list = self.workload.list;

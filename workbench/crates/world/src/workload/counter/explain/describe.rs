@@ -47,7 +47,7 @@ impl Reason for WrongRead {
         self.clues.is_empty()
     }
 
-    /// The nodes that returned the wrong sum or whose adds were lost or miscounted, each with a final read's time.
+    /// The nodes that returned the wrong sum, plus any node whose adds were lost or miscounted.
     fn suspects(&self) -> Vec<(String, Time)> {
         let read = self.nodes.iter().map(|(_, at)| *at).max().unwrap_or_default();
         let adders = self.clues.iter().filter_map(|clue| match clue {
@@ -78,7 +78,7 @@ impl WrongRead {
         joined(nodes.map(|reads| &reads[0].0), "and")
     }
 
-    /// The time to look at first: the time of the first clue if it has one, and otherwise the time of the first read.
+    /// The time that the user should look at first. Uses the first clue's time, and falls back to the first read's.
     fn moment(&self) -> Time {
         let read = self.nodes.first().map_or(Time::ZERO, |(_, at)| *at);
         self.clues.first().and_then(Clue::at).unwrap_or(read)
@@ -86,7 +86,7 @@ impl WrongRead {
 }
 
 impl Clue {
-    /// Describes the clue in a sentence. `reader` is the node that returned the wrong sum.
+    /// Describes the clue in a sentence. `reader` names the nodes that returned the wrong sum.
     pub fn in_words(&self, reader: &str) -> String {
         match self {
             Clue::Altered { service, read, at, returned } => {

@@ -101,9 +101,9 @@ impl Keys {
         keys
     }
 
-    /// The values that `reader` based its sum on. If the reader read any keys after `invoked`, these are the values
-    /// that it read. Otherwise, they are the last values that it read or wrote, one for each key. Returns `None` if
-    /// there are no such values, or if any of them is not a number.
+    /// Infers which values `reader` added up to get its sum. Uses the values that it read after `invoked`. If it read
+    /// none, uses the last value that it read or wrote in each key. Returns `None` if there are no values, or if one is
+    /// not a number.
     pub fn view(&self, reader: &str, invoked: Time, answered: Time) -> Option<ReaderView<'_>> {
         let known = self.known.get(reader)?.iter().filter_map(|(key, known)| {
             let known = known.iter().filter(|known| known.replied <= answered);
@@ -181,7 +181,7 @@ impl Keys {
         ledger::balance(service, accounts.collect())
     }
 
-    /// Whether the node that sent `cas` retried it, and so added `delta` twice before it acknowledged the client's add.
+    /// Whether the node retried `cas` before acknowledging the client's add, and so added `delta` twice.
     pub fn was_retried(&self, cas: &DuplicatedCas, delta: i64, adds: &Adds) -> bool {
         let changes = self.changes.get(&cas.node).into_iter().flatten();
         let mut later =
@@ -202,11 +202,11 @@ impl Keys {
         let (HeldNumber { value, by, since }, wrote) = (before.as_ref()?, (*wrote)?);
         let value = (*value)?;
         let open = || adds.iter().filter(|add| add.is_open(*sent, *at));
-        // `value` is what this write replaced. Look for a `rival` explanation: an add in progress whose delta, added to
-        // `value`, gives `wrote`. If there is one, this is probably that add's correct write, and nothing was lost.
+        // This write replaced `value` with `wrote`. If the difference equals the delta of an add in progress, the write
+        // is probably correct, and nothing was lost. Call such an add a `rival`.
         //
-        // But the match may be a coincidence if there is only one rival, and this node wrote `value` after the rival
-        // was invoked. The rival may then have produced `value` itself, so keep checking.
+        // A single rival may match by coincidence. If this node wrote `value` after the rival was invoked, `value` may
+        // already include the rival's delta. In that case, keep checking.
         let mut on_top = open().filter(|add| value.checked_add(add.delta) == Some(wrote));
         let (rival, has_more) = (on_top.next(), on_top.next().is_some());
         if has_more || rival.is_some_and(|add| by != node || add.invoked > *since) {
@@ -222,9 +222,8 @@ impl Keys {
                 |add: &Add| add.invoked <= known.sent && read.checked_add(add.delta) == Some(wrote);
             open().any(is_based_on_it).then_some((read, known.sent))
         })?;
-        // The rival produced `value` only if `read` plus the rival's delta equals `value`. In that case, the rival
-        // explains the earlier write, so it can't explain this write too. For example, adds of 1 and 2 both read 0, and
-        // write 1 and 2. The second write looks like 1 + 1, but it is 0 + 2.
+        // The match was a coincidence only if the rival had already turned `read` into `value`. For example, adds of 1
+        // and 2 both read 0, and then write 1 and 2. The second write looks like 1 + 1, but is really 0 + 2.
         if rival.is_some_and(|add| read.checked_add(add.delta) != Some(value)) {
             return None;
         }
@@ -286,7 +285,7 @@ impl CountedKey {
     ) -> Option<HeldNumber> {
         let before = self.held.last().cloned();
         let is_same = before.as_ref().is_some_and(|held| wrote.is_some() && held.value == wrote);
-        // If a write repeats an old value, seq-kv may apply it to an old state, with no effect.
+        // If a write repeats an old value, seq-kv may treat it as a no-op on an old state. The value is then unknown.
         let is_past = wrote.is_some_and(|wrote| !self.past.insert(wrote));
         let is_in_doubt = is_blind && is_past && !is_same && service == "seq-kv";
         if !is_same {

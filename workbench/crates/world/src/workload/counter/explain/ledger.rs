@@ -1,5 +1,5 @@
-//! Compares two totals for each node: the sum of the deltas that the node forwarded to a service or to another node,
-//! and the sum of the deltas that clients added at the node.
+//! Compares two totals for each node: how much clients added at the node, and how much the node forwarded to a service
+//! or to another node.
 
 use super::adds::{self, Add};
 use super::clue::Clue;

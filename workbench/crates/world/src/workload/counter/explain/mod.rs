@@ -110,7 +110,7 @@ pub fn explain(
     Ok(explained.collect())
 }
 
-/// The evidence for how the clients' adds reached a read.
+/// The clients' adds, and the evidence of what the nodes did with them.
 struct Trail<'a> {
     adds: Adds<'a>,
     keys: Keys,
@@ -194,8 +194,7 @@ impl Trail<'_> {
         added.iter().take(MAX_CLUES).map(sentence).chain(more).collect()
     }
 
-    /// Returns a clue if another node was cut off from the node that returned the wrong sum. Returns `None` if the node
-    /// read its sum from a key-value service.
+    /// Returns a clue if another node was cut off from `wrong.node`, unless the sum was read from a key-value service.
     fn cut_off(&self, wrong: &WrongSum, shortfall: i128) -> Option<Clue> {
         let (invoked, answered) = (wrong.invocation.time, wrong.completion.time);
         let has_read = self.keys.view(&wrong.node, invoked, answered).is_some();

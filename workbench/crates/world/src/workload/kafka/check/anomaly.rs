@@ -32,7 +32,7 @@ pub enum LogFault<'a> {
         /// The index of the node.
         node: usize,
     },
-    /// No poll returned an acknowledged message, although a poll reached or passed its offset.
+    /// An acknowledged message that was never read, although a poll reached or passed its offset.
     LostWrite {
         message: &'a LogMessage,
         writer: &'a LogOperation<'a>,
@@ -62,7 +62,7 @@ pub enum LogFault<'a> {
     WrongCommit(WrongCommit<'a>),
 }
 
-/// A message's offset, if known, and the message.
+/// A message in a log, as `(offset if known, message)`.
 pub type Entry<'a> = (Option<i64>, &'a LogMessage);
 
 /// Why a message cannot have been in a log.
@@ -88,7 +88,7 @@ pub enum Succession {
 }
 
 impl LogAnomaly<'_> {
-    /// The name of the anomaly's type. Where Jepsen has a name for the type, this is that name.
+    /// The name of the anomaly's type. Uses Jepsen's name if there is one.
     pub fn name(&self) -> &'static str {
         match &self.fault {
             LogFault::InconsistentOffsets { .. } => "inconsistent-offsets",
@@ -214,7 +214,7 @@ fn operation(operation: &LogOperation) -> Edn {
 /// An impossible offset in a node's reply to `list_committed_offsets`.
 #[derive(Debug, Clone, Copy)]
 pub struct WrongCommit<'a> {
-    /// The `assign` whose client requested the committed offsets.
+    /// The `assign` operation during which the client requested the committed offsets.
     pub assign: &'a LogOperation<'a>,
     /// The offset that the node listed, or `None` if it omitted the key.
     pub listed: Option<i64>,

@@ -8,9 +8,9 @@ use crate::compact::CollectCompact;
 use crate::record::history::{Kind, Process};
 use crate::workload::kafka::log_history::{LogAction, LogHistory, LogOperation};
 
-/// Finds wrong committed offsets in replies. A node may list either the most recently committed offset or the highest
-/// committed offset. So a listed offset is too low only if it is lower than every commit that could be the most recent
-/// one. It is too high if it is higher than every commit.
+/// Finds wrong committed offsets in replies. A node may list either the latest commit or the highest commit. With
+/// concurrent clients, several commits could be the latest, so a listed offset is too low only if it is below all of
+/// those candidates. It is too high if it is above every commit.
 pub fn find<'a>(history: &'a LogHistory<'a>) -> Vec<LogAnomaly<'a>> {
     let listings = history.operations.iter().filter_map(|assign| match &assign.action {
         LogAction::Assign { keys, committed: Some(listed) } => Some((assign, keys, listed)),

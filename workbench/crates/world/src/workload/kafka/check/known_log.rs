@@ -8,8 +8,8 @@ use crate::workload::kafka::message::LogMessage;
 
 /// Everything that sends and polls revealed about one log.
 ///
-/// Offsets may start anywhere and have gaps. So the offsets that are known to hold a message are numbered 0, 1, 2, …
-/// This number is the *index* of the offset, and of the message at that offset.
+/// Offsets may start anywhere and have gaps, so the checker numbers the occupied offsets consecutively from 0. That
+/// number is called the *index*. A message has the same index as its offset.
 #[derive(Debug, Default)]
 pub struct KnownLog<'a> {
     /// The operation that sent each message.
@@ -61,9 +61,8 @@ impl<'a> KnownLog<'a> {
         }
     }
 
-    /// The index of a message. In a faulty log, a message can have several offsets, and an offset can have several
-    /// messages. So this function considers only the offsets at which `message` is listed first in `offsets`, and
-    /// returns the highest of their indices.
+    /// The index of a message. A faulty log can make this ambiguous, so there are two tie-breaks. If an offset has
+    /// several messages, only the first message gets its index. If a message gets several indices, the highest wins.
     pub fn index(&self, message: &LogMessage) -> Option<usize> {
         let indices = self.indices.get(message)?;
         indices.iter().rev().copied().find(|index| self.offsets[*index].1[0] == message)

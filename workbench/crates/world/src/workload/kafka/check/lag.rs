@@ -18,8 +18,7 @@ pub struct PollLag {
     pub process: Process,
     /// The key.
     pub key: String,
-    /// How stale the poll was. Measured from when any client first saw an offset beyond the poll's position to when the
-    /// poll started.
+    /// How stale the poll was. It missed a message that some client had seen this long before the poll started.
     pub lag: Duration,
 }
 
@@ -59,7 +58,7 @@ pub fn worst(history: &LogHistory) -> Option<PollLag> {
     worst
 }
 
-/// For each key, lists each offset that was the highest so far when a client saw it, and the time at which it was seen.
+/// Records how each key's highest known offset grew, as a list of `(new maximum, when a client first saw it)`.
 fn known(history: &LogHistory) -> Vec<Vec<(i64, Time)>> {
     let mut known: Vec<Vec<(i64, Time)>> = vec![vec![]; history.keys.len()];
     for operation in &history.operations {

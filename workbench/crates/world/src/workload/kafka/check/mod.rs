@@ -7,8 +7,8 @@
 //! - An offset holds one message, and a message has one offset.
 //! - Every acknowledged message is returned by at least one poll.
 //! - A poll returns no message whose send failed, started after the poll ended, or never happened.
-//! - A process's polls neither skip a message nor go back, and its sends get increasing offsets. After an `assign`
-//!   (which sets the keys that the process polls), the checker forgets the process's position in every other key.
+//! - A process's polls neither skip a message nor go back, and its sends get increasing offsets. An `assign` changes
+//!   which keys the process polls. If it removes a key, the checker forgets the process's position in that key.
 //!
 //! ```text
 //! operation   result                    index
@@ -50,7 +50,7 @@ use crate::names::NodeNames;
 use crate::record::history::{Failure, History, Kind};
 use crate::record::jepsen;
 
-/// How many examples `results.edn` shows for each type of anomaly in which messages are skipped or out of order.
+/// For anomalies that skip or reorder messages, how many examples of each type `results.edn` shows.
 const SHOWN: usize = 8;
 /// How many entries `results.edn` shows in its other lists.
 pub const MORE_SHOWN: usize = 32;

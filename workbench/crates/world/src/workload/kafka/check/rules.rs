@@ -69,8 +69,7 @@ pub fn incomplete<'a>(
 
 /// If a message was read, every acknowledged message before it in the log must have been read too.
 ///
-/// A duplicated message has several offsets. For such a message, the rule uses the lowest offset if the message was
-/// read, and the highest offset if it was not.
+/// A duplicated message has several offsets. The rule uses the lowest if the message was read, and the highest if not.
 fn lost<'a>(log: &KnownLog<'a>) -> Vec<LogFault<'a>> {
     let first = |message: &LogMessage| log.indices.get(message)?.first().copied();
     let last = |message: &LogMessage| log.indices.get(message)?.last().copied();
@@ -121,7 +120,7 @@ fn polls<'a>(
 
 #[derive(Default)]
 struct ProcessProgress<'a> {
-    /// For each key, the process's last poll whose reply included the key, and the last message (if any) in that reply.
+    /// For each key, the last poll whose reply included the key, as `(last message returned if any, poll)`.
     polled: BTreeMap<usize, (Option<Entry<'a>>, &'a LogOperation<'a>)>,
     /// For each key, the last message that the process sent.
     sent: BTreeMap<usize, (Entry<'a>, &'a LogOperation<'a>)>,

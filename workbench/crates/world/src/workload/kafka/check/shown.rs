@@ -1,5 +1,5 @@
 //! Records the messages that each node returned, to check that every node eventually returns every message. Jepsen only
-//! requires that some node returns each message, so it accepts a node that never returns the messages sent to others.
+//! requires that some node returns each message, so it doesn't notice if nodes fail to share their messages.
 
 use std::collections::{BTreeMap, BTreeSet};
 

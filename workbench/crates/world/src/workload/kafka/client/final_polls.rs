@@ -30,7 +30,7 @@ pub struct FinalPolls {
     is_final: Rc<Cell<bool>>,
     /// The highest offset of each key in the main phase, or -1 for a key without messages.
     highest: BTreeMap<String, i64>,
-    /// For each worker: when it started polling, and the entries of `highest` whose offsets it has not reached yet.
+    /// For each worker: when it started polling, and the offset that it still has to reach in each unfinished log.
     unread: BTreeMap<usize, (Time, BTreeMap<String, i64>)>,
 }
 

@@ -17,8 +17,7 @@ pub struct LogClient {
     /// The next offset to poll for each assigned key.
     positions: BTreeMap<String, i64>,
     read_from: ReadFrom,
-    /// The result of the current poll. The client commits the polled offsets, and keeps the result here until the node
-    /// acknowledges that commit.
+    /// Holds a poll's result while the client commits the polled offsets and waits for the acknowledgement.
     polled: Option<Value>,
 }
 
@@ -126,8 +125,8 @@ impl Client for LogClient {
         }
     }
 
-    /// An `assign` changes nothing in the cluster, so its failure is always definite. For other operations, the error
-    /// decides whether the failure is definite. That is true even of a poll, because a poll also commits offsets.
+    /// An `assign` changes nothing in the cluster, so its failure is always definite. A send or a poll may have taken
+    /// effect (a poll commits offsets), so its outcome depends on the error.
     fn after_failure(&mut self, request: &Request, failure: &Failure) -> Kind {
         if request.f == "assign" { Kind::Fail } else { failure.ending() }
     }

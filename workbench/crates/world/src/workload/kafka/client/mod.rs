@@ -30,10 +30,10 @@ pub struct LogSession {
     slots: Vec<(u32, u32)>,
     next_key: u32,
     max_writes_per_key: u32,
-    /// An operation that was postponed so that an `assign` could go first, and the operation's key.
+    /// An operation that was postponed so that an `assign` could go first, as `(key, request)`.
     pending: Option<(u32, Request)>,
-    /// The keys that received messages recently. It's possible that no client polls them, so some `assign` operations
-    /// give all of these keys to one client and empty the set.
+    /// The keys that received messages recently. To ensure that these keys get polled, an `assign` occasionally hands
+    /// them all to one client, and clears this set.
     unassigned: BTreeSet<u32>,
     crash_interval: Duration,
     next_crash: Time,
@@ -79,8 +79,8 @@ impl LogSession {
     }
 
     /// Assigns `key` to a client. One time in three, the client also gets all keys in `unassigned`, so that their
-    /// messages are polled. Maelstrom looks at the replies to find keys with unread messages. We can't do that, because
-    /// our choice of operations must not depend on replies.
+    /// messages are polled. Maelstrom instead inspects the replies to find keys with unread messages, but our choice of
+    /// operations must not depend on replies.
     fn assign(&mut self, key: u32, rng: &mut StdRng) -> Request {
         let takes_all = rng.random_ratio(1, 3);
         let mut keys =

@@ -24,8 +24,7 @@ pub struct BrokenCommit {
     pub at: Time,
     /// The offset that the node listed, or `None` if it omitted the key.
     pub listed: Option<i64>,
-    /// The offset that was committed earlier, if any. The tuple also has the node that acknowledged the commit, and the
-    /// time of that acknowledgement.
+    /// The earlier commit, if any, as `(offset, node that acknowledged it, time of the acknowledgement)`.
     pub committed: Option<(i64, String, Time)>,
     /// The offsets to show: the listed offset and the committed offset. If they are close, also the offsets in between.
     pub offsets: Vec<i64>,

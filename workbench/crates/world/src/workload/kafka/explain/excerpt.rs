@@ -1,4 +1,4 @@
-//! The offsets around an anomaly, with the messages that nodes acknowledged and that polls returned at each offset.
+//! An excerpt of a log around an anomaly. For each offset, it shows what was acknowledged and what polls returned.
 
 use std::collections::BTreeSet;
 

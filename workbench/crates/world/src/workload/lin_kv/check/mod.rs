@@ -1,8 +1,8 @@
 //! The lin-kv checker: the operations on each key must be linearizable.
 //!
-//! A history is *linearizable* if every operation can be given one instant between its invocation and its completion,
-//! such that executing the operations in that order on a single register gives the results that the clients saw. This
-//! history, with time running to the right, is not linearizable:
+//! A history is *linearizable* if each operation appears to take effect at one instant between its invocation and its
+//! completion. Executing the operations on a single register, in the order of those instants, must give the results
+//! that the clients saw. This history, with time running to the right, is not linearizable:
 //!
 //! ```text
 //! process 0   |-write 1-|  |------------write 2------------|

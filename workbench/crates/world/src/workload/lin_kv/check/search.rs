@@ -29,7 +29,7 @@ pub enum SearchOutcome<'a> {
 pub struct Stuck<'a> {
     /// The first successful operation that no order explains.
     pub operation: usize,
-    /// Up to [`MAX_ORDERS`] orders that explain every operation that completed before `operation`, the longest first.
+    /// Valid orders for the history before `operation` completed, the longest first. At most [`MAX_ORDERS`] are kept.
     pub orders: Vec<Order<'a>>,
 }
 
@@ -85,7 +85,7 @@ struct OrderSearch<'a> {
     operations: &'a [KeyOperation<'a>],
     /// Writes of unknown outcome, in the order of their invocations.
     in_doubt: Vec<usize>,
-    /// The orders of all configurations, as linked lists. An entry is an operation and the previous entry's index.
+    /// Each configuration's order of operations, stored as a linked list of `(operation, index of the previous entry)`.
     effects: Vec<(usize, Option<usize>)>,
 }
 
@@ -98,7 +98,7 @@ pub fn search<'a>(operations: &'a [KeyOperation<'a>], max_steps: u64) -> SearchO
     let in_doubt = (0..operations.len()).filter(is_in_doubt).collect();
     let mut search = OrderSearch { operations, in_doubt, effects: vec![] };
     let moments = moments(operations);
-    // For each completion event, the configurations that reached the event before its operation had taken effect.
+    // The configurations that the search has already branched from, grouped by completion event.
     let mut seen: BTreeMap<usize, Vec<Configuration>> = BTreeMap::new();
     let mut open = vec![(0, Configuration::default())];
     let mut steps = 0;
@@ -132,7 +132,7 @@ pub fn search<'a>(operations: &'a [KeyOperation<'a>], max_steps: u64) -> SearchO
     SearchOutcome::Stuck(Stuck { operation: moments[index].operation, orders: orders.collect() })
 }
 
-/// The starts and ends of successful operations, in order. Reads that match any value are omitted.
+/// The starts and ends of successful operations, in order. Omits `Read(None)`, which is always legal.
 fn moments(operations: &[KeyOperation]) -> Vec<KeyMoment> {
     let mut moments = vec![];
     for (index, operation) in operations.iter().enumerate() {
@@ -161,7 +161,7 @@ impl<'a> OrderSearch<'a> {
     }
 
     /// Every configuration that results from applying one more write before `event`. The most promising configuration
-    /// is last in the list, because the search pushes the list onto a stack and so tries the last entry first.
+    /// comes last, because the search tries the last entry first.
     fn next(&mut self, configuration: &Configuration<'a>, event: usize) -> Vec<Configuration<'a>> {
         let operations = self.operations;
         let started =

@@ -12,7 +12,7 @@ use crate::workload::lin_kv::check::search::{SearchOutcome, search};
 /// step limit for each of those searches. If a search reaches the limit, `find` puts the removed results back.
 const MAX_STEPS: u64 = 2_000;
 
-/// Results for a key that can't all be true. The fields identify operations by their index in the key's history.
+/// A set of results that can't all be true. The fields identify operations by their index in the key's history.
 pub struct UnexplainedAnswers {
     /// The results, in the order of invocation.
     pub answers: Vec<usize>,
@@ -52,8 +52,8 @@ pub fn find(operations: &[KeyOperation], max_steps: u64) -> Option<UnexplainedAn
     Some(UnexplainedAnswers { answers, failing: stuck.operation, order })
 }
 
-/// Whether `answers` contradict each other, whatever the other operations did. Every other write that was invoked
-/// before `end` and didn't fail is treated as indeterminate: it may take effect at any later time, or never.
+/// Whether `answers` contradict each other, whatever the other operations did. The other writes are treated as
+/// indeterminate: each may take effect at any later time, or never. Ignores writes that failed or started after `end`.
 fn is_contradiction(operations: &[KeyOperation], answers: &[usize], end: usize) -> bool {
     let known: BTreeSet<usize> = answers.iter().copied().collect_compact();
     let mut useful: BTreeSet<&JsonValue> =

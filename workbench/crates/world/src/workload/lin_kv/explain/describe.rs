@@ -89,8 +89,8 @@ impl Reason for ImpossibleAnswers {
         Focus { words, messages: FocusMessages::Answers(answers.collect()) }
     }
 
-    /// The nodes whose outages may explain the contradiction. A node can lose a write at any time, so every outage is
-    /// relevant up to `failing`, the operation that can't be linearized.
+    /// The nodes whose outages may explain the contradiction. A node can lose a write at any time, so any outage before
+    /// the failing operation is relevant.
     fn suspects(&self) -> Vec<(String, Time)> {
         let spans =
             self.shown().map(|operation| (&operation.node, [operation.asked, self.failing.asked]));
@@ -113,7 +113,7 @@ impl ImpossibleAnswers {
         answers.iter().chain(failing)
     }
 
-    /// The value that `failing`, the operation that can't be linearized, observed in the key.
+    /// The value that the failing operation observed in the key.
     fn found(&self) -> String {
         self.failing.action.needs().map_or_else(String::new, |value| cut(value, ID))
     }

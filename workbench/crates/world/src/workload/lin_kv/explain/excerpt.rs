@@ -1,8 +1,8 @@
 //! Chooses a few operations to show when a contradiction (a set of results that can't all be true) is too long to read.
 //!
 //! Contradictions get long because clients write only five different values, so each value is written many times. To
-//! prove that a read is stale, a contradiction must include every earlier write of the value that was read, to rule
-//! each one out. A contradiction is even longer if the search that shrinks it reached its step limit.
+//! prove that a read of 3 is stale, a contradiction must rule out every earlier write of 3, and so must include them
+//! all. A contradiction is even longer if the search that shrinks it reached its step limit.
 
 use crate::compact::SortCompact;
 use crate::record::history::Kind;
@@ -17,8 +17,8 @@ const RECENT: usize = 3;
 /// Part of a long contradiction. The *failing* operation is the first operation that can't be linearized.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Excerpt<T> {
-    /// Two operations: the last write of the value that the failing operation observed, and a later operation which
-    /// proves that this value had been replaced.
+    /// The failing operation observed a value that had been overwritten. Holds the last write of that value, and a
+    /// later operation that left or saw a different value.
     Overwritten([T; 2]),
     /// The last write of the observed value, if any, and the most recently completed operations.
     Recent(Vec<T>),

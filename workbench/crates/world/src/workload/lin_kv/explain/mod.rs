@@ -19,8 +19,8 @@ use crate::workload::explanation::{MAX_EXPLAINED, got};
 /// An explanation shows only the end of a linearization order: at most this many operations.
 const MAX_SHOWN: usize = 10;
 
-/// A contradiction (a set of results that can't all be true) may omit some writes of the values that its operations
-/// observed. If there are at most this many such writes, the explanation adds them as context.
+/// If a result in the explanation observed a value, the writes of that value are useful context. The explanation adds
+/// those writes, unless there are more than this many.
 const MAX_SOURCES: usize = 2;
 
 /// A set of results that can't all be true for one key, whatever the other operations did.
@@ -32,7 +32,7 @@ pub struct ImpossibleAnswers {
     pub answers: Vec<ShownOperation>,
     /// Whether each operation started after the previous one had completed.
     pub one_by_one: bool,
-    /// A value that was observed in `answers`, and that only operations in `answers` can have written, if there is one.
+    /// An observed value whose possible writers are all in `answers`, if there is such a value.
     pub only_source: Option<JsonValue>,
     /// Indeterminate writes of an observed value. They may have taken effect at any time, or never.
     pub in_doubt: Vec<ShownOperation>,
@@ -40,7 +40,7 @@ pub struct ImpossibleAnswers {
     pub refused: Vec<ShownOperation>,
     /// The last few operations of the longest order that explains the results before `failing`.
     pub order: Vec<ShownOperation>,
-    /// Successful writes of an observed value that aren't in `answers`, because there are too many.
+    /// The other successful writes of observed values, if there were too many to add to `answers`.
     #[serde(skip)]
     omitted_sources: Vec<ShownOperation>,
     /// The first result that no order explains.

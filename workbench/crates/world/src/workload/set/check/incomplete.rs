@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use crate::names::NodeNames;
 use crate::record::history::{Event, History, Kind, Value};
 
-/// For each node, finds the values that were acknowledged before the node's last successful final read started, but are
-/// missing from that read. A node is omitted if no value is missing, or if it has no successful final read.
+/// For each node, finds the acknowledged values that are missing from its last successful final read. A value counts
+/// only if it was acknowledged before that read started. Omits nodes that have no such read or no missing values.
 pub fn find(history: &History, nodes: &NodeNames, add: &str) -> Vec<(String, Vec<usize>)> {
     let mut final_reads: BTreeMap<usize, (&Event, &Event)> = BTreeMap::new();
     let mut acknowledged: Vec<(usize, usize)> = vec![];

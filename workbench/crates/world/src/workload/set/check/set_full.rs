@@ -1,10 +1,10 @@
 //! The set-full checker: classifies each value added to a set as stable, lost or never read.
 //!
-//! A value is *known* once its add is acknowledged or a read returns it. For each value, the checker takes the
-//! successful reads that completed after the add was invoked, and picks the read that started last. The value is
-//! *stable* if that read contains it. The value is *lost* if that read omits it, and started after the value was known.
-//! Otherwise the value is *never read*. A stable value is also *stale* if an earlier read omitted it, and that read
-//! started at least a millisecond after the value was known.
+//! A value is *known* once its add is acknowledged or a read returns it. Each value is judged by the successful read
+//! that started last. (Reads that completed before the add was invoked don't count.) The value is *stable* if that read
+//! contains it. The value is *lost* if that read omits it, and started after the value was known. Otherwise the value
+//! is *never read*. A stable value is also *stale* if an earlier read omitted it, and that read started at least a
+//! millisecond after the value was known.
 //!
 //! ```text
 //!   0 ms  add 0, 1 and 2: ok     value 0: stable
@@ -20,7 +20,7 @@
 //! some node never received it; the `incomplete` module finds those values.
 //!
 //! For each value, the checker needs the last read that contains it and the last read that omits it. One backward pass
-//! over the reads finds them all. The values are stored in bit sets, so each step handles a machine word of values.
+//! over the reads finds them all. The values are stored in bit sets, so one bitwise operation handles many values.
 //!
 //! The rules follow Jepsen's `jepsen.checker/set-full`, which Maelstrom uses for the `broadcast` and `g-set` workloads.
 
@@ -52,9 +52,9 @@ pub struct Element {
     pub value: usize,
     /// The value's outcome.
     pub outcome: Outcome,
-    /// For a stable value, the milliseconds from `known` to `last_absent`. For a lost value, the milliseconds from
-    /// `known` to `last_present`. In both cases, the latency is 0 if there is no such read, or if the read started
-    /// before `known`. The latency is `None` if the outcome is `NeverRead`.
+    /// In milliseconds, how long a stable value took to appear (`known` to `last_absent`), or how long a lost value
+    /// survived (`known` to `last_present`). Zero if that read doesn't exist, or started before `known`. `None` if the
+    /// outcome is `NeverRead`.
     pub latency: Option<u64>,
     /// The first event that proved the value was in the set: an acknowledgement or a read.
     pub known: Option<usize>,
@@ -213,9 +213,8 @@ fn all(length: usize) -> FixedBitSet {
     all
 }
 
-/// Removes the values that match `read` from `waiting`, and calls `found` with each of them. If `present` is true, a
-/// value matches if the read contains it. Otherwise, a value matches if the read omits it. A value that was added after
-/// the read completed never matches.
+/// Finds the values in `waiting` that `read` contains or, if `present` is false, that `read` omits. Removes each one
+/// from `waiting`, and passes it to `found`. Skips values that were added after the read completed.
 fn take(waiting: &mut FixedBitSet, read: &Read, present: bool, mut found: impl FnMut(usize)) {
     const BITS: usize = usize::BITS as usize;
     let contained = read.elements.issued().as_slice();

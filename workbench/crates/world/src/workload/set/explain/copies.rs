@@ -91,8 +91,7 @@ pub struct SentValues<'a> {
     named: BTreeMap<(usize, FieldId), FixedBitSet>,
     /// When each node was last sent a string that looks encoded.
     opaque: BTreeMap<usize, Time>,
-    /// The values that a node held but never forwarded: none of the node's messages can have carried them. Only the
-    /// values that were passed to `read` in `watched` are tracked.
+    /// The values that their holders never forwarded in any message. A subset of the `watched` argument of `read`.
     pub unsent: BTreeMap<usize, Holder>,
 }
 
@@ -100,8 +99,8 @@ impl SentValues<'_> {
     /// Scans `journal`, the record of all messages, for copies of the values in `misses`. `added_at` says when clients
     /// sent each value.
     ///
-    /// `watched` maps values to nodes that held them. An entry ends up in `unsent` if, while the node held the value,
-    /// the node sent no message that could have carried it.
+    /// `watched` maps values to the nodes that held them. If a node sent no message that could have carried its value
+    /// while holding it, the entry ends up in `unsent`.
     pub fn read<'a>(
         nodes: &'a NodeNames,
         added_at: &'a [Time],
@@ -197,8 +196,8 @@ impl SentValues<'_> {
         self.others.is_empty() || fields.any(|field| !self.others.contains(field))
     }
 
-    /// Whether we can tell how every value in `known` reached `node`. Each value must either be in `from_client` (the
-    /// values that clients sent to the node), or have been sent to the node in a message field that we can read.
+    /// Whether we can tell how every value in `known` reached `node`: either directly from a client (`from_client`), or
+    /// in a message field that we can read.
     pub fn has_named(&self, node: usize, known: &ValueSet, from_client: &FixedBitSet) -> bool {
         let mut named = from_client.clone();
         for ((_, field), values) in self.named.range((node, 0)..(node + 1, 0)) {

@@ -98,10 +98,9 @@ impl Reason for MissingValue {
 
     /// The nodes whose outages may explain the missing value, each with the latest time at which an outage is relevant.
     ///
-    /// If a node is missing the value and was never sent a copy (a message that carries the value), there are two
-    /// suspects: that node, and the node that the client contacted. Their outages are relevant up to the time of the
-    /// client's request. The exception is a node that may have been sent a copy in an encoding that we can't read. Its
-    /// outages are relevant up to the time of the read that missed the value.
+    /// If the value was never sent to a node, there are two suspects: that node, and the node that the client
+    /// contacted. Their outages are relevant up to the client's request. But if the value may have been sent in an
+    /// encoding that we can't read, the receiver's outages are relevant up to the read that missed the value.
     fn suspects(&self) -> Vec<(String, Time)> {
         let unsent = self
             .lacking

@@ -71,14 +71,13 @@ pub struct MissingOn {
     pub node: String,
     /// When the node's last successful read started.
     pub read: Time,
-    /// What the read returned in place of the value, if it returned the value with the wrong type, such as `"7"` for 7.
+    /// The mistyped form of the value, if the read returned one: for example, `"7"` instead of 7.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mistyped: Option<JsonValue>,
     /// Evidence that this node once had the value, or at least that a client sent the value to this node.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub forgot: Option<Proof>,
-    /// The kill that may have erased the value. This is the node's first kill after the node was last known to have the
-    /// value, and before the read that missed the value.
+    /// The kill that may have erased the value: the first kill after the node last had the value, but before `read`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kill: Option<Outage>,
     /// How many copies of the value (messages that carried it) were sent to the node. If no message clearly carried the
@@ -111,7 +110,7 @@ pub enum Proof {
 }
 
 impl MissingOn {
-    /// The time of the last evidence that the node had the value before its read.
+    /// The last time before `read` at which the node is known to have had the value.
     fn last_had(&self) -> Option<Time> {
         let delivered = self.copies.iter().filter_map(|copy| match copy.fate {
             Fate::Delivered { at } if at < self.read => Some(at),
@@ -196,7 +195,7 @@ impl<'a> ValueReads<'a> {
                 None => Proof::Told(invocation.time),
             };
             let element = &set_full.elements[value];
-            // Omitting the value is legal for a read that started before the value was first acknowledged or returned.
+            // A read may omit the value if the read started before the value was first acknowledged or returned.
             let misses = |read: &OkRead| Some(read.index) > element.known && !read.has(value);
             let lacking = self.reads.iter().filter_map(|(&reader, reads)| {
                 let last = reads.last().filter(|read| misses(read))?;
@@ -262,7 +261,7 @@ impl<'a> ValueReads<'a> {
             watched.collect_compact(),
             journal,
         )?;
-        // If a node returned a value that we never saw reach it, the nodes must use an encoding that we can't read.
+        // If a node returned a value that we can't find in its incoming messages, the nodes must be encoding values.
         let is_named = self.reads.iter().all(|(&node, reads)| {
             let from_client =
                 self.adds.iter().enumerate().filter(|(_, (add, ..))| add.node == node);

@@ -39,8 +39,8 @@ pub enum Anomaly {
     MissingWrite,
     /// A key whose final reads differ between nodes. Maelstrom makes no final reads.
     Diverged,
-    /// An acknowledged write that the final reads don't reflect. They return a value that is provably older than the
-    /// write, for example because the node that executed the write had already seen that value.
+    /// An acknowledged write that was lost: the final reads return a provably older value. For example, a value is
+    /// provably older if the writing node had already seen it before the write.
     LostWrite,
     /// No transaction depends on another, so there is nothing to check.
     EmptyGraph,
@@ -229,7 +229,7 @@ impl Anomaly {
         if is_redundant { String::new() } else { format!(" ({name})") }
     }
 
-    /// Whether no consistency model forbids the anomaly, so that only a flag of the workbench makes it a violation.
+    /// Whether only a workbench flag can make the anomaly a violation, because no consistency model forbids it.
     pub fn is_forbidden_only_by_flags(self) -> bool {
         let is_about_the_check = matches!(self, Anomaly::EmptyGraph | Anomaly::SearchLimit);
         self.forbidden_by().is_empty() && !is_about_the_check

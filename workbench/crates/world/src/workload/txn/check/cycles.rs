@@ -11,9 +11,8 @@ use super::anomaly::{CycleKind, TransactionOrder};
 use super::graph::{Graph, Relation};
 use crate::compact::{CollectCompact, SortCompact};
 
-/// How many edges the search for a shortest cycle may follow. A search that reaches this limit can miss
-/// [`OneOverwritten`] cycles. For the other kinds, it can only miss an example, because a separate fast test detects
-/// whether such a cycle exists.
+/// How many edges the search for a shortest cycle may follow. If the search reaches this limit, a [`OneOverwritten`]
+/// cycle may go undetected. A separate fast test still detects the other kinds, but gives no example.
 const MAX_EDGES: usize = 1_000_000;
 
 /// The kind of a cycle, and the process or real-time order that it needs, if any.
@@ -23,8 +22,8 @@ pub type CycleName = (CycleKind, Option<TransactionOrder>);
 #[derive(Debug, Default)]
 pub struct Cycles {
     /// The shortest cycle of each kind in each strongly connected component, as a list of transactions. The kinds
-    /// overlap: every `Writes` cycle is also a `Flow` cycle, for example. Once a component has yielded a cycle, it
-    /// isn't searched for the less serious kinds that this cycle also belongs to.
+    /// overlap: every `Writes` cycle is also a `Flow` cycle, for example. So if a component has a `Writes` cycle, the
+    /// search for `Flow` cycles is skipped. The same goes for the other kinds that overlap.
     pub found: Vec<Vec<usize>>,
     /// The kinds of cycle that are proven to exist, with or without an example.
     pub exist: BTreeSet<CycleName>,
@@ -44,8 +43,8 @@ pub fn find(
 ) -> Cycles {
     let mut cycles = Cycles::default();
     let mut components = kosaraju_scc(graph);
-    // A transaction can't reach itself through junctions (the nodes that aren't transactions) alone. So a component
-    // with several nodes has at least two transactions.
+    // Nodes that aren't transactions are junctions. A cycle never consists of just one transaction and some junctions,
+    // so a component with several nodes has at least two transactions.
     components.retain(|nodes| nodes.len() > 1);
     components.iter_mut().for_each(|nodes| nodes.sort_compact());
     components.sort_compact();
@@ -176,12 +175,12 @@ impl<'a> Component<'a> {
     }
 }
 
-/// A search for cycles of one kind. The search carries a state from node to node, because some cycles must not have two
-/// read-write edges in a row. In state 1, the next edge must not be a read-write edge. Otherwise the state is 0.
+/// A search for cycles of one kind. One kind forbids two read-write edges in a row, so the search tracks a *state*: 1
+/// if the next edge must not be a read-write edge, and 0 otherwise.
 struct Walk {
     kind: CycleKind,
     order: Option<TransactionOrder>,
-    /// For each node and state, the start node of the last search that visited it.
+    /// For each pair of node and state, which search last visited it. A search is identified by its start node.
     seen: Vec<Option<usize>>,
     edges: usize,
 }
@@ -195,8 +194,8 @@ struct Stop {
 }
 
 impl Walk {
-    /// The state after the first edge, or `None` if the cycle can't start with that edge. A cycle that needs a
-    /// [`Relation::ReadWrite`] edge must start with such an edge.
+    /// The state after the first edge, or `None` if the cycle can't start with that edge. If this kind of cycle needs a
+    /// [`Relation::ReadWrite`] edge, the search always starts with one.
     fn first(&self, by: Option<Relation>) -> Option<usize> {
         match by {
             Some(Relation::ReadWrite) => match self.kind {

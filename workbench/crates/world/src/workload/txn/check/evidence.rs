@@ -32,17 +32,16 @@ pub enum Evidence {
     /// A read of a value that no client wrote.
     Unwritten(StepId),
     /// A read of null, although `writer` had written the key. `since` is the earliest time at which the reader's node
-    /// could have known of the write. Normally, that is when the write was acknowledged. But if the write was at
-    /// another node, it may have been delayed by a partition or an outage. If such a fault ended after the
-    /// acknowledgement, `since` is when the fault ended.
+    /// could have known of the write. That is normally the time of the acknowledgement. If a partition or an outage
+    /// could have delayed the write on its way from another node, `since` is when that fault ended.
     Missing { read: StepId, writer: usize, since: Time },
     /// The node `reader` returned many values, but none that was written at the node `writer`.
     NeverShown { writer: usize, reader: usize },
     /// Each node's final read of a key on which the nodes disagree.
     Diverged { key: KeyId, reads: Vec<StepId> },
-    /// An acknowledged write, `lost`, that the final `reads` don't reflect. For a register, `known` is an earlier step
-    /// in which the same node read or wrote the final value. That step proves that `lost` should have replaced the
-    /// final value. `known` is `None` if no such proof is needed: for a list, or if the final value is null.
+    /// An acknowledged write, `lost`, that the final `reads` don't reflect. `known` proves that the final value is
+    /// older than `lost`: it is an earlier step in which the same node read or wrote that value. A list or a null final
+    /// value needs no such proof, so `known` is then `None`.
     LostWrite { key: KeyId, lost: StepId, known: Option<StepId>, reads: Vec<StepId> },
     /// The anomaly must exist, but there is no example.
     Certain,

@@ -108,8 +108,8 @@ struct EndedRun<'a> {
     /// For each transaction, the first time that another transaction read one of its writes. The time is given as the
     /// index of the reading transaction's completion event.
     seen: Vec<Option<usize>>,
-    /// For each node and each value that a final read returned, the first successful step that read or wrote that value
-    /// at that node.
+    /// Maps `(value, node)` to the first successful step that read or wrote the value at the node. Covers only the
+    /// values that final reads returned.
     known: BTreeMap<(ValueId, usize), StepId>,
 }
 
@@ -250,13 +250,13 @@ impl<'a> EndedRun<'a> {
         Some(Evidence::LostWrite { key, lost, known, reads })
     }
 
-    /// Whether `event` has an earlier time than `other`. Equal times don't count, because nodes can't order them.
+    /// Whether `event` has a strictly earlier time than `other`. Nodes can't order events that have equal times.
     fn is_earlier(&self, event: usize, other: usize) -> bool {
         let events = self.history.events();
         events[event].time < events[other].time
     }
 
-    /// The write-write dependencies that a register's final value implies: its writer comes after all other writers.
+    /// Infers write-write dependencies from a register's final value: all other writes precede the write of that value.
     fn last_write(&self, key: KeyId, reads: &[StepId]) -> Vec<Dependency> {
         let writes = &self.writes[key];
         let kept = self.shown(reads[0]).first().filter(|_| self.objects == Objects::Registers);

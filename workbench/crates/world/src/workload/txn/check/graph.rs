@@ -39,7 +39,7 @@ pub type Graph = DiGraph<(), Option<Relation>>;
 
 /// Builds the graph of `transactions` from the `versions` of all keys, plus the edges of `order`.
 ///
-/// As in Elle, a transaction that reads its own later write to a register gets an edge to itself.
+/// As in Elle, a transaction gets an edge to itself if it reads a register value that it only writes later.
 pub fn build(
     transactions: &[Transaction],
     versions: &[Version],
@@ -85,9 +85,9 @@ fn link_all(graph: &mut Graph, before: &[StepId], after: &[StepId], relation: Re
         }
         return;
     }
-    // Add a junction for each prefix and each suffix of `after`. A transaction that is only in `before` links to the
-    // suffix that covers all of `after`. A transaction that is in both lists must not get a path to itself, so it links
-    // to two junctions: the prefix before its position in `after`, and the suffix after that position.
+    // Add a junction for each prefix and each suffix of `after`. A transaction in `before` then needs only one edge, to
+    // the junction for the whole list. But a transaction that is also in `after` must not get a path to itself. It
+    // links to two junctions instead: the prefix that ends just before it, and the suffix that starts just after it.
     let mut chain = |after: &mut dyn Iterator<Item = NodeIndex>| {
         let mut junctions: Vec<NodeIndex> = vec![];
         for to in after {

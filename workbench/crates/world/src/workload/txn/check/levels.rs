@@ -24,9 +24,9 @@ pub struct Levels {
     pub kept: BTreeSet<Model>,
     /// The serializable models for which the search found no valid serial order, although no anomaly rules them out.
     pub unexplained: BTreeSet<Model>,
-    /// Whether `kept` is only a lower bound, so that the history may satisfy a stronger model too.
+    /// Whether `kept` is only a lower bound: the history may satisfy a stronger model too.
     pub is_least: bool,
-    /// Why the search for a serial order was skipped or gave up. `None` if neither happened.
+    /// Why the result is inconclusive, if it is: either replies didn't match their requests, or the search gave up.
     pub undecided: Option<&'static str>,
 }
 
@@ -37,8 +37,8 @@ const SERIAL: [(Model, Option<TransactionOrder>); 3] = [
     (Serializable, None),
 ];
 
-/// The models in which a transaction need not read from a snapshot. These models need no search for a serial order: if
-/// the history has no anomaly that they forbid, it is enough to order each writer before its readers.
+/// The models in which a transaction need not read from a snapshot. For these models, the absence of forbidden
+/// anomalies is enough. No search is needed, because any order that puts writers before their readers will do.
 const WITHOUT_SNAPSHOTS: [Model; 6] = [
     ReadUncommitted,
     ReadCommitted,
@@ -49,8 +49,8 @@ const WITHOUT_SNAPSHOTS: [Model; 6] = [
 ];
 
 impl Levels {
-    /// Finds the strongest models that a history satisfies. `models` are the models that `analysis` was made for, which
-    /// determine whether it considered process order or real-time order.
+    /// Finds the strongest models that a history satisfies. Pass the same `models` that `analysis` was made for. They
+    /// determine whether the analysis included process order or real-time order.
     pub fn of(analysis: &Analysis, objects: Objects, models: &[Model]) -> Levels {
         let Analysis { transactions, anomalies, contradiction } = analysis;
         let is_ruled_out =

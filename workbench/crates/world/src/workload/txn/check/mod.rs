@@ -72,7 +72,7 @@ pub struct TransactionResults {
     pub levels: OnceLock<Levels>,
     /// A description of the final reads, if there were any.
     pub final_reads: Option<String>,
-    /// The longest time that a node kept returning null for a key after it could have known of a write to the key.
+    /// The longest time for which a node still returned null for a key, although a write could have reached the node.
     pub staleness: Duration,
     /// Pairs of node names `(writer, reader)` where the reader never returned the writer's values.
     pub never_shown: Vec<(String, String)>,
