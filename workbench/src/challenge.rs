@@ -73,8 +73,8 @@ impl Catalogue {
     }
 }
 
-/// Advice to append to an error if the unknown name `typed` mentions a consensus algorithm. The user probably has a
-/// `lin-kv` server, but the challenges with similar names may use a different workload.
+/// Advice to append to the error for an unknown name, if `typed` mentions a consensus algorithm. The user probably
+/// wants a `lin-kv` challenge, but the error only suggests similar names, which may have other workloads.
 pub(crate) fn consensus_advice(typed: &str) -> String {
     let typed = typed.to_lowercase();
     match ["raft", "paxos", "consensus"].iter().any(|word| typed.contains(word)) {

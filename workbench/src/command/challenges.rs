@@ -51,7 +51,7 @@ fn list(catalogue: &Catalogue) -> String {
     )
 }
 
-/// A challenge's row in the list. Invalid flags are noted in the row, so that they don't make the whole listing fail.
+/// A challenge's row in the list. If the challenge's flags are invalid, the row says so, and the listing continues.
 fn row(catalogue: &Catalogue, name: &str) -> [String; HEADINGS.len()] {
     let flags = catalogue.flags(name, FlagsFor::Workbench { draws: false }).ok();
     flags.iter().for_each(|flags| Options::declare_workload(flags));
@@ -74,8 +74,8 @@ fn row(catalogue: &Catalogue, name: &str) -> [String; HEADINGS.len()] {
 fn details(catalogue: &Catalogue, name: &str) -> Result<String, Error> {
     let flags = catalogue.flags(name, FlagsFor::Maelstrom)?;
     let mut targets = catalogue.flags(name, FlagsFor::Workbench { draws: true })?;
-    // `targets` starts as all of the challenge's flags. Remove `--draw` and the words in `flags`, which are a
-    // subsequence of `targets`, so that only the targets remain.
+    // So far, `targets` holds the flags as well as the targets. Remove `--draw` and the words of `flags`, which appear
+    // in the same order in both lists.
     let mut shared = flags.iter().peekable();
     targets.retain(|word| shared.next_if_eq(&word).is_none() && word != "--draw");
     Ok(format!(

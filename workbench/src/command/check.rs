@@ -56,7 +56,7 @@ impl CheckArguments {
             ..WorkloadOptions::of_models(&self.consistency_models)
         };
         let has_flags = self.workload.is_some() || flags != WorkloadOptions::default();
-        // A file in a run's folder stands for that run, unless flags ask for something else.
+        // If the path is a file in a run's folder, judge the whole run. But with flags, treat the file as a history.
         let is_in_run = Store::folder(self.store.parent().unwrap_or(Path::new(""))).has("run.json");
         if !self.store.is_dir() && (has_flags || self.store.exists() && !is_in_run) {
             return check_history(import::read(&self.store, self.workload)?, &flags);
@@ -106,7 +106,7 @@ fn check_history(imported: ImportedHistory, flags: &WorkloadOptions) -> Result<u
         targets: Default::default(),
         options: flags,
     };
-    // As in a scenario, a short history is not a reason for an unknown verdict.
+    // Use the lenient rules for scenarios, so that a short history doesn't get an unknown verdict.
     let results =
         Console::brief().patiently("checking the history", || workload.check_scenario(&input));
     let explanation = results.explain(&nodes, &history, &mut io::empty());

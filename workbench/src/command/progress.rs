@@ -25,7 +25,7 @@ use crate::options::words::has;
 /// How many seeds a stage must pass.
 const SEEDS: u64 = 100;
 
-/// Replaces `SEEDS` under `--churn`. Those runs are short, and only a few seeds trigger a given bug.
+/// Replaces `SEEDS` under `--churn`, where runs are short and a bug may show up in only a few seeds.
 const CHURN_SEEDS: u64 = 1000;
 
 const MAX_REASON_CHARS: usize = 60;
@@ -174,7 +174,7 @@ fn is_met(challenge: &str, attempts: &[StageAttempt]) -> bool {
     attempts.iter().any(|attempt| attempt.challenge == challenge && attempt.result.is_ok())
 }
 
-/// For each stage, a command that reproduces its first failure in a challenge that no stage meets.
+/// For each stage, a command that reproduces its first failure. Ignores challenges that any stage has met.
 fn failures(attempts: &[StageAttempt], draw: bool) -> String {
     let simulate = Invocation::of(Goal::Simulate);
     let simulate = if draw { simulate.with(Variable::Draw, "yes") } else { simulate };
@@ -192,8 +192,8 @@ fn failures(attempts: &[StageAttempt], draw: bool) -> String {
     text
 }
 
-/// The make command for working on the first unmet challenge. Among the stages with the right workload, it picks the
-/// one that meets the most challenges. If no stage has that workload, the command creates a stage.
+/// The make command for working on the first unmet challenge. The command uses the stage with the right workload that
+/// has met the most challenges. If there is no stage with that workload, the command creates one.
 fn next(challenges: &[Challenge], attempts: &[StageAttempt]) -> String {
     let is_unmet =
         |challenge: &&Challenge| challenge.is_listed() && !is_met(&challenge.name, attempts);

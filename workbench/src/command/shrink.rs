@@ -138,8 +138,8 @@ fn store(mut run: ProcessRun, program: &NodeProgram, typed: &Options) -> Result<
     write_scenario(&run.options, run.seed, &store)?;
     run.options.reproduced_by = store.has("scenario.toml").then_some(rerun);
     let (options, seed, console) = (run.options.clone(), run.seed, Console::stderr());
-    // The error is needed below, but can't be cloned. Take it out of the run, and leave a new error with the same text,
-    // which is all that storing the run needs.
+    // Both `run.store` and the code after it need the error, which can't be cloned. `run.store` only uses the error's
+    // text, so take the original and leave a stand-in with the same text.
     let error = run.outcome.as_mut().err();
     let error = error.map(|error| replace(error, Error::Asked(error.to_string())));
     print(&conclude_with(&run.store(&store)?, PlanSource::of(&options), &store, &console)?)?;

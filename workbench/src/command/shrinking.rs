@@ -201,7 +201,7 @@ pub(super) fn make_scenario_command(
     let make = Invocation::read(options.reproduce_with.as_deref()?)?;
     let goal = match node {
         None => Goal::Simulate,
-        // With `BIN=`, make would find a custom workload through its challenge, and a scenario has none.
+        // With `BIN=`, make needs a challenge to find a custom workload, but a scenario doesn't name a challenge.
         Some(_)
             if options.added().custom_workload.is_some() && make.get(Variable::Bin).is_some() =>
         {

@@ -12,7 +12,7 @@ use crate::options::words::has;
 
 /// Like [`simulate`](crate::simulate()), but `--workload` also accepts the name of `W`.
 ///
-/// The `workbench` program doesn't contain your workload, so this program replaces it. With `--bin`, the commands
+/// The `workbench` program doesn't know your workload, so use your own program in its place. With `--bin`, the commands
 /// `test`, `sweep`, `shrink` and `watch` run real processes. The other commands, such as `check`, are available too.
 pub fn simulate_with<H: Handler, W: Workload>() -> ExitCode {
     registry::define::<W>();

@@ -54,7 +54,7 @@ pub fn encode_request<T: Serialize + DeserializeOwned>(request: &T) -> Request {
     Request { f, value: (!fields.is_empty()).then_some(Json::Object(fields)) }
 }
 
-/// The body of the request for an operation.
+/// Builds the message body for the operation named `f`.
 pub fn body(f: &str, argument: Option<&Json>) -> Json {
     let mut fields = argument.and_then(Json::as_object).cloned().unwrap_or_default();
     fields.insert("type".into(), f.into());

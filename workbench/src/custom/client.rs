@@ -15,10 +15,10 @@ use world::workload::{Client, ClientStep, FinalOperations, MalformedReply, Reque
 use super::bodies::{body, decode_request, decode_response, encode_request};
 use super::{Random, Workload};
 
-/// The `number` of the first probe, which is a request of the liveness check. No main phase gets this far.
+/// Probes (the requests of the liveness check) are numbered from here, far above any request of the main phase.
 const FIRST_PROBE: u64 = 1_000_000_000;
 
-/// How many requests are generated to choose one probe.
+/// How many requests `probe` generates to discover the workload's kinds of request.
 const PROBE_CANDIDATES: u64 = 100;
 
 const MAX_FINAL_REQUESTS: u32 = 1_000;
@@ -60,7 +60,7 @@ impl<W: Workload> Session for CustomSession<W> {
         }
     }
 
-    /// Takes turns among the kinds of request that the generator produces.
+    /// Cycles through the workload's kinds of request as `turn` increases.
     fn probe(&self, _main_phase: &History, number: usize, turn: usize) -> Option<Request> {
         let (number, rng) =
             (FIRST_PROBE + number as u64, &mut random::generator(number as u64, "probes"));

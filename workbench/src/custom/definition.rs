@@ -15,28 +15,28 @@ pub trait Workload: Sized + 'static {
     /// The value of `--workload`: lower-case letters, digits and hyphens.
     const NAME: &'static str;
 
-    /// The bodies of the requests: an enum with `#[serde(tag = "type")]`. Each variant is a kind of operation, and each
-    /// kind that is sent must get a response at least once in a run.
+    /// The bodies of the requests: an enum with `#[serde(tag = "type")]`. Each variant is a kind of operation. If
+    /// clients send a kind of operation, it must succeed at least once for the run to be valid.
     type Request: Serialize + DeserializeOwned;
 
-    /// The bodies of the replies, apart from errors. A reply that doesn't parse makes its operation's outcome unknown.
+    /// The bodies of the replies, except errors. If a reply can't be parsed, the operation's outcome is unknown.
     type Response: DeserializeOwned;
 
     /// Plans a request. `number` is different for each request of a run, so it can serve as a unique value.
     ///
-    /// The plan is fixed before any reply arrives, which is what allows a run to be shrunk. To use a reply, implement
-    /// [`prepare`](Self::prepare).
+    /// All requests are planned before any reply arrives, so that a run can be shrunk. If a request depends on an
+    /// earlier reply, implement [`prepare`](Self::prepare).
     fn generate(number: u64, random: &mut Random) -> Self::Request;
 
-    /// Changes a planned request just before it is sent. `earlier` has the responses that the same client has received,
-    /// oldest first. After an unknown outcome, a new client takes over, with no responses.
+    /// Changes a planned request just before it is sent. `earlier` holds this client's responses so far, oldest first.
+    /// After an operation with an unknown outcome, the client is replaced, so `earlier` starts empty again.
     fn prepare(request: &mut Self::Request, earlier: &[Self::Response]) {
         let _ = (request, earlier);
     }
 
     /// The next request of the final phase, which starts when the faults have ended and the nodes have had ten seconds
-    /// to recover. Each client asks until this returns `None`, at most 1,000 times. `last` is the response to the
-    /// client's previous final request. A request that gets no response is attempted three times.
+    /// to recover. Each client sends requests until this returns `None`, up to 1,000 requests. `last` is the response
+    /// to the client's previous final request. A client gives up after three failed attempts in a row.
     fn final_request(last: Option<&Self::Response>) -> Option<Self::Request> {
         let _ = last;
         None
@@ -46,7 +46,7 @@ pub trait Workload: Sized + 'static {
     fn check(history: &History<Self>) -> Result<(), Violation>;
 }
 
-/// Random numbers that follow the run's seed.
+/// A random number generator that is derived from the run's seed.
 #[derive(Debug)]
 pub struct Random<'a>(pub(super) &'a mut StdRng);
 

@@ -20,7 +20,7 @@ pub struct History<W: Workload> {
     max_search_steps: u64,
 }
 
-/// A request, and what became of it.
+/// A request and its outcome.
 #[non_exhaustive]
 pub struct Operation<W: Workload> {
     /// The request as it was sent.
@@ -31,7 +31,7 @@ pub struct Operation<W: Workload> {
     pub node: String,
     /// The client's number. A client runs one operation at a time, and always talks to the same node.
     pub client: u64,
-    /// When the request was sent. To compare two operations, use [`precedes`](Self::precedes), which resolves ties.
+    /// When the request was sent. Times can be equal, so use [`precedes`](Self::precedes) to order two operations.
     pub start: Duration,
     /// Whether the request came from [`Workload::final_request`].
     pub is_final: bool,
@@ -62,7 +62,7 @@ impl Violation {
         Violation(Objection::new(ObjectionKind::Violation, message.to_string()))
     }
 
-    /// Cites an operation as evidence. The explanation lists it, and the pictures show its messages.
+    /// Cites an operation as evidence. The report then lists the operation, and shows its messages in the diagrams.
     #[must_use]
     pub fn with<W: Workload>(mut self, operation: &Operation<W>) -> Violation {
         self.0.operations.push(operation.index);
@@ -91,7 +91,7 @@ impl<W: Workload> Operation<W> {
 }
 
 impl<W: Workload> History<W> {
-    /// Fails if a request or a response of `history` doesn't have the workload's types.
+    /// Fails if a request or a response in `history` can't be parsed as `W::Request` or `W::Response`.
     pub(super) fn new(
         history: &record::History,
         nodes: &NodeNames,
@@ -133,14 +133,14 @@ impl<W: Workload> History<W> {
         self.operations.iter().filter_map(|operation| Some((operation, operation.response()?)))
     }
 
-    /// Checks that the history is linearizable with respect to a sequential model: that each operation can be given a
-    /// moment between its request and its response, so that the model accepts the operations in that order.
+    /// Checks that the history is linearizable with respect to a sequential model. Each operation must appear to take
+    /// effect at one moment between its request and its response, and the model must accept the resulting order.
     ///
     /// The model starts in the state `initial`. `step` applies one operation to the state, and returns whether the
-    /// response is possible. If it returns false, its changes are discarded.
+    /// response is possible. If `step` returns false, its changes to the state are discarded.
     ///
-    /// An operation with an unknown outcome has the response `None`. `step` should apply it as if it had reached the
-    /// server; the search also tries to omit it. Operations that definitely failed are skipped.
+    /// If an operation's outcome is unknown, `step` gets `None` as the response, and should apply the operation anyway.
+    /// The search also tries orders without that operation. Operations that definitely failed are skipped.
     ///
     /// The search can take exponential time. After `--max-search-steps` steps, the verdict is unknown.
     pub fn check_model<State: Clone + Hash + Debug>(

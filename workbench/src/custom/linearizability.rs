@@ -1,8 +1,8 @@
 //! Searches for a linearization: an order of the operations that respects real time, and that a model accepts.
 //!
-//! The search is depth-first, and visits the responses in order of arrival. An operation must have been applied by the
-//! time of its response, so that operation is tried first. If the model rejects it, the search applies a concurrent
-//! operation, and tries again. Here a register starts at 0:
+//! The search is depth-first, and visits the responses in order of arrival. An operation must take effect before its
+//! response, so at each response, the search first tries that response's operation. If the model rejects it, the search
+//! applies a concurrent operation, and tries again. In this example, a register starts at 0:
 //!
 //! ```text
 //! write 1   |------------------|
@@ -10,19 +10,19 @@
 //!                       ^ the first response. The model rejects the read, so the write is applied before it.
 //! ```
 //!
-//! Different orders often reach the same state, so visited configurations are remembered. This is the just-in-time
-//! algorithm from Lowe, "Testing for linearizability" (2017).
+//! Different orders often reach the same *configuration* (the applied operations and the model's state), which is
+//! explored only once. This is the just-in-time algorithm from Lowe, "Testing for linearizability" (2017).
 //!
-//! An operation with an unknown outcome never has to be applied, but stays available forever. So a configuration is also
-//! skipped if the search has been in the same place before, having used only a subset of these operations.
+//! An operation with an unknown outcome may be applied at any later time, or never, so leaving it unused keeps more
+//! options open. So a configuration is skipped if it differs from an earlier one only by using more such operations.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-/// How many of the changes before a dead end are reported.
+/// How many state-changing operations to report when the search gets stuck.
 const MAX_CHANGES: usize = 3;
 
-/// The frontiers of an operation's request and response in the history. `end` is `None` if the outcome is unknown.
+/// The positions of an operation's request and response in the history. `end` is `None` if the outcome is unknown.
 #[derive(Debug, Clone, Copy)]
 pub struct Call {
     pub start: usize,
@@ -32,8 +32,8 @@ pub struct Call {
 /// The result of [`search`]. Operations are identified by their index in the list of calls.
 pub enum SearchResult<State> {
     Linearizable,
-    /// No order gets past the response of `rejected`. In one order that gets that far, the model reaches `state`, and
-    /// `changes` are the last few operations that changed its state.
+    /// Every order fails at or before the response of the operation `rejected`. The other fields describe one order
+    /// that fails at that response: the model's `state` there, and the last few operations that changed the state.
     Stuck {
         changes: Vec<usize>,
         state: State,
@@ -45,7 +45,7 @@ pub enum SearchResult<State> {
 /// How far the search has advanced in the history.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Frontier {
-    /// How many responses have been passed.
+    /// How many responses the search has moved past.
     responses: usize,
     /// The operations that have been applied, but whose responses come later. Sorted.
     early: Vec<usize>,
@@ -65,8 +65,8 @@ struct Branch<State> {
 
 /// The calls, arranged for the search.
 struct Timeline {
-    /// For each response, the operations that are open when it arrives, starting with its own. Operations with an
-    /// unknown outcome are not included.
+    /// For each response, the operations that are in progress when it arrives. The response's own operation comes
+    /// first. Operations with an unknown outcome are not included.
     open: Vec<Vec<usize>>,
     /// The operations with an unknown outcome, in order of their requests.
     unknown: Vec<usize>,
@@ -145,7 +145,7 @@ impl Timeline {
         Timeline { open, unknown }
     }
 
-    /// The operation to try after `tried` others, before the response of `open[0]`.
+    /// The next operation to try at the response of `open[0]`. `tried` counts the candidates that were already tried.
     fn candidate(&self, calls: &[Call], open: &[usize], tried: usize) -> Option<usize> {
         let has_started = |operation: &&usize| Some(calls[**operation].start) < calls[open[0]].end;
         open.get(tried)
@@ -167,13 +167,13 @@ impl Timeline {
 /// The configurations that the search has reached, and the work that it has done.
 #[derive(Default)]
 struct Visited {
-    /// For each frontier and state, the sets of unknown operations with which it was reached.
+    /// For each frontier and state hash, the `Branch::used` set of each recorded visit.
     used: BTreeMap<(Frontier, u64), Vec<Vec<usize>>>,
     work: u64,
 }
 
 impl Visited {
-    /// Adds a configuration, unless an earlier one had all the same options. Returns whether it was added.
+    /// Records a visit and returns true, unless this frontier and state were already reached with a subset of `used`.
     fn insert(&mut self, frontier: &Frontier, state: u64, used: &[usize]) -> bool {
         let earlier = self.used.entry((frontier.clone(), state)).or_default();
         let is_subset = |set: &Vec<usize>| set.iter().all(|one| used.binary_search(one).is_ok());

@@ -53,7 +53,7 @@ pub(super) fn parse_from<C: Parser>(words: Vec<OsString>) -> Result<C, ExitCode>
     Ok(parsed)
 }
 
-/// A note for each list flag, such as `--nemesis`, that extends an earlier value in `expanded` instead of replacing it.
+/// A note for each list flag, such as `--nemesis`, whose value is added to an earlier value instead of replacing it.
 fn list_notes(typed: &Typed, expanded: &[OsString]) -> Vec<String> {
     let name = typed.command.map_or("", clap::Command::get_name);
     let mut words = match (name, typed.value(&["--challenge"])) {

@@ -142,7 +142,7 @@ fn number_of_runs(command: &Command, typed: &Typed) -> Option<String> {
 fn challenge_as_workload(typed: &Typed) -> Option<String> {
     let value = typed.value(WORKLOAD).filter(|value| !is_workload(value))?;
     let catalogue = Catalogue::open().ok()?;
-    // A challenge with a custom workload would lead back to the same name. Clap's error explains those.
+    // If `value` is a challenge's custom workload, suggesting that challenge wouldn't help. Let clap report the error.
     if catalogue.challenges().ok()?.iter().any(|challenge| challenge.workload() == value) {
         return None;
     }

@@ -32,8 +32,8 @@ pub(crate) fn conclude_with(
     console: &Console,
 ) -> Result<String, Error> {
     run.write_record_with(source, store)?;
-    // If the run has no verdict, its report is rendered later, from the stored files. Write the story (the step-by-step
-    // account of a failure) now, because it needs the nodes' activity, which those files don't contain.
+    // Without a verdict, the report is rendered later, from the stored files. Those files don't record the nodes'
+    // activity, which the story (the step-by-step account of a failure) needs. So write the story now.
     let Some(results) = &run.results else { return store_story(run, store).map(|_| String::new()) };
     let explanation = console.patiently("explaining the results", || run.explain())?;
     run.write_results(&explanation, store)?;
@@ -81,8 +81,8 @@ fn style(verdict: Verdict) -> Style {
 /// If a run's journal is no larger than this, its report takes about a second to render.
 const MAX_QUICKLY_RENDERED_BYTES: u64 = 30_000_000;
 
-/// Renders the report of a run that has no verdict, and prints where the run's files are. After Ctrl-C, also prints how
-/// to remove the run, and how to render a report that was skipped.
+/// Renders the report of a run that has no verdict, and prints where the run's files are. After Ctrl-C, also prints the
+/// command that removes the run. If rendering is skipped, prints the command that renders the report.
 pub fn print_what_is_left(store: &Store, error: &Error, options: &Options, console: &Console) {
     let bytes = store.bytes("journal.jsonl");
     let is_interrupted = matches!(error, Error::Interrupted);

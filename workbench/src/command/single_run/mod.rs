@@ -61,7 +61,7 @@ pub(crate) struct RunExit {
 }
 
 impl RunExit {
-    /// Prints why the run has no verdict. The result has the exit status for `error`.
+    /// Prints why the run has no verdict, and returns a `RunExit` with the exit status for `error`.
     pub fn without_verdict(error: &Error, seed: u64) -> RunExit {
         RunExit { status: no_verdict(error, seed), is_shrinkable: false }
     }
@@ -88,7 +88,7 @@ impl RunExit {
     }
 }
 
-/// A run that is planned but not started. A simulation prepares it on one thread and runs it on another.
+/// A run that is planned but not started. In a simulation, the run is prepared on one thread and executed on another.
 pub(crate) struct PreparedRun {
     options: Options,
     seed: u64,
@@ -195,7 +195,7 @@ fn write_and_judge(
     console: &Console,
     caveats: FindCaveats,
 ) -> Result<RunExit, Error> {
-    // A system error may be a failed write, so don't mark the journal as complete after such an error.
+    // After a system error, don't mark the journal as complete, because a write to it may have failed.
     if !matches!(outcome, Err(Error::System { .. })) {
         store.complete("journal.jsonl")?;
     }
@@ -208,8 +208,8 @@ fn write_and_judge(
     // A run that ended early gets no verdict, but its record is still stored.
     if let Err(error) = outcome {
         run.write_record_with(PlanSource::of(options), store)?;
-        // Write the story (the step-by-step account of a failure) now. It needs the nodes' activity, which is not in
-        // the stored files from which the report is rendered.
+        // The report is rendered from the stored files. Those files don't record the nodes' activity, which the story
+        // (the step-by-step account of a failure) needs. So write the story now.
         store_story(&run, store)?;
         print_what_is_left(store, &error, options, console);
         let is_shrinkable =

@@ -9,7 +9,7 @@ use world::plan::scenario::ScenarioFile;
 use crate::options::Options;
 use crate::store::Store;
 
-/// The maximum number of operations, and of faults, in a stored scenario. A longer file would be too long to edit.
+/// A stored scenario has at most this many operations and this many faults. A longer file would be too hard to edit.
 const MAX_STEPS: f64 = 40_000.0;
 
 /// Writes the scenario of the run with `seed`. If the file would be too large, prints a note instead.

@@ -13,7 +13,7 @@ use world::error::{Error, NO_VERDICT};
 use crate::command::own_stdout::OwnStdout;
 use crate::lab::Question;
 
-/// The time limit for an answer. It leaves the simulation enough time to detect and name a blocked node first.
+/// The time limit for an answer. It is long enough for the simulation to detect a blocked node and report it.
 const TIME_LIMIT: Duration = Duration::from_secs(15);
 
 /// Reads the request, a `Question`, from stdin. Prints the answer or the error to stdout.
@@ -29,7 +29,7 @@ pub(super) fn answer(program: &Program) -> Result<u8, Error> {
     }
 }
 
-/// Makes this process exit after `TIME_LIMIT`. The process enforces the limit itself, in case `make watch` has died.
+/// Makes this process exit after `TIME_LIMIT`. We can't rely on the parent, `make watch`, because it may have died.
 fn exit_after_time_limit() -> Result<(), Error> {
     let started = thread::Builder::new().name("time limit".into()).spawn(|| {
         thread::sleep(TIME_LIMIT);

@@ -41,8 +41,8 @@ impl ShrinkArguments {
     ///
     /// Fails if there is no failure to shrink. Without `--seed`, the first 1,000 seeds are searched for one.
     ///
-    /// Ctrl-C ends shrinking early, and the smallest run so far is used. The story requires simulating that run again.
-    /// If that would be slow, this method stores the run's scenario instead, and fails with `Error::Interrupted`.
+    /// Ctrl-C ends shrinking early, with the smallest run so far. To print the story, that run must be simulated again.
+    /// If the simulation would be slow, this method only stores the scenario, and fails with `Error::Interrupted`.
     pub fn run(&self, program: &Program) -> Result<Options, Error> {
         let ShrinkArguments { options, .. } = self;
         options.check()?;

@@ -47,7 +47,7 @@ pub async fn run_with_input(command: &mut Command, input: &[u8]) -> Result<Finis
     run_to_string(command, input, |_| {}, pending()).await
 }
 
-/// Like [`run`], but passes each line of stderr to `on_stderr`, and sends SIGINT when `interrupt` completes.
+/// Like [`run`], but passes each line of stderr to `on_stderr`. When `interrupt` completes, the program gets SIGINT.
 pub async fn run_observed(
     command: &mut Command,
     on_stderr: impl FnMut(&str),

@@ -67,8 +67,8 @@ impl StageProgram {
         Err(Error::System { doing: "finish the run".into(), source: io::Error::other(why) })
     }
 
-    /// Simulates `seeds` seeds, and passes their outcomes to `each` in order, until `each` returns `Break`. Returns
-    /// `Ok(Err(reason))` if the program exits before it has reported every seed.
+    /// Simulates as many runs as `seeds` says, and passes their outcomes to `each` in order, until `each` returns
+    /// `Break`. Returns `Ok(Err(reason))` if the program exits before it has reported every seed.
     pub async fn sweep(
         &self,
         flags: &[String],

@@ -89,8 +89,8 @@ impl<'a> SweepExample<'a> {
         self.shrinking.as_ref().map(Shrinking::progress)
     }
 
-    /// If `outcome` is a more severe failure than the current example, makes it the example, prints it and starts to
-    /// shrink it. `run` is the run that produced `outcome`, and is only given for real processes.
+    /// Makes `outcome` the example if it is a more severe failure than the current example. A new example is printed,
+    /// and shrinking starts. `run` is the run that produced `outcome`, and is only given for real processes.
     pub fn offer(
         &mut self,
         outcome: &SeedOutcome,
@@ -226,7 +226,7 @@ impl<'a> SweepExample<'a> {
         command.inspect_err(|error| print_stderr(&error.to_string())).ok().flatten()
     }
 
-    /// Simulates and stores the smallest run. Returns `None` if it is now valid, as with a nondeterministic server.
+    /// Simulates and stores the smallest run. Returns `None` if the run no longer fails (a nondeterministic server).
     fn simulate_smallest(
         &self,
         SmallestSimulation { shrunk, is_quick }: &SmallestSimulation,
@@ -267,7 +267,7 @@ impl<'a> SweepExample<'a> {
         Ok(run)
     }
 
-    /// If storing the example failed, prints the error and removes the example, because a report needs a complete run.
+    /// If storing the example failed, prints the error and removes the incomplete folder, which a report can't use.
     fn discard_if_failed<T>(&self, stored: Result<T, Error>) -> Option<T> {
         if let Err(error) = &stored {
             print_stderr(&format!("The sweep's report has no replay: {error}"));

@@ -37,7 +37,7 @@ use crate::store::size::print_hint;
 use crate::sweep::Nodes;
 use crate::sweep::{Next, Sweep};
 
-/// Up to this many runs, a sweep's report takes well under a second to render, so it is rendered even after Ctrl-C.
+/// After Ctrl-C, a sweep's report is still rendered if it has at most this many runs. That takes well under a second.
 const MAX_QUICKLY_RENDERED_RUNS: u64 = 10_000;
 
 /// A sweep that lasts longer than this prints the smallest run as soon as it is found, and again in the summary.
@@ -178,8 +178,8 @@ fn check_nodes(
         Nodes::Simulated(program) => {
             let (program, options, seeds) = (program.clone(), options.clone(), seeds.clone());
             interrupt.run(move || {
-                // `check_server` can find a problem only if the seed's run kills nodes. Random faults don't always
-                // include a kill, so try twenty seeds, which is enough to find a run with a kill.
+                // `check_server` only finds problems in runs that kill a node. Not every seed's faults include a kill,
+                // so check twenty seeds, which is enough to find such a run.
                 let notes =
                     seeds.take(20).map(|seed| Ok(check_server(&program, &options, seed)?.note));
                 notes.filter_map(Result::<_, Error>::transpose).next().transpose()
@@ -201,7 +201,7 @@ fn advice(
     // Warn if runs aren't deterministic, because their verdicts then mean little.
     let caveats = match Caveat::blocked(tally.slept()) {
         Some(blocked) => vec![blocked],
-        // The first seed that isn't valid has an unknown verdict. Repeating its run may be slow, so skip the check.
+        // Skip the determinism check if the first failing run has an unknown verdict, because rerunning it may be slow.
         None if tally.first_failing() != tally.first_invalid() => vec![],
         None => {
             let seed = tally.first_invalid().unwrap_or(options.seeds(1).start);
@@ -274,7 +274,7 @@ fn tally(
             Next::End => break,
         }
         if limits.fail_fast && example.failure().is_some() {
-            // A failing run of real processes may still be waiting for lower seeds, or on its way here.
+            // With real processes, the failure may not be in the tally yet, because outcomes are tallied in seed order.
             let is_waiting = nodes.pool().is_some() && sweep.waiting().any(SeedOutcome::has_failed);
             if is_waiting {
                 sweep.interrupt().try_for_each(|outcome| keep(outcome, &mut tally))?;

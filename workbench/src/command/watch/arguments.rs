@@ -189,8 +189,8 @@ impl WatchArguments {
                 "name a challenge, as in `--challenge broadcast-3c`: `workbench challenges` lists them".into(),
             ));
         }
-        // After each change, `watch` runs both a sweep and single runs, which must agree on whether to randomise the
-        // settings (`--draw`). Only a sweep does so by default, so decide here and pass the flag explicitly.
+        // `watch` runs both sweeps and single runs, and they must use the same settings. By default, only a sweep
+        // randomises its settings (`--draw`). So decide here, and pass the flag explicitly.
         let is_implied = Goal::Sweep.implies_draw(has(&flags, "--seed"), has(&flags, "--scenario"));
         let draws = is_implied && !self.no_draw;
         if draws && self.challenge.is_none() {

@@ -23,7 +23,7 @@ use crate::challenge::challenges_file;
 /// in several steps, and a formatter may then write it again.
 const INTERVAL: Duration = Duration::from_millis(50);
 
-/// The time between polls is at least this many times the duration of a poll, which limits the load on a slow drive.
+/// After a poll, wait at least this many times as long as the poll took. This limits the load on a slow drive.
 const IDLE_FACTOR: u32 = 20;
 
 /// The workspace's configuration files. `Cargo.lock` is omitted, because a build writes it.
@@ -158,7 +158,7 @@ pub fn announcement(file: &Path) -> String {
     format!("{} has changed.", quoted(file.display()))
 }
 
-/// Whether a file contains the announcement of its own change. Only a copy of the output of `watch` does.
+/// Whether `file` is a copy of the output of `watch`, recognised by the line that announces a change to `file` itself.
 fn is_transcript(file: &Path) -> bool {
     const MAX_BYTES: u64 = 10_000_000;
     let is_small = stamp_of(file).is_some_and(|stamp| stamp.length <= MAX_BYTES);
@@ -199,8 +199,8 @@ fn build_inputs(dep_info: &Path) -> Vec<OsString> {
     inputs.flat_map(with_manifest).map(OsString::from).collect()
 }
 
-/// Collects the files that `roots` names, and the files up to `depth` levels below the folders that it names. Skips
-/// folder entries for which `counts` returns false. Follows links, but searches each folder only once.
+/// Collects the files in `roots`, searching any folders up to `depth` levels deep. Inside a folder, skips entries for
+/// which `counts` returns false. Follows links, but searches each folder only once.
 fn search(roots: &[PathBuf], counts: Filter, depth: usize) -> SourceFiles {
     let with_metadata = |path: PathBuf| fs::metadata(&path).ok().map(|metadata| (path, metadata));
     let (mut files, mut searched) = (SourceFiles::new(), BTreeSet::new());
@@ -241,7 +241,7 @@ pub fn is_script(path: &Path) -> bool {
     path.extension().is_some_and(|extension| SCRIPTS.iter().any(|script| extension == *script))
 }
 
-/// Whether a path is a script, or a folder to search for scripts. Generated files and installed packages are neither.
+/// Whether a path is a script, or a folder to search for scripts. Excludes generated files and installed packages.
 fn may_hold_scripts(path: &Path, metadata: &Metadata) -> bool {
     !is_by_product(path)
         && if metadata.is_dir() { !path.ends_with("node_modules") } else { is_script(path) }

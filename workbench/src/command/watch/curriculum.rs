@@ -18,7 +18,7 @@ use crate::options::words::without_flags;
 pub struct Curriculum {
     /// The name of the stage, or `None` for a program.
     pub stage: Option<String>,
-    /// The current challenge, or `None` if only `flags` were given. A stage's own challenge has the stage's name.
+    /// The current challenge, or `None` if only `flags` were given. A stage's name means that stage's own challenge.
     pub challenge: Option<String>,
     /// Flags that the user added to the challenge's flags.
     pub flags: Vec<String>,
@@ -31,8 +31,7 @@ pub struct Curriculum {
 pub struct RoundSetup {
     /// The complete flags of the round's runs.
     pub flags: Vec<String>,
-    /// The tutorial challenge that the flags match, if any, followed by any extra flags:
-    /// `broadcast-3b with --loss 0.2`.
+    /// The name of the matching tutorial challenge, if any, plus any extra flags: `broadcast-3b with --loss 0.2`.
     pub challenge: Option<String>,
     pub next: Option<NextChallenge>,
 }
@@ -66,10 +65,9 @@ impl Curriculum {
         let current =
             current.ok_or_else(|| Error::Asked(format!("there is no challenge `{name}`")))?;
         let listed = challenge_of(&challenges, &current.flags);
-        // A command that reproduces a run includes a challenge's name. The user may edit a stage's own challenge later,
-        // so name the equivalent tutorial challenge if there is one. The two are equivalent only if their flags are
-        // equal and the stage refers to the tutorial challenge by name. If the stage spells out the same flags instead,
-        // its runs differ, because `--draw` doesn't vary flags that a stage lists itself.
+        // Choose the challenge to name in commands that reproduce a run. Prefer an identical tutorial challenge,
+        // because the user may edit the stage's own challenge later. Equal flags are not enough: the stage must also
+        // refer to the tutorial challenge by name, because `--draw` doesn't vary flags that a stage spells out.
         let is_same = |listed: &&Challenge| {
             listed.flags == current.flags && current.began_as.as_ref() == Some(&listed.name)
         };

@@ -1,5 +1,5 @@
-//! Handles Ctrl-C during a round, which is the work that `watch` does after each change. If the round is shrinking a
-//! failing run, it shows the smallest run so far before it ends.
+//! Handles Ctrl-C during a round, which is the work that `watch` does after each change. A round that is interrupted
+//! while shrinking still shows the smallest failing run so far.
 
 use std::cell::Cell;
 

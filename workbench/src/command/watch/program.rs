@@ -93,7 +93,7 @@ impl WatchedProgram {
         })
     }
 
-    /// The program's path. If the program is missing, returns every path where it may appear, including on the PATH.
+    /// The program's path. If the program is missing, returns every place to look for it, including on the PATH.
     fn candidates(&self) -> Vec<PathBuf> {
         let file = &self.node.file;
         let path = env::var_os("PATH").filter(|_| file.components().count() == 1);
@@ -125,12 +125,12 @@ impl WatchedProgram {
     /// Builds the command `workbench NAME FLAGS --bin PROGRAM`.
     pub fn command(&self, name: &str, flags: &[String]) -> Command {
         let mut command = child::in_colour(&self.workbench);
-        // The child prints commands for the user to copy. They must name the workbench as the user typed it.
+        // The child prints commands for the user to copy, so give it the program name that the user typed.
         command.arg0(env::args_os().next().unwrap_or("workbench".into()));
         command.env("TMPDIR", self.temporary());
         command.arg(name).args(flags);
         if name == "outcomes" && !has(flags, "--draw") {
-            // Unlike `test` and `shrink --seed`, `outcomes` implies `--draw`. Turn it off so that their runs match.
+            // `outcomes` implies `--draw`, but `test` and `shrink --seed` don't. All three must produce the same runs.
             command.arg("--no-draw");
         }
         command.arg("--bin").arg(&self.node.file);

@@ -127,8 +127,8 @@ impl<O: Observer> Round<'_, O> {
         .await
     }
 
-    /// Explains the sweep's failure, and then judges the remaining seeds. If they include a more severe failure,
-    /// explains that failure too. `built` says how long the build took, and `warnings` are the compiler's warnings.
+    /// Explains the sweep's failure, and then judges the remaining seeds. If a more severe failure turns up, explains
+    /// it too. `built` says how long the build took, and `warnings` are the compiler's warnings.
     async fn explain_and_count(
         &self,
         mut swept: Swept,
@@ -228,7 +228,7 @@ impl<O: Observer> Round<'_, O> {
         }
     }
 
-    /// Ends a program's round if every run was valid. Reruns the first seed for a report, as a sweep stores no runs.
+    /// Ends a program's round in which every run was valid. A sweep stores no runs, so this reruns a seed for a report.
     async fn show_valid_run(&self, swept: &Swept) -> Result<RoundOutcome, Error> {
         let (seed, took) = (self.first, format!("Swept in {:.0} s.", swept.took.as_secs_f64()));
         let without_run =
@@ -247,8 +247,8 @@ impl<O: Observer> Round<'_, O> {
         Ok(RoundOutcome { headline, ..outcome })
     }
 
-    /// Continues a sweep until `seeds` seeds are judged or a failure needs explaining. Returns `Ok(Err(output))` if the
-    /// sweep's process exits early.
+    /// Continues a sweep until the number of judged seeds reaches `seeds`, or a failure needs explaining. Returns
+    /// `Ok(Err(output))` if the sweep's process exits early.
     async fn sweep(&self, swept: &mut Swept, seeds: u64) -> Result<Result<(), String>, Error> {
         // Resume at the first seed without an outcome. Some later seeds may have one already, because runs of real
         // processes finish in any order.

@@ -10,8 +10,8 @@ use world::text::counted;
 pub struct RoundOutcome {
     pub kind: RoundKind,
     pub headline: String,
-    /// The compiler's output, followed by either a description of the smallest failing run or, if all runs are valid,
-    /// their costs (messages and latencies). May contain colour codes.
+    /// The compiler's output, followed by a description of the smallest failing run. If all runs are valid, their costs
+    /// (messages and latencies) replace that description. May contain colour codes.
     pub text: String,
     /// The HTML report of the run to show, if there is one.
     pub report: Option<Vec<u8>>,
@@ -43,8 +43,8 @@ pub trait Observer {
     /// The stage has been built, and will run with these flags.
     async fn built(&self, flags: &[String]);
 
-    /// Called when the first seed, or the first failing seed, has a verdict but no report yet. `details` are shown in
-    /// the terminal, but not on the web page.
+    /// A run has a verdict, but no report yet. Called for the first seed and for each failure that will be explained.
+    /// `details` are shown in the terminal, but not on the web page.
     fn judged(&self, kind: RoundKind, headline: &str, details: &str);
 
     /// The page has something new to show, although the round is not over yet.

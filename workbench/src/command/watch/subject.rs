@@ -18,8 +18,8 @@ use crate::options::words::without_flags;
 /// The crate that every stage depends on.
 const COMMON: &str = "common";
 
-/// Holds a subfolder for each watched stage, with its latest runs. This folder is outside `store/` because Maelstrom's
-/// start page expects the subfolders there to be named after times, and would fail on a stage's name.
+/// Holds a subfolder for each watched stage, with its latest runs. It can't be inside `store/`: Maelstrom's start page
+/// expects the run folders there to have timestamps as names, and would fail on a stage's name.
 pub(super) const STORE: &str = "target/watch";
 
 #[derive(Debug)]
@@ -37,7 +37,7 @@ impl WatchSubject {
         }
     }
 
-    /// Where a round (the work that `watch` does after each change) stores the run that it shows.
+    /// The folder for the run that `watch` shows after each change.
     pub fn store(&self) -> PathBuf {
         match self {
             WatchSubject::Stage(program) => Path::new(STORE).join(&program.stage),

@@ -32,8 +32,7 @@ impl Swept {
         self.judged.contains(&seed)
     }
 
-    /// Whether to stop the sweep, because a new failure needs explaining or too many runs had a message storm or
-    /// stalled.
+    /// Whether to stop the sweep: a new failure needs explaining, or too many runs have stalled or had a message storm.
     pub fn is_enough(&self) -> bool {
         self.tally.says_enough() || self.is_unexplained
     }

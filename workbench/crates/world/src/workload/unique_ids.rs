@@ -134,7 +134,7 @@ fn check(history: &History) -> UniqueIdsResults {
     let generated = events.filter(|event| (event.kind, event.f) == (Kind::Ok, "generate"));
     let ids: Vec<JsonValue> = generated.filter_map(|event| event.value.json()).collect();
     let mut sorted: Vec<_> = ids.iter().map(|id| (JsonKey::from(id), id)).collect();
-    // The sort is stable, so the first of several equal IDs is the one shown.
+    // The sort is stable, so each group of equal IDs is shown in the form in which it was first returned.
     sorted.sort_by(|(one, _), (other, _)| one.cmp(other));
     let frequencies =
         || sorted.chunk_by(|one, other| one.0 == other.0).map(|equal| (equal[0].1, equal.len()));
@@ -287,12 +287,12 @@ pub struct Issued {
     pub node: String,
     /// The client process that requested the ID.
     pub process: u64,
-    /// A kill or pause of the node since the previous reply with the same ID. If there were several, this is the last
-    /// kill, or the last pause if there was no kill.
+    /// A kill or pause of the node since the previous reply with the same ID. If there were several, the latest is
+    /// chosen, and kills take priority over pauses.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outage: Option<Outage>,
-    /// The node's very first ID, as JSON. Set only if `outage` is a kill, and the first ID that the node returned after
-    /// restarting was that same ID. This suggests that the node lost its counter.
+    /// The node's very first ID, as JSON, if the node started again from that ID after being killed in `outage`. This
+    /// suggests that the node lost its counter.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub began_again: Option<String>,
 }

@@ -33,7 +33,7 @@ struct Shown {
     version: u64,
     /// The stage and its challenge.
     title: String,
-    /// What the round (the work that follows a change to the source) is doing, or `None` when the round is over.
+    /// The current activity, or `None` between rounds. A round is the work that follows a change to the source.
     doing: Option<String>,
     /// The last round's result, or `None` until the first round has one.
     kind: Option<RoundKind>,

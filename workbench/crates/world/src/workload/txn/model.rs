@@ -106,7 +106,7 @@ impl Model {
         self >= Model::Causal
     }
 
-    /// The part of this model that the checker can't test, if any. Like Maelstrom, we then test a weaker model.
+    /// The guarantee that the checker can't test for this model, if any. As in Maelstrom, a weaker model is tested.
     pub(super) fn blind_spot(self) -> Option<&'static str> {
         use Model::*;
         Some(match self {

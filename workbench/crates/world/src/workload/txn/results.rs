@@ -48,8 +48,8 @@ impl TransactionResults {
         }))
     }
 
-    /// Counts the anomalies that decided the verdict. The first string covers those that a consistency model forbids.
-    /// The second covers those that no model forbids, but that count as violations under a flag such as `--strict`.
+    /// Counts the anomalies that decided the verdict, in two groups: anomalies that a consistency model forbids, and
+    /// anomalies that only a flag such as `--strict` forbids.
     fn reported(&self) -> [String; 2] {
         let mut reported = self.ranked();
         reported.retain(|anomaly| self.judgement.reported.contains(anomaly));
@@ -70,8 +70,8 @@ impl TransactionResults {
             if model.is_unchecked() {
                 return Some(format!("{} is not checked at all for transactions", model.name()));
             }
-            // Models stronger than cursor stability depend on the order of writes, but registers reveal only part of
-            // that order. Serializable models are exempt, because the search for a serial order verifies them.
+            // Models stronger than cursor stability can't be fully checked on registers, which reveal only part of the
+            // order of writes. Serializable models are the exception: the search for a serial order verifies them.
             let needs_write_order = self.objects == Objects::Registers
                 && model.implies(Model::CursorStability)
                 && *model != Model::CursorStability

@@ -17,9 +17,8 @@ pub struct Hidden {
 #[derive(Debug, Clone, Copy)]
 pub struct HiddenWriter {
     transaction: usize,
-    /// Whether the writer itself may read the value. This is false in only one case: the writer's request overwrites
-    /// the value, but its reply omits that second write. Elle then reports the writer's own read as an intermediate
-    /// read.
+    /// Whether the writer may read its own value. Normally it may. The exception is a request that overwrites the
+    /// value, if the reply omits that second write. Elle then reports the writer's own read as an intermediate read.
     may_read: bool,
 }
 

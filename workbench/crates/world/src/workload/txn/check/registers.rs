@@ -53,8 +53,7 @@ pub fn check(transactions: &Transactions) -> Result<Findings, Contradiction> {
     Ok(Findings { anomalies, versions })
 }
 
-/// A transaction's external read and external write of one key, each with the index of its step. A read is external if
-/// it doesn't follow the transaction's own access to the key. A write is external if other transactions may see it.
+/// A transaction's external read and external write of one key. Each is stored as a value and the index of its step.
 #[derive(Default)]
 struct External {
     /// The value that the transaction read, if its first access to the key was a read.
@@ -79,7 +78,7 @@ fn external(transaction: &Transaction) -> BTreeMap<KeyId, External> {
     keys
 }
 
-/// The versions that successful transactions used, and the pairs of non-null values whose order is known.
+/// Returns the versions that successful transactions used, and the known `(earlier, later)` pairs of non-null values.
 fn versions(transactions: &Transactions) -> (Vec<Version>, Vec<(ValueId, ValueId)>) {
     let mut versions = vec![Version::default(); transactions.known.values.len()];
     let mut orders = vec![];
@@ -117,8 +116,8 @@ fn cycles(transactions: &Transactions, orders: Vec<(ValueId, ValueId)>) -> Vec<E
     cycles.into_iter().map(|values| Evidence::Versions { key: key(&values), values }).collect()
 }
 
-/// Finds the first read that differs from the value that the same transaction last read or wrote for that key. If that
-/// earlier value was null, any result is accepted.
+/// Finds the first read that contradicts the transaction's own previous read or write of the same key. If the previous
+/// value was null, the read may return anything.
 fn unexpected(
     transactions: &Transactions,
     (transaction, ok): (usize, &Transaction),

@@ -15,12 +15,11 @@ use crate::record::outages::outages;
 use crate::time::Time;
 use crate::workload::txn::objects::Objects;
 
-/// How long a healthy network may take to spread a write to the other nodes, if `--max-staleness` isn't given. This
-/// default only affects `never_shown`: without the flag, a stale read is not an anomaly.
+/// The default for `--max-staleness`: how long a healthy network may take to spread a write to the other nodes. The
+/// default is only used to compute `never_shown`, because stale reads are anomalies only if the flag is given.
 const MAX_STALENESS: Duration = Duration::from_secs(1);
 
-/// A node must return this many values on a healthy network before we conclude that it never returns the writes of
-/// another node.
+/// A node is reported in `never_shown` only if it has returned at least this many values on a healthy network.
 const MIN_READS: usize = 100;
 
 /// The results of the replication check.
@@ -34,8 +33,8 @@ pub struct Replication {
     pub never_shown: Vec<(usize, usize)>,
 }
 
-/// Checks that replies match their requests, and that reads return the values that clients wrote. If `max_staleness` is
-/// given, a read of null is wrong once the node could have known of a write to the key for longer than that.
+/// Checks that replies match their requests, and that reads return the values that clients wrote. `max_staleness`, if
+/// given, limits how long a node may keep returning null for a key after it could have known of a write to the key.
 pub fn check(
     history: &History,
     transactions: &Transactions,
@@ -113,7 +112,7 @@ pub fn is_altered(ok: &Transaction) -> bool {
     first_mismatch(&ok.requested, ok.steps()).is_some()
 }
 
-/// The index of the first step in which a reply doesn't match a request, if there is one.
+/// The index of the first step at which the reply differs from the request, or `None` if they match.
 pub fn first_mismatch(requested: &[MicroOperation], replied: &[MicroOperation]) -> Option<usize> {
     let fits = |(requested, replied): (&MicroOperation, &MicroOperation)| match (
         &requested.access,
@@ -131,8 +130,8 @@ pub fn first_mismatch(requested: &[MicroOperation], replied: &[MicroOperation]) 
 struct Reads {
     /// The reads that returned null after an acknowledged write, as `(read, writer, since)`. See [`Evidence::Missing`].
     missing: Vec<(StepId, usize, Time)>,
-    /// For each node, how many reads returned a non-null value when the network had been healthy for longer than
-    /// `max_staleness`.
+    /// For each node, the number of reads that returned a non-null value. A read counts only if the network had been
+    /// healthy for longer than `max_staleness`.
     settled: BTreeMap<usize, usize>,
 }
 

@@ -53,8 +53,8 @@ pub fn search(
                 search.undo(executed);
             }
         } else if let Some(executed) = path.pop() {
-            // Executing a read-only transaction early never rules out a valid order, because it changes no state. So if
-            // one led to a dead end, the other candidates for its position would too. Skip them, and backtrack further.
+            // A read-only transaction changes no state, so executing it early never rules out a valid order. If it led
+            // to a dead end, so would every other candidate at this position. Skip them, and backtrack further.
             next = if executed.before.is_empty() { usize::MAX } else { executed.index + 1 };
             search.undo(executed);
         } else {
@@ -83,7 +83,7 @@ struct SerialSearch<'a> {
     is_done: Vec<bool>,
     /// The first transaction that has not been executed.
     first: usize,
-    /// The history indices of the completions of all successful transactions that have not been executed.
+    /// For each successful transaction that has not been executed, the history index of its completion event.
     ends: BTreeSet<usize>,
     /// The random numbers that `fingerprint` combines: one table for the values, and one for the transactions.
     numbers: [Vec<u128>; 2],

@@ -157,7 +157,7 @@ impl Transaction {
 fn micro_operations(known: &mut Known, event: &Event, lists: bool) -> Vec<MicroOperation> {
     let json = match &event.value {
         Value::Json(json) => Cow::Borrowed(json),
-        // Parsing turns huge integers into floats. Clients write neither huge integers nor floats, so a rounded number
+        // Parsing rounds huge integers to floats. That is harmless: clients never write floats, so a rounded number
         // can't be mistaken for a value that a client wrote.
         Value::Text(text) => {
             Cow::Owned(serde_json::from_str(&text.to_string()).unwrap_or_default())

@@ -94,7 +94,7 @@ impl Session for TransactionSession {
         }
     }
 
-    /// Returns smaller transactions for shrinking. Each keeps only one of the micro-operations, or omits one.
+    /// Returns smaller transactions for shrinking: each step on its own, and the transaction with one step removed.
     fn smaller(&self, request: &Request) -> Vec<Json> {
         let steps = request.value.as_ref().and_then(Json::as_array).map_or(&[][..], Vec::as_slice);
         let alone = steps.iter().map(|step| json!([step])).filter(|_| steps.len() > 1);

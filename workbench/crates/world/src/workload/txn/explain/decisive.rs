@@ -10,7 +10,7 @@ use crate::workload::txn::check::transaction::{
 };
 
 impl Transactions {
-    /// The list elements that the explanation of `evidence` must show. `named` holds the transactions that it shows.
+    /// The list elements that the explanation of `evidence` must show. `named` holds the explanation's transactions.
     ///
     /// An element must be shown if a sentence of the explanation mentions it, or if it is at the first position where
     /// two lists of the same key differ.
@@ -24,7 +24,7 @@ impl Transactions {
         if let Evidence::Unexpected { read, expected, .. } = evidence {
             lists.push((self.micro_operation(*read).key, expected));
         }
-        // After sorting, it is enough to compare neighbours: that finds the first difference between any two lists.
+        // Sorting puts lists with a common prefix next to each other, so it is enough to compare neighbours.
         lists.sort_compact();
         let pairs = lists.windows(2).filter(|pair| pair[0].0 == pair[1].0);
         let differences = pairs.flat_map(|pair| {

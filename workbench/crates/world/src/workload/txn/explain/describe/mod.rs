@@ -38,7 +38,7 @@ impl Explainer<'_> {
     pub fn describe(&mut self, anomaly: Anomaly, evidence: &Evidence) -> Option<AnomalyStory> {
         let mut involved = self.transactions().involved(evidence);
         if let Evidence::Diverged { .. } = evidence {
-            // No dependency orders these writers, so they are numbered by time.
+            // There are no dependencies between these writers, so number them by start time.
             involved.sort_compact_by_key(|index| self.transactions().all[*index].invoked);
         }
         let named = &involved[..involved.len().min(MAX_TRANSACTIONS)];
@@ -170,7 +170,7 @@ impl Explainer<'_> {
         ))
     }
 
-    /// A title for anomalies whose common name would be unclear as a heading. `None` for all other anomalies.
+    /// A title to use if the anomaly's common name would make an unclear heading. Otherwise `None`.
     fn title(&self, evidence: &Evidence) -> Option<String> {
         let Evidence::Diverged { reads, .. } = evidence else { return None };
         let key = self.transactions().micro_operation(*reads.first()?).key;
@@ -253,8 +253,7 @@ impl Explainer<'_> {
                     "No read shows the {element} that {after} appended to {key}, so it counts as later than the {last} of {before}"
                 )
             }
-            // If reads of a key disagree on the order of its elements, the longest list that was read decides the
-            // order.
+            // Reads may disagree on the order of a key's elements. The order then comes from the longest list read.
             (Relation::WriteWrite, Objects::Lists)
                 if !self.is_shown(&[link.before, link.after]) =>
             {
