@@ -1,7 +1,7 @@
 //! The custom workloads that this process knows, by name.
 //!
-//! A workload is *defined* if its code is in this program. Commands such as `watch` and `report` only pass a name on to
-//! a stage's program, or read its runs. They *declare* the name instead, which creates a stand-in without code.
+//! A workload is *defined* if its code is in this program. Commands such as `watch` and `report` don't need the code:
+//! they only run a stage's program or read stored runs. They *declare* the name instead, which creates a stand-in.
 
 use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet};
@@ -81,7 +81,7 @@ pub fn known() -> Vec<&'static KnownWorkload> {
     KNOWN.lock().values().copied().collect()
 }
 
-/// The workload of a run: the custom one that its `judgement` names, or else `built_in`.
+/// A run's workload: the custom workload named in `judgement`, or `built_in` if there is no judgement.
 pub fn workload_of<'a>(
     judgement: Option<&Judgement>,
     built_in: &'a WorkloadKind,
@@ -92,7 +92,7 @@ pub fn workload_of<'a>(
     }
 }
 
-/// A workload's name is also the name of its folder in the store, next to `sweep` and `latest`.
+/// Whether `name` is allowed. It becomes a folder name in the store, so it must not clash with `sweep` or `latest`.
 fn is_usable(name: &str) -> bool {
     let is_plain = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
     name.starts_with(|first: char| first.is_ascii_lowercase())
@@ -101,7 +101,7 @@ fn is_usable(name: &str) -> bool {
         && WorkloadKind::from_str(name, false).is_err()
 }
 
-/// A copy of `name` that lives forever, as the names in a history must. Each distinct name is allocated once.
+/// Returns a `'static` copy of `name`, as a history requires. Each distinct name is allocated only once.
 pub fn intern(name: &str) -> &'static str {
     static NAMES: Mutex<BTreeSet<&str>> = Mutex::new(BTreeSet::new());
     let mut names = NAMES.lock();
@@ -158,7 +158,7 @@ impl internal::Workload for KnownWorkload {
         in_words(value)
     }
 
-    /// The body's only field apart from the header, or else all such fields.
+    /// The body without its header fields. If only one field remains, returns just that field's value.
     fn content(&self, body: &Fields) -> Option<JsonValue> {
         let is_header = |name| matches!(name, "type" | "msg_id" | "in_reply_to");
         let fields: BTreeMap<_, _> = body.iter().filter(|(name, _)| !is_header(*name)).collect();
@@ -189,8 +189,8 @@ impl CustomWorkload for KnownWorkload {
     }
 }
 
-/// The session of a stand-in, which never runs. It allows every flag and scenario, and leaves it to the stage's program
-/// to reject them.
+/// The session of a stand-in workload. It never runs, and only exists so that every flag and scenario is accepted here.
+/// The stage's program does the real validation.
 struct StandInSession;
 
 impl Session for StandInSession {

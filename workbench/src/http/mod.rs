@@ -61,7 +61,7 @@ impl LocalServer {
         Ok(LocalServer { listener, address, guard, post_handlers: BTreeMap::new() })
     }
 
-    /// Accepts `host` as well as `localhost`, `127.0.0.1` and `[::1]`. Use this if a forwarded port has its own name.
+    /// Accepts `host` as well as `localhost`, `127.0.0.1` and `[::1]`, for access through a port forwarder.
     ///
     /// Fails if `host` is one of those three.
     pub fn allow(mut self, host: Option<HostName>) -> Result<LocalServer, Error> {

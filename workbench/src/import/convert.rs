@@ -30,10 +30,10 @@ pub struct Survey {
     /// Whether any register operation has a plain value, rather than `[key value]`.
     has_unkeyed: bool,
     has_untimed: bool,
-    /// Whether any key is not a whole number. The checkers need numbers, so all keys are then numbered.
+    /// Whether any key is not an integer. The checkers need integer keys, so every key is then replaced with a number.
     has_named_keys: bool,
     first_time: Option<i64>,
-    /// Where each process sent its requests: to a named node, or else to a node that is named after the process.
+    /// Each process's node. If the history doesn't name the node, a name is made up, such as `p3` for process 3.
     nodes: BTreeMap<u64, String>,
 }
 
@@ -73,9 +73,9 @@ pub struct Converter {
     open: BTreeMap<u64, OperationId>,
     /// The key and the value of every write in a transaction.
     written: BTreeSet<String>,
-    /// The completions of a history without invocations. They are added last, so that all operations are concurrent.
+    /// If the history has no invocations, its completions are held here until the end, so that all operations overlap.
     postponed: Vec<(OperationId, ForeignEvent)>,
-    /// The number of each key, if keys are numbered.
+    /// The number that replaces each key. Only used if the history has non-integer keys.
     keys: BTreeMap<String, usize>,
     events: i64,
 }
@@ -97,7 +97,7 @@ impl Converter {
             ));
         }
         let names: BTreeSet<String> = survey.nodes.values().cloned().collect();
-        // There may be more processes than a cluster can have nodes.
+        // Fall back to a single node if the names are rejected, for example because there are too many.
         let nodes = NodeNames::try_from(Vec::from_iter(names))
             .or_else(|_| NodeNames::try_from(vec!["server".to_owned()]))?;
         let notes = [
@@ -128,7 +128,7 @@ impl Converter {
                 if f == "txn" { self.transaction(&event.value)? } else { self.register(&event)? };
         }
         if is_alone {
-            // A process runs one operation at a time, so each of these operations needs its own.
+            // These operations overlap, and a process runs only one at a time, so give each operation a new process.
             let operation = self.invoke(&event, self.postponed.len() as u64)?;
             self.postponed.push((operation, event));
         } else if event.kind == Kind::Invoke {
@@ -202,7 +202,7 @@ impl Converter {
         self.imported.history.complete(operation, time, outcome);
     }
 
-    /// The time of the next event. Times of more than a year are probably dates, so they are made relative.
+    /// The event's time. If the first timestamp is a year or more, it is probably a date, so it becomes time zero.
     fn time(&mut self, event: &ForeignEvent) -> Time {
         const YEAR: i64 = 365 * 24 * 3_600 * 1_000_000_000;
         self.events += 1;

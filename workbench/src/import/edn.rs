@@ -24,7 +24,7 @@ pub fn for_each_event(
 
 struct EdnParser<'a> {
     rest: &'a str,
-    /// The text from the place that an error refers to.
+    /// The position that an error would point to, stored as the input from there to the end.
     mark: &'a str,
 }
 

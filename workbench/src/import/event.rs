@@ -4,7 +4,7 @@ use serde_json::Value as Json;
 use world::record::history::Kind;
 use world::text::{ID, cut};
 
-/// An event, for error messages.
+/// An example event to show in error messages.
 pub const EXAMPLE: &str = "{:process 0, :type :invoke, :f :read, :value nil}";
 
 pub struct ForeignEvent {
@@ -19,7 +19,7 @@ pub struct ForeignEvent {
 }
 
 impl ForeignEvent {
-    /// Returns `None` for an event of the nemesis. Some tools write keywords in JSON with their colons, as in `":ok"`.
+    /// Parses a client's event, or returns `None` for a nemesis event. Keywords may keep their colon, as in `":ok"`.
     pub fn of_client(json: Json) -> Result<Option<ForeignEvent>, String> {
         let Json::Object(fields) = json else {
             return Err(format!("expected an event such as {EXAMPLE}"));
@@ -38,7 +38,7 @@ impl ForeignEvent {
         let kinds = [Kind::Invoke, Kind::Ok, Kind::Fail, Kind::Info];
         let kind = kinds.into_iter().find(|kind| kind.name() == keyword(field("type")));
         let kind = kind.ok_or_else(|| wrong("type", "invoke, ok, fail or info"))?;
-        // Elle ignores `f`, so its histories may omit it.
+        // The Elle transaction checker ignores `f`, so histories written for Elle may omit it.
         let f = if field("f").is_null() { "txn" } else { keyword(field("f")) };
         let f = ["read", "write", "cas", "txn"].into_iter().find(|known| *known == f);
         let f = f.ok_or_else(|| {

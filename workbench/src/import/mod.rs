@@ -60,7 +60,7 @@ fn for_each_event(
     text: &str,
     take: &mut dyn FnMut(ForeignEvent) -> Result<(), String>,
 ) -> Result<(), String> {
-    // The JSON readers offer a rejected item again, in order to find its line.
+    // After an error, a JSON reader may pass the same item again to find its line number. So remember the error.
     let mut rejection = Ok(());
     let mut take = |json| {
         rejection.clone()?;

@@ -21,7 +21,7 @@ use super::step::{Intervention, LabStep, Links, no_node, node_index, time};
 use super::{extra_steps, limits};
 use crate::options::{Concurrency, Options};
 
-/// The latency of a new experiment if the challenge has none. With zero latency, no message would be seen in flight.
+/// A new experiment's latency, if the challenge sets none. With zero latency, no message would be seen in flight.
 const LATENCY: Duration = Duration::from_millis(100);
 
 /// The maximum number of nodes in a new experiment. With more nodes, messages overlap in the picture.
@@ -33,8 +33,8 @@ const NAME: &str = "the scenario";
 /// A cluster's settings, and the requests and faults that are applied to it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Experiment {
-    /// The scenario's top-level keys, with values as on a command line. The list also holds two entries that aren't
-    /// such keys: the steps that change a clock, and the steps that hold back a link's messages (see `extra_steps`).
+    /// The scenario's top-level keys, with values as on a command line. The list also holds steps that don't fit into a
+    /// `LabStep`, such as clock changes (see `extra_steps`).
     pub settings: Vec<(String, String)>,
     /// The order in which the clients start their final operations. By default, the seed decides.
     pub final_order: Option<Vec<usize>>,
@@ -182,8 +182,8 @@ impl Translator<'_> {
                     Assignment::Node(node) => (node, None),
                     Assignment::Turn(worker) => (worker % nodes.count(), Some(worker)),
                 };
-                // In workloads such as broadcast, the value is derived from the request's position among the requests.
-                // Omit such a value, because it would change if the user reordered the steps.
+                // In workloads such as broadcast, the value is simply the request's sequence number. Omit it, because
+                // it would change if the user reordered the steps.
                 let value = value.clone().filter(|_| workload.values().is_none());
                 Intervention::Ask { node: name(node), worker, op: (*f).to_owned(), value }
             }

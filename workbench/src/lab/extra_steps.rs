@@ -1,5 +1,5 @@
-//! Three extra kinds of step in an experiment: a *clock step* changes a node's clock, a *hold* delays the messages on
-//! one link until a given time, and a *reconfiguration* asks for new members. The latencies of second copies are kept here too.
+//! Three extra kinds of step in an experiment: a *clock step* changes a node's clock, a *hold* delays a link's messages
+//! until a given time, and a *reconfiguration* changes the members. Also stores the latencies of duplicated messages.
 //!
 //! Adding a field to `Experiment` or a variant to `Intervention` would break existing programs. So each kind is stored
 //! as a JSON list in one of the experiment's settings. The lab's web page shows these steps among the other steps.
@@ -28,7 +28,7 @@ const DUPLICATE_LATENCIES: &str = "duplicate-latencies";
 /// The names of these settings. Unlike other settings, they are not keys of a scenario file.
 pub const SETTINGS: [&str; 4] = [CLOCKS, HOLDS, RECONFIGURATIONS, DUPLICATE_LATENCIES];
 
-/// The latency of a message's second copy: sender, receiver, position on the link, and milliseconds.
+/// The latency of a duplicated message, as `(sender, receiver, position on the link, milliseconds)`.
 type DuplicateLatency = (String, String, u64, u64);
 
 /// A clock step as the page sees it: `{"at":2.0,"node":"n1","offset":-0.25,"drift":0.01}`.

@@ -40,8 +40,8 @@ pub struct LabRun {
     pub verdict: LabVerdict,
     /// The run's [`trace`], for the replay.
     pub trace: Box<RawValue>,
-    /// For each message in the trace, its position among the messages on its link, starting at 1. A scenario identifies
-    /// a message by this position. The entry is 0 if the message is not between two servers.
+    /// Each traced message's position on its link: 1 for the first message sent on that link, and so on. Scenarios use
+    /// this position to identify a message. The position is 0 for a message that is not between two servers.
     nth: Vec<usize>,
     /// The guarantee that the run broke or, if it broke none, every guarantee that was checked.
     promise: String,
@@ -190,8 +190,8 @@ fn replies(run: &FinishedRun) -> Vec<LabReply> {
         let told = match completed {
             Some(Event { failure: Some(failure), .. }) => truncate(&failure.in_words(), MAX_CHARS),
             None | Some(Event { kind: Kind::Info, .. }) => "no reply".into(),
-            // If a reply just repeats the request's value, show "ok". But if the value contains null, show the value:
-            // null means that a read found nothing, which the user should see.
+            // If a reply just repeats the request's value, show "ok". The exception is a value that contains null: the
+            // user should see that a read found nothing.
             Some(event) if event.value == invoked.value && !asked.contains("null") => "ok".into(),
             Some(event) => words(event),
         };

@@ -24,8 +24,8 @@ pub(super) const LIVENESS_WORKLOADS: &str = "lin-kv, txn-list-append and unique-
 /// The range of `--liveness`, in seconds. A shorter check could not try every kind of operation.
 const LIVENESS_SECONDS: std::ops::RangeInclusive<f64> = 1.0..=600.0;
 
-/// The smallest allowed `--max-downtime`. The check sends periodic requests, called probes. If only the leader accepts
-/// requests, only one probe succeeds per interval, so even a healthy cluster would exceed a smaller limit.
+/// The smallest allowed `--max-downtime`. The check probes each node once per `PROBE_INTERVAL`. If only the leader
+/// accepts requests, successes are a whole interval apart, so even a healthy cluster would exceed a smaller limit.
 const MIN_DOWNTIME_MILLIS: u64 = PROBE_INTERVAL.as_millis() as u64;
 
 /// The largest `--clock-skew`: an hour.

@@ -23,8 +23,8 @@ use super::sample::pick;
 /// The maximum number of operations and faults in a run. There is a limit because they are all planned in advance.
 pub(super) const MAX_STEPS: f64 = 1e6;
 
-/// Churn runs don't check the limits on messages, bytes and hot keys. So if a challenge has such limits, one seed in
-/// this many runs the challenge unchanged, without churn.
+/// One seed in this many runs the challenge unchanged, if the challenge limits messages, bytes or hot keys. Churn runs
+/// skip those limits, so they would otherwise never be checked.
 const SEEDS_PER_WHOLE_RUN: u64 = 200;
 
 impl Options {

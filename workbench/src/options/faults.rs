@@ -137,7 +137,7 @@ impl Options {
         self.added().has_clock_faults || self.scenario().ok().flatten().is_some_and(has_steps)
     }
 
-    /// The flag to suggest for a run with the same faults plus clock faults, such as `FAULTS=partition,clock`.
+    /// The flag that adds clock faults to this run's faults, such as `FAULTS=partition,clock`.
     pub(crate) fn flag_for_clock_faults(&self) -> String {
         let nemesis = self.nemesis.iter().filter(|_| self.faults.is_empty());
         let values = nemesis.filter_map(ValueEnum::to_possible_value);

@@ -12,7 +12,7 @@ use super::sample::pick;
 use super::{Drawing, Options};
 
 impl Options {
-    /// Whether some nodes are spares, which a random plan will turn into members.
+    /// Whether there are spares: nodes that aren't members at first, but that a random plan adds later.
     pub(super) fn has_spares(&self) -> bool {
         self.added().initial_members.is_some_and(|members| members < self.nodes.count())
     }

@@ -25,8 +25,8 @@ const SEEDS_PER_FEATURE_RACE: u64 = 8;
 /// If `seed % SEEDS_PER_RACE` has this value, the seed runs one of the races listed in `--races`.
 const NAMED_RACE_REMAINDER: u64 = 3;
 
-/// Seeds cycle through this list, so that even a short sweep includes every listed race. Some races appear more than
-/// once, because they find a bug only if they correctly guess which node leads and how long its timeouts are.
+/// Seeds cycle through this list, so that even a short sweep includes every listed race. Some races are repeated to
+/// give them more chances: they find a bug only if they correctly guess the leader and its timeouts.
 const TURNS: [Race; 14] = [
     Blackout,
     Duel,
@@ -92,8 +92,8 @@ impl Options {
         Err(Error::Asked(why.into()))
     }
 
-    /// A note if other flags rule out a race that `--races` names. This is not an error, because `--races` may come
-    /// from a challenge that the user is overriding on purpose.
+    /// Returns a note if other flags prevent a race in `--races` from running. This is not an error, because `--races`
+    /// may come from a challenge that the user is overriding on purpose.
     pub(super) fn note_on_races(&self) -> Option<String> {
         let races = &self.added().races;
         if races.is_empty() || !self.draws_churn() || !self.is_drawing() {

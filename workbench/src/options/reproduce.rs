@@ -32,7 +32,7 @@ impl Options {
         }
     }
 
-    /// The command that opens a run from `make shrink` in the lab. `None` for other runs, or if the lab can't show it.
+    /// The command that opens a `make shrink` result in the lab. `None` for other runs, or if the lab can't show it.
     pub(crate) fn lab_command(&self) -> Option<Invocation> {
         if self.has_clock_faults() {
             return None;

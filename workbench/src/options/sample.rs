@@ -101,8 +101,8 @@ impl Options {
         drawn
     }
 
-    /// The last part of a run's one-line description. Before a seed is applied, it says that each seed varies the
-    /// options. Afterwards, it lists that seed's choices.
+    /// The last part of a run's one-line description. After `for_seed`, it lists the seed's random choices. Before
+    /// that, it only says that the options vary by seed.
     pub(super) fn describe_draw(&self) -> String {
         if self.is_drawing() {
             let churn = match (self.draws_churn(), self.draws_races()) {
@@ -208,8 +208,8 @@ impl Options {
         }
     }
 
-    /// Sometimes allows only two writes per key. Final reads see only each key's last write, so the fewer writes a key
-    /// has, the larger the share of writes that is checked.
+    /// Sometimes allows only two writes per key. Final reads see only each key's last write, so fewer writes per key
+    /// means that a larger share of the writes is checked.
     fn draw_writes_per_key(&mut self, rng: &mut StdRng) {
         if self.workload_options.final_reads && self.may_draw("max_writes_per_key") && rng.random()
         {
@@ -234,8 +234,8 @@ impl Options {
         }
     }
 
-    /// Whether a correct node must answer every request. If not, the run must not be shortened: a correct node could
-    /// reject all the requests of a short run, for example during an election, and the run would then fail.
+    /// Whether a correct node must answer every request. Only then is it safe to shorten the run. Otherwise a short run
+    /// could fail just because a correct node rejected every request, for example during an election.
     fn must_answer_all(&self) -> bool {
         let is_required =
             self.availability == Some(Availability::Total) || self.targets.max_failures == Some(0);

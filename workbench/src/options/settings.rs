@@ -57,8 +57,8 @@ impl Options {
     pub(crate) fn settings(&self, seed: u64) -> Vec<(String, String)> {
         let seed = (seed != DEFAULT_SEED).then_some(seed);
         let mut options = Options { seed, ..self.clone() };
-        // `--consensus` has two effects. It makes some seeds run special plans, which doesn't matter in a scenario. It
-        // can also require that a read finds a key that has been written. Keep the flag only for that second effect.
+        // In a scenario, the only effect of `--consensus` is to require that a read finds a key once it has been
+        // written. Keep the flag only if it adds that requirement.
         options.added_mut().consensus = self.requires_keys();
         let mut given = given(&options);
         given.insert(workload_flag::NAME.into(), self.workload().name().into());

@@ -1,4 +1,4 @@
-//! Puts a custom workload's name into `run.json` and `sweep.json`, in place of the placeholder that their types hold.
+//! Stores a custom workload's name in `run.json` and `sweep.json`. Their Rust types can only name built-in workloads.
 
 use std::io;
 
@@ -13,7 +13,7 @@ use crate::store::Store;
 
 const IS_CUSTOM: &str = "is-custom-workload";
 
-/// Writes `info` to the file `name`. `custom` is the name of the workload, if that is not built in.
+/// Writes `info` to the file `name`. `custom` is the workload's name, or `None` for a built-in workload.
 pub fn write(
     store: &Store,
     name: &str,
@@ -26,7 +26,7 @@ pub fn write(
     store.write_pretty(name, &json)
 }
 
-/// Parses the text of a file from [`write`]. Also returns the name of its workload, if that is not built in.
+/// Parses a file that [`write`] wrote. Also returns the custom workload's name, if there is one.
 pub fn read<T: DeserializeOwned>(text: &str) -> io::Result<(T, Option<String>)> {
     let json = text.contains(IS_CUSTOM).then(|| parse::<Json>(text)).transpose()?;
     let Some(mut json) = json.filter(|json| json[IS_CUSTOM] == true) else {

@@ -29,7 +29,7 @@ pub struct RunGroups {
     passed: BTreeMap<String, PassedRuns>,
     /// The runs with each warning, keyed by the finding's name.
     warned: BTreeMap<String, FailedRuns>,
-    /// Whether any valid run killed a node at a time when losing the node's state would have been noticed.
+    /// Whether any valid run really tested a restart, with a kill that could have revealed lost state.
     has_tried_restarts: bool,
     /// Whether partitions could explain all the missing values of the failed runs. `None` if no values were missing.
     blames_partitions: Option<bool>,
@@ -100,8 +100,8 @@ impl RunGroups {
             && !outcome.findings.iter().any(|name| name == UNTRIED_RESTARTS);
     }
 
-    /// The runs with each warning, largest group first. `untried-restarts` warns that a run's kills could not have
-    /// revealed lost state. That warning is omitted if any valid run had a kill that could have revealed lost state.
+    /// The runs with each warning, largest group first. Omits the `untried-restarts` warning if at least one valid run
+    /// did test a restart.
     pub(crate) fn warned(&self) -> Vec<&FailedRuns> {
         let warned = self.warned.iter();
         let warned =
@@ -162,8 +162,7 @@ impl RunGroups {
     }
 
     /// A sentence on why the runs in `group` may have passed. Empty if the reason is unrelated to the sweep's failures.
-    /// For example, if the failed runs lost values because of kills, it doesn't matter that values in the passing runs
-    /// found a route around a partition.
+    /// For example, "values took another route around the partition" is irrelevant if kills caused the failures.
     pub(crate) fn why_passed(&self, group: &PassedRuns) -> String {
         let is_relevant = group.incomplete > 0 || self.blames_partitions == Some(true);
         if is_relevant { group.luck() } else { String::new() }

@@ -74,8 +74,8 @@ impl FatalException {
         Some(FatalException { message, frame })
     }
 
-    /// Identifies the bug rather than the run: the type of the exception and where it was raised. The rest of a message
-    /// often quotes data, which changes while a run is shrunk.
+    /// Identifies the bug by the exception's type and where it was raised. Omits the rest of the message, because that
+    /// often quotes data that changes during shrinking.
     pub fn signature(&self) -> String {
         let message = self.message.split_once(" panicked at ").map_or(&*self.message, |(_, at)| at);
         let kind = message.split(": ").next().unwrap_or_default();
@@ -99,7 +99,7 @@ pub(crate) struct PanicSearch {
     is_chained: bool,
 }
 
-/// The kind of line that must still come to complete a panic or an exception that spans several lines.
+/// The line that the search is waiting for, in the middle of a multi-line panic or exception.
 enum Awaited {
     /// The message of a Rust panic. The field holds the preceding line, which has the panic's location.
     Message(String),

@@ -62,7 +62,7 @@ impl PlanSource {
     }
 
     /// Checks a run. A small scenario gets the lenient rules of [`check_scenario`]. A larger scenario gets the normal
-    /// rules, so that a scenario saved from a full-size run gets the same verdict as that run.
+    /// rules, so that saving a full-size run as a scenario doesn't change its verdict.
     ///
     /// A `MostlyReads` run also gets the lenient rules, unless it has an availability requirement.
     pub fn check(self, input: &Input) -> Results {

@@ -26,7 +26,7 @@ use crate::store::Store;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct RunInfo {
-    /// The built-in workload, or a placeholder if the history has the judgement of a custom one.
+    /// The built-in workload, or a placeholder if the run used a custom workload.
     pub workload: WorkloadKind,
     /// A one-line description of the run.
     pub introduction: String,

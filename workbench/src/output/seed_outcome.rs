@@ -23,8 +23,8 @@ pub struct SeedOutcome {
     /// Whether the run was stopped because it would never have finished, due to a message storm or a blocked thread.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_endless: bool,
-    /// The kind of failure, such as the name of a finding. `None` if the run is valid, or if its failure has no kind,
-    /// as when the run stalled.
+    /// The kind of failure, such as the name of a finding. `None` if the run is valid, or if the failure can't be
+    /// classified, for example because the run stalled.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,
     /// Each target that the run missed, with the measured value.
@@ -51,7 +51,7 @@ pub struct SeedOutcome {
     #[serde(default)]
     pub failed_comparisons: usize,
     /// The longest time that a value took to reach every node, in milliseconds, measured from its broadcast or from the
-    /// end of the last partition, whichever is later. `None` if there were no values, or some never arrived.
+    /// end of the last partition or outage, whichever is later. `None` if there were no values, or some never arrived.
     pub converged_millis: Option<u64>,
     /// The median time until a value appeared in all later reads, in milliseconds. `None` if no value ever did.
     pub stable_median_millis: Option<u64>,
@@ -73,7 +73,7 @@ pub struct SeedOutcome {
 /// The [`SeedOutcome::failure`] of a run of real processes on an overloaded machine. Such a run's verdict is unknown.
 pub(crate) const OVERLOAD: &str = "overload";
 
-/// The finding for a valid run whose kills could not have revealed whether a node loses its state on a restart.
+/// The finding for a valid run that didn't really test restarts: none of its kills could have revealed lost state.
 pub(crate) const UNTRIED_RESTARTS: &str = "untried-restarts";
 
 /// The finding for a run with a panic or an uncaught exception in a node's log.
@@ -134,8 +134,8 @@ impl SeedOutcome {
         self.has_failed() && self.why_not_shrinkable().is_none()
     }
 
-    /// Whether a sweep should use this run as its example of a failure. The run must have failed, and more severely
-    /// than the `earlier` example, if there is one.
+    /// Whether this run should become the sweep's example of a failure. It replaces an `earlier` example only if its
+    /// failure is more severe.
     pub(crate) fn is_better_example_than(&self, earlier: Option<&SeedOutcome>) -> bool {
         self.has_failed() && earlier.is_none_or(|earlier| self.severity() > earlier.severity())
     }
@@ -179,8 +179,8 @@ impl SeedOutcome {
         self.details().unwrap_or_else(|| findings.collect::<Vec<_>>().join(", "))
     }
 
-    /// Details that the findings' names don't give: the error, the number of lost values, or the missed targets. `None`
-    /// if the run has a violation other than lost values, because a missed target would distract from that violation.
+    /// Details that the findings' names don't give: the error, the number of lost values, or the missed targets.
+    /// Returns `None` for any other violation, because these details would distract from it.
     pub fn details(&self) -> Option<String> {
         if let Some(error) = &self.error {
             return error.lines().next().map(str::to_owned);

@@ -156,7 +156,7 @@ impl Tally {
         rows.to_string() + &self.closing_rows(reproduce)
     }
 
-    /// The part of the summary before the smallest run: the verdicts, and how runs failed.
+    /// The summary's opening rows: the verdicts, and how runs failed.
     pub(crate) fn verdict_rows(&self, reproduce: impl Fn(u64) -> String) -> Rows {
         let name = |verdict: &Option<Verdict>| verdict.map_or("without verdict", Verdict::name);
         let verdicts = self.verdicts.iter();
@@ -185,7 +185,7 @@ impl Tally {
         rows
     }
 
-    /// The part of the summary after the smallest run.
+    /// The summary's closing rows: the costs or the valid runs, and then the warnings.
     pub(crate) fn closing_rows(&self, reproduce: impl Fn(u64) -> String) -> String {
         let mut rows = Rows::default();
         let costs = if self.groups.failed().is_empty() {

@@ -127,9 +127,8 @@ pub fn is_scenario(introduction: &str) -> bool {
     introduction.contains(": a scenario of ")
 }
 
-/// The required availability, parsed from the run's command. If a challenge set the requirement, the command doesn't
-/// show it. In that case, returns a value that gives the same verdict: `total` if the availability check failed, and
-/// otherwise `None`.
+/// The required availability, parsed from the run's command. The command doesn't show a requirement that came from a
+/// challenge, so the fallback is a value that reproduces the verdict: `total` if the availability check failed.
 fn demanded(command: &str, results: &FirstResults) -> Option<String> {
     let value = command
         .rsplit_once("--availability")
@@ -173,8 +172,8 @@ pub fn is_first_version(store: &Store) -> Result<bool, Error> {
     store.read("run.json", |file| Ok(is_first(&read_value(file)?)))
 }
 
-/// Upgrades a `history.json` by adding two things that the first version didn't record: how many of a read's values had
-/// never been broadcast, and the kind of a malformed reply.
+/// Upgrades a `history.json` by adding two fields that the first version didn't record: each read's count of
+/// never-broadcast values, and each malformed reply's kind.
 pub fn history(file: impl BufRead) -> io::Result<String> {
     let mut events = vec![];
     let mut broadcast = 0;

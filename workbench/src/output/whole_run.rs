@@ -20,8 +20,8 @@ pub(crate) const CONFLICT: &str = "conflict.json";
 
 /// Reads a stored run's settings and history, and checks that its journal (the log of all messages) is complete.
 ///
-/// Fails if a file is missing or damaged. To detect a truncated file, counts its entries and compares the count with
-/// the count that another file recorded.
+/// Fails if a file is missing or damaged. A truncated journal or history is detected by comparing its number of entries
+/// with the total in `run.json` or `summary.json`.
 pub fn read_whole_run(store: &Store) -> Result<(RunInfo, History), Error> {
     let info = read_with_whole_journal(store)?;
     let judgement = read_judgement(store)?;

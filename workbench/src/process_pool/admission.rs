@@ -107,8 +107,8 @@ impl Admission {
         }
     }
 
-    /// The maximum number of concurrent runs. The thread budget limits this number too, because each run occupies one
-    /// of the workbench's threads, even while the run is queued.
+    /// The maximum number of concurrent runs. It also depends on the thread budget, because even a queued run occupies
+    /// one of the workbench's threads.
     pub fn max_runs(&self) -> usize {
         let [_, _, threads, _] = self.budget;
         (RUNS_PER_PROCESSOR * self.processors).min(threads as usize / 8).min(self.jobs).max(1)
@@ -187,8 +187,8 @@ impl Admission {
     pub fn remove(&mut self, ticket: Ticket) {
         self.waiting.remove(&ticket);
         let ended = self.running.remove(&ticket);
-        // If a run ended before its first measurement, count it as cheap. But do so only after some other run has been
-        // measured, because a missing measurement may also mean that this system can't measure runs at all.
+        // A run that ended before its first measurement counts as cheap, provided that measuring works on this system.
+        // We know that it works once any run has been measured.
         let can_measure = self.estimate.memory_per_node.is_some();
         if can_measure && ended.is_some_and(|run| run.is_set_up && run.usage.is_none()) {
             self.estimate.add_processors(0.0);

@@ -39,7 +39,7 @@ const POLL: Duration = Duration::from_millis(20);
 /// The share of the machine that each retry of a spoiled run reserves. The last retry runs alone.
 const RESERVED_SHARES: [f64; 2] = [0.25, WHOLE_MACHINE];
 
-/// Runs many clusters of the same node program. Clones of a pool share the machine, and are cancelled together.
+/// Runs many clusters of the same node program. Each clone is a *handle* to the same pool.
 ///
 /// The pool works only in the `workbench` executable, because each run starts a second copy of the current executable
 /// to clean up the run's processes.
@@ -50,7 +50,7 @@ pub(crate) struct ProcessPool {
     has_called_service: Arc<AtomicBool>,
     /// The share of the machine that each of this handle's runs reserves.
     share: f64,
-    /// The scopes that this handle is in, outermost first. Cancelling any of them cancels this handle's runs.
+    /// This handle's nested scopes, outermost first. Cancelling any of them cancels this handle's runs.
     scopes: Vec<Arc<Scope>>,
 }
 
@@ -126,7 +126,7 @@ impl ProcessPool {
         self.scopes.iter().any(|scope| scope.is_cancelled.load(Ordering::SeqCst))
     }
 
-    /// Starts one cluster and stops it right after set-up, to detect a program that would fail to start in every run.
+    /// Starts one cluster and stops it right after set-up, to check that the program can start at all.
     ///
     /// Fails if the set-up fails, or if `is_interrupted` returns true before the set-up has finished. A set-up error
     /// quotes the node's last output.

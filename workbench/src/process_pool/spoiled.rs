@@ -8,7 +8,7 @@
 //! A backlog of undelivered messages in the workbench is worse than such a delay, because the run's clock keeps
 //! running. Clients time out, and values that are still queued appear to be lost, so nothing can be judged.
 //!
-//! Even a load that is too light to count as a delay raises latencies. So a missed latency target doesn't count if the
+//! Even a light load, which causes no such delay, raises latencies. So a missed latency target doesn't count if the
 //! time spent waiting for a processor could explain the miss. For example, suppose that the target is 400 ms and a
 //! thread waited 10% of the time. Load may then explain a latency of 440 ms, but not a latency of 500 ms.
 
@@ -36,7 +36,7 @@ pub fn describe(delay: Delay) -> (String, &'static str) {
 
 /// Whether the delay alone may have made the run invalid.
 pub fn may_explain(delay: Delay, results: &Results) -> bool {
-    // Wrong results are listed before liveness findings. So if the first finding is about liveness, no result is wrong.
+    // Safety findings are listed before liveness findings, so if a liveness finding is first, safety wasn't violated.
     let is_only_slow = matches!(
         results.workload.findings().first(),
         Some(&Finding::NO_PROGRESS | &Finding::STALLED_RECONFIGURATION | &Finding::DOWNTIME)
@@ -57,8 +57,8 @@ fn cannot_judge(what: &str, cause: &str) -> Error {
     Error::System { doing: "judge the run".into(), source: io::Error::other(why) }
 }
 
-/// If load may have caused `outcome`, returns an error to replace it. `starved` is the fraction of the time that one of
-/// the run's threads waited for a processor, in the worst measurement interval.
+/// If load may have caused `outcome`, returns an error to replace it. `starved` is the largest fraction of any
+/// measurement interval that one of the run's threads spent waiting for a processor.
 pub(super) fn by_load(
     outcome: &Result<Results, Error>,
     delay: Option<Delay>,

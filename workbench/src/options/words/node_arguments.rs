@@ -34,11 +34,11 @@ pub(super) fn check_node_arguments(command: &Command, words: &[&str]) -> Result<
     Err(Error::raw(ErrorKind::UnknownArgument, message))
 }
 
-/// Detects a flag that is meant for the node, such as `-host a` or `-name a`, but that clap would read as `-h` or `-n`
-/// with more letters attached. Returns the flag with its value, and the error message.
+/// Detects a flag for the node that clap would misread as a short flag: `-host a` as `-h`, or `-name a` as `-n`.
+/// Returns the flag with its value, and the error message.
 ///
-/// A word that starts with `-n` may be correct, because `-na` is a valid way to write `-n a`. Such a word is rejected
-/// only if `has_mistake` is set, which means that the caller has found another mistake on the command line.
+/// `-name` could also be a valid way to write `-n ame`. So it is rejected only if the caller has found another mistake
+/// on the command line (`has_mistake`).
 fn misread_flag(command: &Command, words: &[&str], has_mistake: bool) -> Option<(String, String)> {
     let own = super::own(words);
     let flags = flags_for_node(command, own).filter(|_| own.contains(&"--bin"))?;
@@ -66,8 +66,8 @@ pub(crate) fn note_on_node_arguments(command: &Command, words: &[&str]) -> Optio
 /// Finds the first flag that `command` doesn't have, which may be meant for the node. Returns that flag and the
 /// following words, up to the next known flag.
 pub(crate) fn flags_for_node<'a>(command: &Command, words: &'a [&'a str]) -> Option<&'a [&'a str]> {
-    // Clap reads `-workers` as `-w orkers`, so a short flag counts as the workbench's only if its attached value is
-    // valid. The list flag `-n` accepts any value, so a word like `-name` is always assumed to be for the node.
+    // Clap reads `-workers` as `-w orkers`. Treat such a word as ours only if the attached value is valid. That test
+    // can't work for `-n`, which accepts any value, so assume that a word like `-name` is for the node.
     let is_own = |word: &str| match flag_in(command, word) {
         Some((flag, Some(value))) if !word.starts_with("--") => {
             flag.get_value_delimiter().is_none() && accepts(flag, value)
@@ -100,8 +100,8 @@ enum WordPosition<'a> {
 /// Collects the words that would go to the node. Stops at the first unknown flag, which clap will report.
 fn node_arguments<'a>(command: &'a Command, words: &[&'a str]) -> Vec<NodeArgument<'a>> {
     let mut arguments = vec![];
-    // Without `--bin`, `watch` passes no arguments to a node. A word that isn't a flag then names a stage, and the
-    // words after `--` are more flags.
+    // Without `--bin`, `watch` passes no arguments to a node: a plain word is the name of a stage, and the words after
+    // `--` are more flags.
     let watches_a_stage = command.get_name() == "watch" && !super::has(words, "--bin");
     let starts_a_run = long_flag(command, "nemesis").is_some() && !watches_a_stage;
     let (mut words, mut position) = (words.iter().copied().peekable(), WordPosition::Start);

@@ -19,10 +19,10 @@ use crate::report::violation::{FirstViolation, Symptom, leading_messages};
 /// The approximate number of messages that a default diagram aims for.
 const MIN_MESSAGES: usize = 40;
 
-/// If a request has no reply, messages up to this long after it count as its effects.
+/// If a request has no reply, messages sent within this time after the request count as its effects.
 const UNANSWERED: Duration = Duration::from_millis(100);
 
-/// The maximum number of client requests and replies to show for a violation, so that its causes fit too.
+/// The maximum number of client requests and replies to show for a violation. This leaves room for its causes.
 const MAX_CLIENT_MESSAGES: usize = 24;
 
 /// Chooses the most informative window of a run. If only some messages matter, also returns a `Subject` to select them.
@@ -41,7 +41,7 @@ pub fn busiest_window(
     window_of(message_window, explanation, violation.as_ref())
 }
 
-/// Like [`busiest_window`], but the caller supplies the violation. It may be one that `explanation` doesn't mention.
+/// Like [`busiest_window`], but the caller supplies the violation, which need not appear in `explanation`.
 pub(crate) fn window_of(
     message_window: &MessageWindow,
     explanation: &Explanation,
@@ -128,8 +128,8 @@ fn with_causes(
     (Window { from, to: last + margin(from, last) }, subject)
 }
 
-/// Finds the first missing value in `explanation`, and returns the time of the earliest kill that erased it. No message
-/// shows such a loss, so the caller must extend the window to include this time.
+/// The time of the earliest kill that erased the first missing value in `explanation`. No message shows such a loss, so
+/// the caller must extend the window to include this time.
 fn fatal_kill(explanation: &Explanation) -> Option<Time> {
     let missing = *explanation.of::<MissingValue>().first()?;
     missing.lacking.iter().filter_map(|lacking| Some(lacking.kill.as_ref()?.from)).min()

@@ -17,8 +17,8 @@ pub struct Lanes<'a> {
 }
 
 impl<'a> Lanes<'a> {
-    /// Orders `nodes` so that each side of a partition stays together as far as possible. If some partition is a ring
-    /// and none has two sides, uses the ring's order. Services come last, because they are never partitioned.
+    /// Orders `nodes` so that each side of a partition stays together as far as possible. Without two-sided partitions,
+    /// a ring partition decides the order, if there is one. Services come last, because they are never partitioned.
     pub fn new(
         names: &'a NodeNames,
         nodes: &BTreeSet<usize>,
@@ -68,16 +68,16 @@ impl<'a> Lanes<'a> {
     }
 }
 
-/// Whether the partition splits the nodes into two sides. `blocked` has, for each node, the set of nodes that it can't
-/// receive from. With two sides there are exactly two distinct sets, and their sizes add up to the number of nodes.
+/// Whether the partition splits the nodes into two sides. `blocked` maps each node to the nodes that can't reach it.
+/// With two sides, each node maps to the opposite side, so there are two distinct sets that cover all the nodes.
 fn has_two_sides(partition: &PartitionRecord) -> bool {
     let sets: BTreeSet<&Vec<String>> = partition.blocked.values().collect_compact();
     let members = sets.iter().map(|set| set.len()).sum::<usize>();
     sets.len() == 2 && members == partition.blocked.len()
 }
 
-/// A node's sort key. It has one bit per partition, which says what side the node is on. As in a Gray code, a bit is
-/// flipped if the key's previous bit is set. That keeps nodes on the same side adjacent where possible.
+/// A node's sort key: one bit per partition, for the node's side. Two partitions sort the nodes by side in Gray code
+/// order (00, 01, 11, 10), which keeps each side together where possible.
 fn place(node: &str, first: &str, partitions: &[&PartitionRecord]) -> Vec<bool> {
     let mut mirrored = false;
     let side = |partition: &&PartitionRecord| {

@@ -24,7 +24,7 @@ const RIGHT: f64 = 42.0;
 pub const HEADLINE: f64 = 17.0;
 /// The distance from the top of the lifeline area to the first lifeline.
 const FIRST: f64 = 36.0;
-/// The gap between a dropped message's end and its receiver's lifeline, if no wall stops the message earlier.
+/// How far before its receiver's lifeline a dropped message ends, if no wall stops it earlier.
 const GATE_WIDTH: f64 = 15.0;
 /// The minimum width of an outage's bar, so that even an instant restart is visible.
 const MIN_OUTAGE_WIDTH: f64 = 4.0;
@@ -198,8 +198,8 @@ impl<'a> Layout<'a> {
         Band { partition, left, right, walls }
     }
 
-    /// The x coordinate at which a partition heals. If the partition still drops messages at that instant, returns the
-    /// point where the last of those messages ends.
+    /// The x coordinate at which a partition heals. If the partition drops messages at that same instant, the
+    /// coordinate moves right to include them.
     fn healed(&self, partition: &PartitionRecord, until: Time) -> f64 {
         let dropped = Fate::Dropped { at: until, partition: partition.number };
         let messages = self.selection.messages.iter().enumerate();

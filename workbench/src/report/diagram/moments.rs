@@ -14,7 +14,7 @@ use super::selection::{DiagramMessage, Direction, Selection};
 
 /// The distance between two events at one node in the same step.
 const SLOT: f64 = 20.0;
-/// The width of the arrow of a message that arrives instantly. Without this slant, the arrow would be vertical.
+/// The horizontal extent of an instant message's arrow. Without this slant, the arrow would be vertical.
 const SLANT: f64 = 44.0;
 const SLANT_ALONE: f64 = 20.0;
 /// The distance between two steps.
@@ -24,8 +24,7 @@ const EDGE: f64 = 15.0;
 const EDGE_NARROW: f64 = 9.0;
 /// The minimum width of the whole axis.
 const WHOLE: f64 = 860.0;
-/// The minimum width of the part that is drawn to scale. If there are few moments, the minimum is lower: `LEAST_EACH`
-/// for each gap before, between or after the moments.
+/// Each gap around the moments adds `LEAST_EACH` to the minimum width of the to-scale part of the axis, up to `LEAST`.
 const LEAST: f64 = 300.0;
 const LEAST_EACH: f64 = 80.0;
 
@@ -157,8 +156,8 @@ impl Moment {
         moment
     }
 
-    /// Assigns a slot to each message that is sent at this moment. The arrow of a message that arrives instantly
-    /// crosses other lifelines. To keep such arrows apart, they are drawn side by side, grouped by sender.
+    /// Assigns a slot to each message sent at this moment. Instant messages get slots side by side, grouped by sender,
+    /// because their arrows cross other lifelines and would otherwise overlap.
     fn take_slots(&mut self, selection: &Selection, mut slots: Slots) {
         let mut order: Vec<usize> = self.starts.keys().copied().collect();
         order.sort_compact_by_key(|&index| selection.messages[index].sender());
@@ -227,9 +226,8 @@ impl Moment {
 
 /// Guesses which of the `arrived` messages caused `message`, and returns the step of that cause.
 ///
-/// A client's request has no cause, and a reply is caused by its request. For any other message, the cause is the first
-/// message to reach its sender with one of the same broadcast values. If `message` carries no values, the cause is the
-/// first message to reach its sender.
+/// A client's request has no cause, and a reply is caused by its request. Any other message is caused by the first
+/// message that its sender received. If `message` carries broadcast values, its cause must share one of them.
 fn cause(message: &DiagramMessage, arrived: &[(usize, &DiagramMessage)]) -> Option<usize> {
     if matches!(message.part, Direction::Request(_)) {
         return None;
@@ -256,8 +254,8 @@ impl Slots {
         *taken - 1
     }
 
-    /// Takes a step's first free slot for a message from `from` to `to`. The sender's exchanges with clients get the
-    /// first slots, because they are drawn on the sender's lifeline, where this message starts.
+    /// Takes a step's first free slot for a message from `from` to `to`. Client requests and replies (`from == to`) get
+    /// the first slots, because they are drawn on the sender's lifeline and would overlap the start of other messages.
     fn begin(&mut self, step: usize, from: Endpoint, to: Endpoint) -> usize {
         let still = self.0.get(&(step, Some((from, from)))).copied().unwrap_or_default();
         let behind = if from == to { 0 } else { still };

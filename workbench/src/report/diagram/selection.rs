@@ -88,7 +88,7 @@ impl<'a> Selection<'a> {
         let found = messages.len();
         if found > MAX_MESSAGES {
             let next = messages[MAX_MESSAGES].message.sent;
-            // Avoid showing only some of the messages that were sent at one instant, unless too few would then remain.
+            // Cut between two instants rather than in the middle of one, unless too few messages would remain.
             let whole = messages.partition_point(|message| message.sent < next);
             let is_whole = whole >= MAX_MESSAGES / 2;
             messages.truncate(if is_whole { whole } else { MAX_MESSAGES });

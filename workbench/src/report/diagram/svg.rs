@@ -102,8 +102,8 @@ impl Picture {
         put!(self, "<path class=\"{class}\" d=\"{path}\"/>");
     }
 
-    /// Draws the background: partitions, lifelines, the shading of instants that are widened to show the order of their
-    /// events, and the time axis at the y coordinate `axis`.
+    /// Draws the background: partitions, lifelines, the shading of widened instants (see `moments`), and the time axis.
+    /// `axis` is the time axis's y coordinate.
     fn ground(&mut self, layout: &Layout, axis: f64) {
         let (left, right, top, bottom) =
             (layout.left(), layout.right(), layout.top(), layout.bottom());
