@@ -118,8 +118,8 @@ impl Traffic {
         }
     }
 
-    /// The earliest start for a time window that reaches `at` and whose messages fit into `limit`. The result is the
-    /// start of an interval, or `at` itself if the interval that contains `at` already exceeds the limit.
+    /// Finds the earliest time from which all messages up to `at` fit into `limit`. Returns the start of an interval.
+    /// If even the interval around `at` exceeds the limit, returns `at`.
     pub(super) fn shortly_before(&self, at: Time, limit: Volume) -> Time {
         let index = ((at.seconds() / self.stretch) as usize).min(self.stretches - 1);
         let volumes = self.volumes[..=index].iter().enumerate().rev();

@@ -67,8 +67,8 @@ pub(crate) struct Evidence {
     pub symptoms: Vec<Symptom>,
     /// The lost value, if the violation is that reads are missing a value.
     pub missing: Option<usize>,
-    /// The final reads that reveal the violation but are not among the symptoms. They are listed separately because,
-    /// for some violations, the symptoms are only the writes that caused it.
+    /// The final reads that reveal the violation but are not in `symptoms`. For some violations, `symptoms` has only
+    /// the writes that caused the problem.
     pub final_reads: Vec<Symptom>,
 }
 
@@ -147,7 +147,7 @@ impl FirstViolation {
     }
 
     /// What a replay highlights. Normally, that is the violation's symptoms. If a value was lost, the replay instead
-    /// highlights each node's last read, if that read is missing the value.
+    /// highlights the nodes' last reads that are missing the value.
     pub fn evidence(&self, info: &RunInfo, history: &History) -> Evidence {
         let FocusMessages::Value(value) = self.focus.messages else {
             let reveals = |&(operation, invoked, completed): &Pair| {
@@ -226,7 +226,7 @@ pub(crate) fn leading_messages(
     for (index, symptom) in symptoms.iter().enumerate() {
         let (remaining, before) = (symptoms.len() - index, chosen.len());
         let limit = before + (max - before) / remaining;
-        // Only the search for the last symptom goes back past the operation's invocation, in case the cause is older.
+        // Search back to the operation's invocation. For the last symptom, go further, in case the cause is older.
         let since = symptom.invoked.filter(|_| remaining > 1);
         let mut involved = BTreeSet::new();
         involved.insert(Endpoint::Node(symptom.node));
@@ -259,7 +259,7 @@ pub(crate) fn leading_messages(
     chosen
 }
 
-/// Whether `focus` includes the operation at `node` that has these two events.
+/// Whether an operation is part of `focus`. The operation is given by its node, invocation and completion.
 pub(crate) fn is_in_focus(
     focus: &FocusMessages,
     node: &str,

@@ -18,8 +18,8 @@ use crate::output::whole_run::CONFLICT;
 use crate::store::{JUDGEMENT, MEMBERSHIP, Store};
 
 impl FinishedRun<'_> {
-    /// Writes the history, the nodes' states, `run.json`, and any conflict between claims, custom judgement or change
-    /// of members.
+    /// Writes the history, the nodes' states and `run.json`. If the run has conflicting claims, a custom checker's
+    /// result or membership changes, writes those too.
     pub(crate) fn write_record_with(
         &self,
         plan_source: PlanSource,

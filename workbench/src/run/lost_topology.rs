@@ -16,8 +16,8 @@ const PATIENCE: Duration = Duration::from_secs(1);
 /// Returns a sentence that blames a run's missing values on a forgotten topology. The evidence is a restarted node
 /// that acknowledged a broadcast but never contacted another node.
 ///
-/// Returns `None` if the run contradicts this explanation: either some restarted node did contact another node, or a
-/// node that had not yet been restarted also acknowledged a broadcast without contacting anyone.
+/// Returns `None` if the run contradicts this explanation. That is the case if any restarted node did contact another
+/// node, or if a node was equally silent before its first restart.
 pub(super) fn lost_topology(run: &FinishedRun) -> Option<String> {
     let (info, values) = (&run.info, run.results.as_ref()?.workload.values()?);
     let kills = |node: usize| -> Vec<&Outage> {

@@ -1,9 +1,9 @@
 //! Messages that a node rejected or could not send.
 //!
 //! A client's failed request appears in the history, but a failure between nodes does not. If a node rejects an RPC,
-//! the sender gets an error reply, which it may ignore. A message from `Node::send` has no `msg_id` to reply to, so if
-//! a node rejects such a message, `common` only logs a line. This module recognises those replies and log lines, so
-//! that the summary of a failing run can show them. Real and simulated nodes log the same text.
+//! the sender gets an error reply, which it may ignore. A message from `Node::send` can't be answered, because it has
+//! no `msg_id`, so `common` only logs its rejection. This module recognises those replies and log lines, so that the
+//! summary of a failing run can show them. Real and simulated nodes log the same text.
 
 use common::{ErrorCode, excerpt};
 use serde::Deserialize;
@@ -49,7 +49,7 @@ impl Rejection {
             let (why, _) = line.strip_prefix("this line is not a message (")?.split_once("): ")?;
             (false, "a line of its input".to_owned(), why)
         };
-        // Keep only the error's text, without the code before it and the message's body after it.
+        // Strip the error code from the start and the message's body from the end.
         let text = CODES.iter().find_map(|code| error.strip_prefix(&format!("{code}: ")));
         let reason = text.map_or(error, |text| text.split_once(": {").map_or(text, |(why, _)| why));
         Some(Rejection { is_outgoing, message, reason: reason.to_owned() })

@@ -20,8 +20,8 @@ use crate::options::Options;
 /// A reason not to trust the verdict of a simulated run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Caveat {
-    /// The same seed produced two different runs. Holds the first differing message of each run, or `None` for a run
-    /// that had no more messages.
+    /// The same seed produced two different runs. Holds each run's message at the first point where they differ. `None`
+    /// means that the run had already sent its last message.
     OtherRun([Option<String>; 2]),
     /// Something outside the simulation, probably a thread, still has a reference to a node after the run has ended.
     Thread,

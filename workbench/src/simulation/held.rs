@@ -23,8 +23,7 @@ use super::caveat::{Caveat, compare, repeat};
 use crate::options::Options;
 use crate::run::FinishedRun;
 
-/// The budget for probes, in bytes, is this constant plus half the journal's size. Probing therefore takes a bounded
-/// share of a run's time.
+/// Probes may use this many bytes, plus half the journal's size. This limits how much they slow down a run.
 const BASE_BUDGET: usize = 32 * 1024;
 
 #[derive(Default)]

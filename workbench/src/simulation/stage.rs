@@ -35,7 +35,7 @@ impl Stage {
         })
     }
 
-    /// A stage whose challenge is given by `flags`: the flags of `workbench test` except `--bin`, separated by spaces.
+    /// A stage with `flags` as its challenge. They are space-separated flags for `workbench test`, without `--bin`.
     pub fn with_flags(name: &str, flags: &str) -> Stage {
         Stage { name: name.to_owned(), flags: flags.to_owned() }
     }
@@ -84,9 +84,9 @@ impl Stage {
     }
 }
 
-/// The root of the Git clone in which the tests run. The root is looked up at run time, because a path that was
-/// compiled in may be stale: cargo doesn't rebuild after a clone is copied or renamed. If the tests run outside a
-/// clone, returns the workspace in which this crate was built.
+/// The root of the repository in which the tests run. It is looked up at run time, because cargo doesn't rebuild after
+/// the repository is copied or renamed, so a compiled-in path may be stale. Outside the repository, this falls back to
+/// the workspace in which this crate was built.
 fn workspace_root() -> PathBuf {
     let package = env::var_os("CARGO_MANIFEST_DIR").map(PathBuf::from);
     let start = package.or_else(|| env::current_dir().ok()).unwrap_or_default();

@@ -24,8 +24,8 @@ const STRAY_TASK: &str = "A task from tokio::spawn read the wall clock. The simu
 const SERVICE: &str = "A node called a service, such as lin-kv. Services never crash and are never partitioned, so \
                        relying on one avoids the problem of consensus.";
 
-/// One paragraph for each feature that the nodes used but the simulation doesn't model, such as threads or files. Adds
-/// a paragraph for each caveat that these features don't explain.
+/// Returns a warning for each unsimulated feature that the nodes used, such as threads or files. Also returns a warning
+/// for each of the `caveats`, unless such a feature already explains it.
 pub fn warnings(program: &Program, caveats: &[Caveat]) -> Vec<String> {
     let uses = |used| program.has_used(used);
     let differs = caveats.iter().any(|caveat| matches!(caveat, Caveat::OtherRun(_)));
@@ -56,9 +56,9 @@ pub fn warnings(program: &Program, caveats: &[Caveat]) -> Vec<String> {
 /// The remark to print if a node has called a service, such as `lin-kv`. Returns `None` unless the run is known to test
 /// consensus.
 ///
-/// A run is taken to test consensus if it has a liveness check, with two exceptions. Atomic commit challenges, which
-/// set `--excuse-outages` without `--churn`, are meant to use services, so they get no remark. A scenario without
-/// `--churn` could test either consensus or atomic commit, so it gets no remark either.
+/// A run with a liveness check normally tests consensus. But `--excuse-outages` indicates an atomic commit challenge,
+/// which is meant to use services, and a scenario could test either problem. Those two kinds of run get the remark only
+/// if they also set `--churn`.
 pub fn remark_on_service_call(options: &Options) -> Option<String> {
     let may_be_atomic_commit = options.targets.excuse_outages || options.scenario.is_some();
     let is_about_consensus = options.added().churn || !may_be_atomic_commit;

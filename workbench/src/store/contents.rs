@@ -48,8 +48,8 @@ impl Store {
         Ok(found.map(|path| path.strip_prefix(&self.path).unwrap_or(&path).to_owned()))
     }
 
-    /// Removes the folder. Most files are removed before `runs.jsonl` and `node-logs`, which show that the workbench
-    /// created the folder. So if the removal is interrupted, the folder is still recognised and can be removed later.
+    /// Removes the folder. The workbench recognises its folders by `runs.jsonl` or `node-logs`, so those are removed in
+    /// the final step. A folder whose removal is interrupted earlier can then still be recognised and removed.
     pub fn remove(&self) -> Result<(), Error> {
         for name in FILES.iter().filter(|name| **name != "runs.jsonl") {
             let _ = fs::remove_file(self.path.join(name));

@@ -89,8 +89,8 @@ impl Store {
         })
     }
 
-    /// Replaces several files together. The files that the closure `write` produces get their final names only once all
-    /// of them are complete. If a write fails, or the program exits before then, the old files stay.
+    /// Replaces several files together. The closure `write` writes the new files, which keep their temporary names
+    /// until all of them are complete. If a write fails, or the program exits before then, the old files stay.
     pub fn replace<T>(&self, write: impl FnOnce() -> Result<T, Error>) -> Result<T, Error> {
         *self.writing.replacement.lock() = Some(Replacement::default());
         let written = write();

@@ -17,7 +17,7 @@ use super::{JUDGEMENT, Store};
 /// A store larger than this gets a hint to prune it.
 const LARGE_BYTES: u64 = 1_000_000_000;
 
-/// How many runs and sweeps pruning keeps: the default of `--keep`.
+/// The default of `--keep`: how many runs and sweeps remain after pruning.
 pub(crate) const DEFAULT_KEPT_RUNS: usize = 20;
 
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -71,7 +71,7 @@ impl Comparison {
         rows.iter().map(line).collect()
     }
 
-    /// Rows about lost values and convergence appear only for workloads that replicate values, such as broadcast.
+    /// The table's rows. Lost values and convergence appear only for workloads that replicate values, like broadcast.
     fn rows(&self) -> Vec<(&'static str, [String; 2])> {
         let mut rows = vec![("Valid", self.each(|runs| runs.share(SeedOutcome::is_valid)))];
         for (label, verdict) in [("Unknown", Some(Verdict::Unknown)), ("Without verdict", None)] {

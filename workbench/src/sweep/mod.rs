@@ -184,7 +184,7 @@ pub fn judge_seed(program: &Program, options: &Options, seed: u64) -> SeedOutcom
 pub(crate) struct FirstFailure(Arc<Mutex<Option<(SeedOutcome, ProcessRun)>>>);
 
 impl FirstFailure {
-    /// Replaces the kept run if `run` failed more severely, or equally severely with a lower seed.
+    /// Keeps `run` if it is the most severe failure so far. Among equally severe failures, the lowest seed wins.
     fn offer(&self, outcome: &SeedOutcome, run: ProcessRun) {
         let rank = |outcome: &SeedOutcome| (Reverse(outcome.severity()), outcome.seed);
         let mut kept = self.0.lock();
@@ -305,8 +305,8 @@ impl Sweep {
         Ok(sweep)
     }
 
-    /// A handle to the failing run that the sweep keeps if its nodes are real processes. The handle stays valid after
-    /// the sweep is dropped.
+    /// A handle to the sweep's most severe failing run. Only sweeps of real processes keep such a run. The handle stays
+    /// valid after the sweep is dropped.
     pub(crate) fn first_failure(&self) -> FirstFailure {
         self.first_failure.clone()
     }

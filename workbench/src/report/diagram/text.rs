@@ -43,8 +43,8 @@ pub fn headline(selection: &Selection) -> Vec<String> {
 /// A message's label: the client's payload if it has one, or else its broadcast values, or else its type. Messages to
 /// and from services have their own format: see `service_label`.
 ///
-/// `value` is the broadcast value that the diagram is about. If a message carries more than three values, the label
-/// shows only `value`, or the first two values if the message doesn't carry `value`, and counts the rest.
+/// More than three values are abbreviated: `3 5 +4` means 3, 5 and four more. `value` is the broadcast value that the
+/// diagram is about. If the message carries it, the abbreviation shows only that value, as in `17 +5`.
 pub fn label(message: &DiagramMessage, value: Option<usize>) -> String {
     if message.service().is_some() {
         return service_label(message);

@@ -52,8 +52,8 @@ pub fn update_index_around(run: &Store) {
     }
 }
 
-/// Writes the index of the store `root`. Fails if the store cannot be read or written. A run whose files cannot be read
-/// is still listed, and is marked as unreadable.
+/// Writes the index of the store `root`. Fails if the store cannot be read or written. Unreadable runs don't cause a
+/// failure: the index lists them and marks them as unreadable.
 pub fn write_index(root: &Path) -> Result<(), Error> {
     // On a file system without locks, the index may miss a run until the next update.
     let _alone = Lock::wait(root);

@@ -25,7 +25,7 @@ pub struct IndexRow {
     pub why: String,
     /// The start date and time.
     pub began: [String; 2],
-    /// The link to the report, or to the folder if there is no report. The link is relative to the store.
+    /// The link to the report, or to the run's folder if there is no report. It is relative to the index page.
     pub href: String,
     pub what: String,
     pub introduction: String,
@@ -146,8 +146,8 @@ fn seed_to_show(store: &Store, info: &SweepInfo) -> Option<u64> {
     Some(first.ok()??.seed)
 }
 
-/// Summarises a run's findings. Under faults, it is normal for some operations to fail. So failed operations are
-/// mentioned only if the run's flags limit the number of failures, and the run is not valid.
+/// Summarises a run's findings. Failed operations are normal under faults, so the summary usually omits them. It
+/// mentions them only if the run is not valid and its flags set a limit on failures.
 fn why(info: &RunInfo, findings: &[String]) -> String {
     let is_valid = info.outcome == RunOutcome::Valid;
     let limits_failures = info.availability.is_some() || info.targets.max_failures.is_some();

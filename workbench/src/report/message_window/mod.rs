@@ -42,7 +42,7 @@ pub struct Window {
 }
 
 impl Window {
-    /// Whether the time from `sent` to `ended` overlaps the window.
+    /// Whether the interval from `sent` to `ended` overlaps the window.
     pub fn meets(&self, sent: Time, ended: Time) -> bool {
         sent <= self.to && ended >= self.from
     }
@@ -70,18 +70,18 @@ pub struct MessageWindow {
     pub subject: Option<Subject>,
     /// The recorded state of simulated nodes: their disks, their logs, and the state that their servers expose.
     pub(crate) states: Vec<NodeTrack>,
-    /// The run's conflict, if any: two claims that nodes have logged, which give the same key different values.
+    /// The run's conflict, if any. In a conflict, nodes have logged two different values for the same key.
     pub(super) conflict: Option<Conflict>,
-    /// The judgement of the run's workload, if that is a custom one.
+    /// The result of the custom workload's checker. `None` for a built-in workload.
     judgement: Option<Judgement>,
-    /// How the run's members changed. Empty if they are fixed.
+    /// The changes to the cluster's membership. Empty if the membership is fixed.
     pub(super) membership: Vec<(Time, MembershipEvent)>,
     /// The parts of the run's first violation that a replay highlights.
     pub(super) evidence: Evidence,
-    /// What a read would have returned at each node over time. To find this out, the run is repeated with extra reads.
-    /// Empty if that hasn't been done.
+    /// What a read would have returned at each node over time. This comes from a second simulation that makes extra
+    /// reads, so it is empty if the run was simulated only once.
     pub(crate) held: Vec<(usize, Track)>,
-    /// The state of services and nodes, as reconstructed from the journal, which is the record of all messages.
+    /// The state of services and nodes, reconstructed from the run's messages.
     pub(crate) revealed: Revealed,
     /// The limit on the messages that are kept. Later messages are omitted.
     limit: Volume,
@@ -259,7 +259,7 @@ impl MessageWindow {
         self
     }
 
-    /// The part of the window in which no message is omitted.
+    /// The window, shortened to end where the first omitted message was sent.
     pub(super) fn whole_part(&self) -> Window {
         let Window { from, to } = self.window;
         Window { from, to: self.left_out_from.map_or(to, |sent| sent.min(to)) }

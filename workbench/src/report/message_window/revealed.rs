@@ -1,5 +1,5 @@
-//! The state that can be reconstructed from a run's journal, the record of all its messages: what the services store,
-//! and what nodes have returned to clients.
+//! Reconstructs state from a run's journal (the record of all its messages). This covers what the services store, and
+//! what nodes have returned to clients.
 //!
 //! A service is a deterministic state machine, so replaying the journal's requests reconstructs its exact contents.
 
@@ -124,7 +124,7 @@ impl Revealed {
     }
 }
 
-/// The contents over time of a service that has received no request.
+/// The track of a service that has not received any request yet.
 fn initial(service: Service) -> Track {
     let mut track = Track::default();
     if service != Service::LinTso {

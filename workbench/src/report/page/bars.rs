@@ -81,7 +81,7 @@ mod tests {
             bar("last", 300, Some(300), Some(300)),
         ];
         let svg = draw(&Bars { note: "a & b".into(), bars });
-        // The 200 ms of the timeline are 257 units wide.
+        // The timeline covers 200 ms and is 257 SVG units wide.
         assert!(svg.contains(r#"x="140" y="4" width="131.5""#), "{svg}");
         assert!(svg.contains(r#"x="268.5" y="24" width="131.5""#), "{svg}");
         assert!(svg.contains(r#"x="397" y="44" width="3""#), "{svg}");

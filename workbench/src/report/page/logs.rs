@@ -13,7 +13,7 @@ const LINES: usize = 100;
 
 const WIDTH: usize = 400;
 
-/// How many bytes are read from the end of each log, unless `ALL_BYTES` allows fewer.
+/// The limit on the bytes read from the end of each log.
 const BYTES: u64 = 16 * 1024;
 
 /// The limit on the bytes read from all logs together.

@@ -132,8 +132,8 @@ pub fn page(content: &Content) -> io::Result<String> {
     page_with(content, &History::new(), &Rejections::default(), None)
 }
 
-/// Renders the page, with `rejections` below the verdict and `story` below the explanations. The replay needs `history`
-/// for its captions about *holds*, which are faults that delay the messages on a link.
+/// Renders the page, with `rejections` below the verdict and `story` below the explanations. `history` is used for the
+/// replay's captions about membership changes and *holds* (faults that delay a link's messages).
 pub(super) fn page_with(
     content: &Content,
     history: &History,
@@ -223,7 +223,7 @@ pub(super) fn player(
         holds::changes(history).into_iter().map(|(at, text)| Caption { at, text: text + "." }),
     );
     captions.extend(membership::changes(history).into_iter().map(|(at, mut text)| {
-        // Only a node's name keeps its case at the start of a sentence.
+        // Capitalise the sentence, unless it starts with a node's name.
         if !info.nodes.iter().any(|name| text.starts_with(&format!("{name} "))) {
             text[..1].make_ascii_uppercase();
         }

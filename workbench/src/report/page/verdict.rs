@@ -13,7 +13,7 @@ pub struct VerdictWords {
     /// A one-line explanation of the verdict.
     pub headline: String,
     pub points: Vec<String>,
-    /// The error that ended the run, if any, without its first line (the headline). May include the nodes' last output.
+    /// The rest of the error that ended the run, after the headline. May include the nodes' last output.
     pub details: String,
 }
 
@@ -57,7 +57,7 @@ fn points(results: &Results) -> Vec<String> {
     }
     let values = results.workload.values();
     let mut missing = values.and_then(|values| incomplete(&values.incomplete));
-    // If nodes were down, failed operations are expected. The missing values then matter more, so list them first.
+    // If nodes were down, failed operations are expected, so list the missing values before the failures.
     points.extend(missing.take_if(|_| stats.unreachable.count() > 0));
     points.extend(failures(results));
     points.extend(missing);
@@ -79,7 +79,7 @@ fn points(results: &Results) -> Vec<String> {
     points
 }
 
-/// Describes how many operations failed. If the availability check failed, uses that check's way of counting.
+/// Describes how many operations failed. If the availability check failed, the numbers match that check's numbers.
 fn failures(results: &Results) -> Option<String> {
     let (stats, operations) = (&results.stats, results.net.operations);
     let (failed, excused, judgement) = if results.availability.verdict == Verdict::Invalid {

@@ -86,7 +86,7 @@ impl Across<'_> {
                 .filter(|(outage, _)| outage.kind == kind && !outage.is_destruction());
             of_kind.map(|(outage, _)| (outage.from, outage.until)).collect()
         };
-        // A destroyed node is down for the rest of the run, so a thin band marks only the moment.
+        // A destroyed node never returns. Mark its destruction with a thin band instead of shading the rest of the run.
         let thin = Duration::from_secs_f64(duration(info) / 200.0);
         let destructions = grouped(&info.outages).filter(|(outage, _)| outage.is_destruction());
         let destructions = destructions.map(|(outage, _)| (outage.from, Some(outage.from + thin)));
@@ -143,7 +143,6 @@ pub fn duration(info: &RunInfo) -> f64 {
     info.end.seconds().max(1.0)
 }
 
-/// The value at which an axis ends: the position of its last tick.
 pub fn end(ticks: &[Tick]) -> f64 {
     ticks.last().map_or(1.0, |tick| tick.at)
 }

@@ -32,7 +32,7 @@ pub fn plot(info: &RunInfo, operations: &[ShownOperation]) -> io::Result<Plot> {
     let axis = axis(highest);
     let (width, top) = (duration(info), end(&axis));
     let (mut all, mut content, mut legend) = (0, vec![], vec![]);
-    // A custom workload's operations are known only from the history. If it has many, they share marks.
+    // Take a custom workload's operation names from the history. If there are more names than marks, reuse the marks.
     let mut names: Vec<&str> = groups.keys().map(|(f, _)| *f).collect();
     names.dedup();
     if names.iter().all(|f| info.workload.operation(f).is_some()) {
@@ -108,8 +108,8 @@ pub fn height(millis: f64) -> f64 {
     libm::log10(millis.max(SHORTEST) / SHORTEST)
 }
 
-/// Ticks at powers of ten, up to the first one above the axis position `highest`. The top tick is always between 1 ms
-/// and 100 s.
+/// The ticks of the latency axis, one at each power of ten. They end just above `highest`, a result of [`height`]. The
+/// top tick is at least 1 ms and at most 100 s.
 pub fn axis(highest: f64) -> Vec<Tick> {
     let labels = ["≤ 0.01 ms", "0.1 ms", "1 ms", "10 ms", "100 ms", "1 s", "10 s", "100 s"];
     let count = (highest.floor() as usize + 2).clamp(3, labels.len());

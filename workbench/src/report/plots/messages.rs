@@ -1,4 +1,4 @@
-//! The plot of the network's load: messages per second, sent, delivered and dropped.
+//! Plots the network's load: how many messages were sent, delivered and dropped per second.
 
 use std::io;
 

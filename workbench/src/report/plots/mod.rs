@@ -1,7 +1,7 @@
 //! The plots of a run or a sweep, as SVG. The same run always produces the same bytes.
 //!
-//! The plots are drawn with the `plotters` crate. Its SVG backend needs no fonts, because it only positions each text's
-//! anchor point, and the viewer determines the text's width. So no layout here depends on measuring text.
+//! The plots are drawn with the `plotters` crate. Its SVG backend only positions text, and leaves the rendering to the
+//! viewer. The layout never measures text, so no fonts need to be installed.
 
 mod frame;
 pub(super) mod histogram;

@@ -28,8 +28,8 @@ impl Serialize for Field {
 
 /// Splits a body into its shape and its remaining values.
 ///
-/// The value of `type` is part of the shape. A body is stored as text instead if it is too long, isn't an object, is
-/// empty or repeats a field. Its shape is then empty, and the text is its only value.
+/// The value of `type` is part of the shape. Some bodies can't be split: those that are too long, aren't objects, are
+/// empty or repeat a field. Such a body gets an empty shape, and its text is its only value.
 pub(super) fn shape(body: &RawValue) -> (Vec<Field>, Vec<Cow<'_, RawValue>>) {
     let Some(fields) = fields(body) else { return (vec![], vec![Cow::Owned(text(body))]) };
     let (mut shape, mut open) = (vec![], vec![]);
@@ -51,12 +51,12 @@ fn fields(body: &RawValue) -> Option<Fields<'_>> {
         return None;
     }
     let fields = Fields::read(body.get()).ok()?;
-    // Reject an empty object, because its empty shape already means that the body is stored as text.
+    // Reject `{}`. Its shape would be empty, and an empty shape marks a body that is stored as text.
     (fields.repeated().is_none() && fields.iter().next().is_some()).then_some(fields)
 }
 
-/// Returns the value unchanged, or wrapped as `{"": "its text"}` if parsing it in JavaScript would alter it. A value
-/// that could be mistaken for such a wrapper is wrapped too.
+/// Protects a value that JavaScript would alter when parsing it, by wrapping it as `{"": "its text"}`. Also wraps a
+/// value that could be mistaken for such a wrapper. Other values are returned unchanged.
 fn exact(value: &RawValue) -> Cow<'_, RawValue> {
     let text = value.get();
     let looks_like_text = text.starts_with('{') && text.contains(r#""":"#);

@@ -13,12 +13,14 @@ use crate::report::message_window::{Message, MessageWindow};
 
 const MAX_CONTENT_CHARS: usize = 12;
 
-/// For each log, the entries that clients were shown, in order. Each `(node, offset, content)` appears only once.
+/// The entries that clients were shown, by log name. Only the first reply with each `(node, offset, content)` counts.
 pub(super) type TraceLogs = BTreeMap<String, Vec<Shown>>;
 
-/// A log entry that a reply showed, as `(message, node, offset, content)`. `message` is the reply's index, or -1 if the
-/// reply came before the window (the trace's time interval). `node` is the node that replied, or -1 if the reply only
-/// acknowledges a send. `content` is `None` for a committed offset.
+/// A log entry that a reply showed, as `(message, node, offset, content)`:
+///
+/// - `message` is the reply's index, or -1 if the reply came before the window (the trace's time interval).
+/// - `node` is the node that replied, or -1 if the reply only acknowledges a send.
+/// - `content` is `None` for a committed offset.
 type Shown = (i64, i64, i64, Option<String>);
 
 /// Collects the logs that clients saw during or before the window. `messages` must be in the trace's order.

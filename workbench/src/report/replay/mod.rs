@@ -14,8 +14,8 @@ pub mod trace;
 
 pub use trace::trace;
 
-/// The player's scripts, without the definition of its HTML element. The lab (the workbench's interactive page)
-/// reuses these scripts with a different element.
+/// The player's scripts, except the script that defines its HTML element. The lab (the workbench's interactive page)
+/// reuses these scripts, but defines its own element.
 macro_rules! player_parts {
     () => {
         $crate::report::replay::player_parts!(

@@ -8,9 +8,9 @@ pub enum Part<'a, T> {
     Gap(usize),
 }
 
-/// Shortens `lines` to at most `max` parts. In each run of lines that aren't notable, a gap replaces the middle, and
-/// both ends keep as many lines as `max` allows. If the result is still too long, the middle of the whole list is
-/// omitted too, including any notable lines there.
+/// Shortens `lines` to at most `max` parts. First, gaps replace the middle of each sequence of non-notable lines,
+/// keeping as many lines as `max` allows. If that isn't enough, the middle of the whole list is omitted too, including
+/// any notable lines there.
 pub fn abridge<T>(lines: &[T], max: usize, is_notable: impl Fn(&T) -> bool) -> Vec<Part<'_, T>> {
     let keeping = |ends: usize| {
         let mut parts = vec![];

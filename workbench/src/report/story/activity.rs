@@ -19,7 +19,7 @@ use crate::output::run_info::RunInfo;
 use crate::report::message_window::{Message, MessageWindow};
 use crate::run::rejections::Rejection;
 
-/// If no value on a disk is longer than this, a plain story shows the values as JSON.
+/// A plain story shows disk values as JSON if none of them is longer than this.
 const MAX_JSON_CHARS: usize = 120;
 
 /// Returns a function that gives an activity's position in the story: a time, and a rank that breaks ties.
@@ -34,8 +34,8 @@ pub fn positions(message_window: &MessageWindow) -> impl Fn(&Activity) -> (Time,
         causes.filter_map(|message| Some((message.id, message.delivered()?))).collect();
     move |entry| {
         let cause = entry.last_message.filter(|id| arrivals.get(id) == Some(&entry.time));
-        // The story lists a kill at its planned time, but the kill takes effect at the next whole millisecond. What the
-        // node does between those two times must still appear before the kill.
+        // The story lists a kill at its planned time, but the node keeps running until the next whole millisecond. Move
+        // any activity in that gap to just before the kill.
         match (killed(info, entry).filter(|killed| *killed <= entry.time), cause) {
             (Some(killed), _) => (killed, Rank::BeforeFaults),
             (None, Some(id)) => (entry.time, Rank::Message(id)),
@@ -156,7 +156,7 @@ fn disk_value(activity: &Activity) -> Option<&str> {
     }
 }
 
-/// The time of the kill that ended the incarnation that `entry` belongs to, if any.
+/// The time of the kill that ended `entry`'s incarnation, if any.
 fn killed(info: &RunInfo, entry: &Activity) -> Option<Time> {
     kills(info, entry.node).nth(entry.incarnation).map(|kill| kill.from)
 }
@@ -171,15 +171,14 @@ pub fn kills(info: &RunInfo, node: usize) -> impl Iterator<Item = &Outage> {
     info.outages.iter().filter(is_kill).filter(move |kill| kill.node == info.nodes[node])
 }
 
-/// Whether nodes call a key-value service. If they do, they may keep their state in the service, so the story doesn't
-/// point out that they never use their disks.
+/// Whether nodes call a key-value service. They may keep their state there, so an unused disk isn't worth mentioning.
 pub fn stores_in_service(message_window: &MessageWindow) -> bool {
     let is_store = |end| matches!(end, Endpoint::Service(service) if service != Service::LinTso);
     message_window.messages.iter().any(|message| is_store(message.dest))
 }
 
-/// Describes what each node had last written to its disk before a kill. Each entry of `relevant_kills` is a node and
-/// the incarnation that the kill ended.
+/// Describes what each node had last written to its disk before a kill. Each entry of `relevant_kills` is a node's
+/// index and the number of its killed incarnation.
 pub fn disk_notes(
     message_window: &MessageWindow,
     activity: &[Activity],

@@ -1,4 +1,4 @@
-//! Chooses which calls to key-value services appear in the story of a transaction anomaly, if there are too many.
+//! Filters the calls to key-value services, if the story of a transaction anomaly has too many of them.
 //!
 //! A transaction that locks its keys in a service makes dozens of calls, and most of them only read or wait. The
 //! successful writes decide its outcome, so they are the last to be omitted:
@@ -19,7 +19,7 @@ use world::workload::Paragraph;
 
 use crate::report::message_window::Message;
 
-/// How much detail a story shows of the service calls that involve a violation's keys.
+/// Which kinds of service call a story shows for the keys that are involved in a violation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CallDetail {
     All,
@@ -50,11 +50,11 @@ pub struct CallFilter<'a> {
 }
 
 impl<'a> CallFilter<'a> {
-    /// A filter for the calls among `messages`. `txn_keys` are the keys that the violation's transactions use, which
-    /// may differ from the keys that nodes use in the service.
+    /// A filter for the calls among `messages`. `txn_keys` are the keys of the violation's transactions, such as `7`.
+    /// Nodes may store their data under other keys in the service, such as `txn-3`.
     ///
-    /// A key in the service is relevant if its name or its value mentions one of `txn_keys`. If a value written to a
-    /// relevant key refers to a second key, the second key is relevant too.
+    /// A service key is relevant if its name or its value mentions one of `txn_keys`. If the value of a relevant key
+    /// refers to a second key, the second key is relevant too.
     pub fn new(detail: CallDetail, messages: &[&'a Message], txn_keys: &[String]) -> Self {
         let calls = || messages.iter().filter_map(|&call| Some((key(call)?, call)));
         let holds_txn_key = |(key, call): &(&str, &Message)| {

@@ -45,8 +45,8 @@ pub fn lines(
     lines
 }
 
-/// The lines for the two conflicting claims. Each line is paired with the claim's key and value as the activity log
-/// records them. Values keep their quotation marks, because `1` and `"1"` would otherwise look the same.
+/// The lines for the two conflicting claims. Each line comes with its claim's key and value, formatted to match the
+/// activity log. The lines keep the quotation marks of values, so that `1` and `"1"` look different.
 fn conflicting(conflict: &Conflict) -> Vec<((String, String), Line)> {
     let [first, _] = &conflict.claims;
     let details =

@@ -41,8 +41,8 @@ const MAX_LINES: usize = 40;
 /// election takes several events.
 const MAX_FOLDED_LINES: usize = 60;
 
-/// Abridging always keeps this many messages before a symptom (an event in which the violation becomes visible). If
-/// there are more than this many symptoms, the rule applies only to the last ones.
+/// A *symptom* is an event in which the violation becomes visible. With this constant set to `n`, abridging always
+/// keeps the `n` messages before each of the last `n` symptoms.
 const ESSENTIAL_MESSAGES: usize = 3;
 
 /// The maximum length of the text for a crash or a fault. A partition of very many nodes can exceed it.
@@ -53,11 +53,11 @@ struct Source<'a> {
     history: &'a History,
     /// The messages between servers, in the order of sending.
     messages: Vec<&'a Message>,
-    /// The operations that are part of the violation, each by the index of its invocation.
+    /// The operations that are part of the violation, identified by the indexes of their invocation events.
     failing: Vec<usize>,
     symptoms: Vec<Symptom>,
-    /// Whether the violation is a missing value. Its cause is an undelivered message, which may be much earlier than
-    /// the symptoms. So the story doesn't highlight the messages just before them.
+    /// Whether the violation is a missing value. If so, the story doesn't highlight the messages just before the
+    /// symptoms, because the cause is an undelivered message that may be much earlier.
     is_about_value: bool,
     /// The events that can have led to the symptoms. `None` if any event may matter.
     past: Option<CausalPast>,
@@ -100,8 +100,8 @@ pub fn story(message_window: &MessageWindow, history: &History) -> String {
     story
 }
 
-/// Checks an invalid run again, to recover its results. Runs of a scenario are checked more leniently than runs
-/// generated from a seed. This tries the lenient rules first, and uses the strict rules if no violation is found.
+/// Checks an invalid run again, to recover its results. The lenient rules for scenarios are tried first. If they find
+/// no violation, the stricter rules for runs generated from a seed are used.
 fn failing_results(info: &RunInfo, history: &History) -> Results {
     let input = info.input(history);
     let results = PlanSource::Scenario.check(&input);
@@ -115,8 +115,8 @@ impl<'a> Source<'a> {
         messages.retain(|message| message.is_between_servers());
         messages.sort_compact_by_key(|message| (message.sent, message.id));
         let results = (info.outcome == RunOutcome::Invalid).then(|| failing_results(info, history));
-        // The journal (the record of all messages) would only add causes to the explanation. The history is enough to
-        // identify the failing operations, so pass an empty journal.
+        // Pass an empty journal (the record of all messages). Only the failing operations are needed here, and the
+        // history is enough to identify them.
         let explanation = results
             .as_ref()
             .and_then(|results| results.explain(&info.nodes, history, io::empty()).ok());
@@ -134,7 +134,7 @@ impl<'a> Source<'a> {
         let is_about_value = violation
             .as_ref()
             .is_some_and(|violation| matches!(violation.focus.messages, FocusMessages::Value(_)));
-        // The symptoms of a missing value or of a measurement are only the requests that it is about.
+        // For a missing value or a measurement such as downtime, the cause need not be in the symptoms' causal past.
         let has_past = !symptoms.is_empty() && !is_about_value && period.is_none();
         Source {
             message_window,
@@ -154,8 +154,8 @@ impl<'a> Source<'a> {
         self.period.as_ref().is_none_or(|period| period.contains(time))
     }
 
-    /// Chooses a style. A run with few messages gets a plain draft. For other runs, this returns the first candidate
-    /// draft that fits the line limit or, if none fits, the draft that merges the most repeated events.
+    /// Chooses a style. A run with few messages gets a plain draft. Any other run gets the first draft that fits the
+    /// line limit. If none fits, it gets the most heavily folded draft.
     fn best_draft(&self) -> Draft {
         if messages::listed_until(&self.messages, self.history).is_some() {
             return self.draft(Style::Plain, None);
@@ -192,8 +192,8 @@ impl<'a> Source<'a> {
         };
         let mut lines = faults(info, history, style);
         self.interruptions.make_essential(&mut lines);
-        // At the lowest level of detail, space is short. Writes to the service then matter more than operations that
-        // aren't part of the violation, so those operations are not notable.
+        // At the lowest level of detail, space is short, and writes to the service matter most. So operations outside
+        // the violation lose their notable status.
         let is_crowded = detail == Some(CallDetail::AppliedWrites);
         let importance = if is_crowded { Importance::Ordinary } else { importance };
         lines.extend(operations::lines(message_window, history, |invoked| {
@@ -252,8 +252,8 @@ impl<'a> Source<'a> {
         rules: &FoldRules,
     ) -> (Vec<Line>, Option<String>) {
         let (all, nodes) = (&self.messages, &self.message_window.info.nodes);
-        // If all messages before the final phase are listed anyway, there is no need to highlight the messages that led
-        // to an operation. Highlight only the messages that led to a conflicting claim or a crash.
+        // If all messages before the final phase are listed anyway, don't highlight the messages that led to an
+        // operation. Keep only the symptoms that aren't operations: conflicting claims and crashes.
         let is_listed = messages::listed_until(all, self.history).is_some();
         let mut symptoms = if self.is_about_value { vec![] } else { self.symptoms.clone() };
         symptoms.retain(|symptom| !is_listed || symptom.invoked.is_none());
@@ -310,8 +310,8 @@ fn end_of_failure(info: &RunInfo, history: &History) -> Time {
     }
 }
 
-/// Describes a partition by its sides. If the partition doesn't split the nodes into sides, and cuts only a few links,
-/// this lists those links instead, in the notation of scenarios.
+/// Describes a partition by its sides, as in `n0 | n1`. Some partitions have no sides, and only cut a few links. For
+/// those, this lists the links in the syntax of scenario files.
 fn sides_or_links(
     PartitionRecord { sides, blocked, .. }: &PartitionRecord,
     nodes: &NodeNames,
@@ -328,14 +328,14 @@ fn sides_or_links(
     }
 }
 
-/// The lines for partitions, outages, disk damage from kills, clock faults, holds and changes of members.
+/// The lines for partitions, outages, disk damage from kills, clock faults, held messages and membership changes.
 fn faults(
     RunInfo { nodes, partitions, outages, .. }: &RunInfo,
     history: &History,
     style: Style,
 ) -> Vec<Line> {
     let mut faults = vec![];
-    // A random partition of few nodes may have an empty side, and then cuts no link.
+    // Skip partitions that cut no link. In a small cluster, a random partition may put all nodes on the same side.
     let partitions = partitions.iter().filter(|partition| !partition.blocked.is_empty());
     for partition @ PartitionRecord { from, until, .. } in partitions.clone() {
         let is_replaced = |until: &Time| partitions.clone().any(|next| next.from == *until);

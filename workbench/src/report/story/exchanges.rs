@@ -1,8 +1,8 @@
 //! Folds the messages of nodes that communicate constantly, so that only changes remain.
 //!
-//! An *exchange* is a message together with its reply, if there is one. An exchange that repeats the previous exchange
-//! of the same type on the same link is counted rather than shown. If a node sends the same message to several nodes,
-//! the copies are shown as one event:
+//! An *exchange* is a message together with its reply, if there is one. An exchange is only counted, not shown, if it
+//! repeats the previous exchange of its type on its link. If a node sends the same message to several nodes, the copies
+//! are shown as one event:
 //!
 //! ```text
 //! 0.450 s  n0 -> n1, n2 heartbeat term:1
@@ -33,8 +33,8 @@ use crate::report::message_window::Message;
 /// A message that takes longer than this is shown with its arrival time.
 const SLOW: Duration = Duration::from_millis(20);
 
-/// A message counts as delayed if it takes longer than `SLOW`, and more than this many times the median latency. A
-/// delayed message is never folded into a message that was on time.
+/// A message counts as delayed if its latency is above `SLOW` and above `DELAYED` times the median latency. A delayed
+/// message is never folded into a message that was on time.
 const DELAYED: u32 = 4;
 
 /// How many exchanges at the end are always shown, because they reveal what a stuck node is waiting for.
@@ -147,8 +147,8 @@ fn overtaken(exchanges: &[Exchange]) -> BTreeSet<u64> {
     overtaken
 }
 
-/// Describes the copies of one message as one event. Receivers with the same outcome are listed together. `first_seen`
-/// records when each event first occurred. If an event occurs again, it is shown briefly, with that earlier time.
+/// Describes the copies of one message as one event. Receivers with the same outcome are listed together. If
+/// `first_seen` shows that the event has occurred before, the line only refers back to it: `as at 0.450 s`.
 fn line(
     copies: &[Exchange],
     nodes: &NodeNames,

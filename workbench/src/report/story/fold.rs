@@ -8,7 +8,7 @@ use world::compact::SortCompact;
 use world::text::{counted, cut};
 use world::time::Time;
 
-/// A number is recognised as a counter only if at least this many events differ in nothing but their numbers.
+/// Detecting a counter takes at least this many events that are identical apart from their numbers.
 const MIN_SAMPLES: usize = 6;
 
 /// The difference between a fold's first and last event is truncated to this many characters.
@@ -28,8 +28,8 @@ pub enum Folding {
 pub struct Repeats {
     pub count: usize,
     until: Time,
-    /// The words in which a repeat differs from the first event, taken from the latest repeat that differs at all.
-    /// `None` if all repeats are identical to the first event.
+    /// The words that have changed since the first event, such as `round:8`. They come from the latest repeat that
+    /// isn't identical to the first event. `None` if there is no such repeat.
     difference: Option<String>,
 }
 
@@ -72,8 +72,8 @@ impl FoldRules {
         FoldRules { folding, boundaries }
     }
 
-    /// Folds each event that repeats the previous event of its stream. `describe` returns an
-    /// event's stream (any key that groups events, such as a link), its time and its full text.
+    /// Folds each event that repeats the previous event of its *stream*. A stream is any group of events, such as the
+    /// messages on one link. `describe` returns an event's stream, its time and its full text.
     pub fn fold<T, K: Ord>(
         &self,
         events: Vec<T>,
@@ -124,7 +124,7 @@ fn is_number(token: &str) -> bool {
 }
 
 /// Replaces counters with empty tokens, so that comparisons ignore them. Events of one stream that differ only in their
-/// numbers form a group. A number is a counter if it changes in more than 75% of the group's consecutive pairs.
+/// numbers form a group. A counter is a number that changes between more than 75% of a group's consecutive events.
 fn blank_counters<K: Ord>(streams: impl Iterator<Item = K>, events: &mut [Vec<&str>]) {
     let mut groups = BTreeMap::<_, Vec<usize>>::new();
     for (index, (stream, tokens)) in streams.zip(events.iter()).enumerate() {

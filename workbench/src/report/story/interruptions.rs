@@ -12,8 +12,8 @@ use crate::report::violation::{FirstViolation, Symptom};
 
 /// How the outages of a run relate to its violation.
 pub(crate) struct Interruptions<'a> {
-    /// For each operation of the violation, the first outage of its node that starts during the
-    /// operation. Outages that hit an operation with an unknown outcome come first.
+    /// The outages that interrupted the violation's operations. Only the first outage of each operation counts. The
+    /// outages of operations with an unknown outcome are listed first.
     pub outages: Vec<&'a Outage>,
     symptoms: Vec<Symptom>,
     info: &'a RunInfo,
@@ -47,11 +47,11 @@ impl<'a> Interruptions<'a> {
     }
 
     /// The kills that may explain the violation, since a killed node keeps only what is on its disk. Each kill is
-    /// returned as a node and the incarnation that the kill ended. The result is the first of these lists that isn't
-    /// empty:
+    /// returned as a node's index and the number of its killed incarnation. The result is the first of these lists that
+    /// isn't empty:
     ///
     /// 1. The kills that interrupt one of the violation's operations.
-    /// 2. For each node involved in the violation, its last kill before the violation, or else its first kill.
+    /// 2. For each node involved in the violation, its last kill before the violation (failing that, its first kill).
     /// 3. The same for each of the other nodes.
     pub fn relevant_kills(&self) -> Vec<(usize, usize)> {
         let nodes = 0..self.info.nodes.count();

@@ -26,7 +26,7 @@ pub enum Rank {
     Fault,
     BeforeOperations,
     Operation,
-    /// The rank of the message with this ID, and of the node activity that the message causes.
+    /// Shared by the message with this ID and any node activity that the message causes.
     Message(u64),
 }
 

@@ -17,8 +17,8 @@ use crate::report::violation::Symptom;
 /// How many log lines are shown even if the story is full.
 const MIN_LINES: usize = 12;
 
-/// The story includes log lines up to this long after its end. A process's stderr and stdout are separate pipes, so a
-/// line that was logged just before a reply may be read slightly after that reply.
+/// A log line still counts if it is read up to this long after the story's end. Stderr and stdout are separate pipes,
+/// so a line that a process logged just before a reply may be read slightly after the reply.
 const PIPE_DELAY: Duration = Duration::from_millis(5);
 
 /// The nodes' log lines up to the end of the story, with repeated lines folded.

@@ -20,12 +20,12 @@ use super::quote::{Quoter, unquoted};
 use crate::report::message_window::{Message, MessageWindow};
 use crate::run::rejections::Rejection;
 
-/// A story lists every message between servers if there are at most this many, not counting the final phase. Otherwise,
-/// a plain (not folded) story lists only the messages that were undelivered or duplicated, and the last ones before the
-/// violation. It also lists the slow messages (1 ms or more in flight), if there are at most this many.
+/// A story lists every message between servers if there are at most this many before the final phase. With more
+/// messages, a plain story lists only the undelivered ones, the duplicates, and the last ones before the violation.
+/// Slow messages (1 ms or more in flight) are listed too, unless their number also exceeds this limit.
 pub const MAX_MESSAGES: usize = 12;
 
-/// If no body is longer than this, a plain story shows the bodies as JSON.
+/// A plain story shows message bodies as JSON if none of them is longer than this.
 const MAX_JSON_CHARS: usize = 40;
 
 /// A body is cut off after this many characters. Only a body with very many fields is that long.

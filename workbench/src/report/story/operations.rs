@@ -30,8 +30,8 @@ pub fn lines(
     let quoter = Quoter::new(events.map(words));
     let first_probe = probes(history).next().map_or(usize::MAX, |(_, invoked, _)| invoked.index);
     let mut lines: Vec<Line> = vec![];
-    // Repeats of a final operation share one line. So do repeats of a failed probe, which is a request that the
-    // liveness check sends. For each shared line, this map has the line's index and the times of the repeats.
+    // Repeated final operations share one line, and so do repeated failures of a probe (a request from the liveness
+    // check). For each shared line, this map holds the line's index and the times of the repeats.
     let mut repeats = BTreeMap::<(bool, String), (usize, Vec<Time>)>::new();
     let mut requests: Vec<&Message> = message_window.messages.iter().collect();
     requests.retain(|message| message.src.is_client());
@@ -51,8 +51,8 @@ pub fn lines(
             None => "no reply before the run ends".into(),
             Some(Event { failure: Some(failure), kind, .. }) => describe(failure, *kind, invoked.f),
             Some(Event { kind: Kind::Info, .. }) => "the client crashes and restarts".into(),
-            // Show a reply that echoes the request as "ok", unless it contains `null`. An unchanged `null` means that a
-            // read found nothing, which is worth showing.
+            // If the reply only echoes the request, show "ok". The exception is a request that contains `null`: an
+            // echoed `null` means that a read found nothing, which is worth showing.
             Some(event) if event.value == invoked.value && !request.contains("null") => "ok".into(),
             Some(event) => quoter.quote(&words(event)),
         };

@@ -29,7 +29,7 @@ pub struct ShownPeriod {
 }
 
 impl ShownPeriod {
-    /// The period for a violation with that `finding`, `start` and `symptoms`. `None` if the whole run matters.
+    /// The period to show for a violation that starts at `start`. `None` if the whole run matters.
     pub fn of(
         finding: Finding,
         start: Time,

@@ -1,7 +1,7 @@
 //! Shortens long values without hiding the differences between them.
 //!
 //! A small object or list keeps all its elements. A large object, a large list or a long text keeps only its start and
-//! its end. It is also compared with the most similar values in the story, and keeps the first difference from each:
+//! its end, plus the first position at which it differs from each similar value in the story:
 //!
 //! ```text
 //! [0, 1, … 15 more, 17, … 30 more, 48, 49]
@@ -63,8 +63,8 @@ impl Quoter {
         cut(self.shorten(value, 0), MAX_QUOTE_CHARS)
     }
 
-    /// Quotes a long object without the parts that an earlier version of it had too: `{"term":2, "log":[… 3 as before,
-    /// 7], … the rest as before}`. Returns `None` if the objects have different fields, or if little would be omitted.
+    /// Quotes only what changed between two versions of a long object. Returns `None` if their field names differ, or
+    /// if this would save little space. Example: `{"term":2, "log":[… 3 as before, 7], … the rest as before}`.
     pub fn quote_changes(&self, old: &str, new: &str) -> Option<String> {
         // Values that have been truncated may only look equal.
         let fields = |json| parts(json).filter(|_| json.starts_with('{') && !json.contains('…'));
@@ -149,7 +149,7 @@ impl Quoter {
     }
 }
 
-/// The elements of a list, or the fields of an object, each with its label: `"name":`.
+/// Splits a list or an object into `(label, value)` pairs. A field's label is `"name":`, and an element's is empty.
 fn parts(json: &str) -> Option<Vec<(String, &str)>> {
     if json.starts_with('{') {
         let fields = Fields::read(json).ok()?;

@@ -1,5 +1,5 @@
 //! `story.txt`: the story of a small run that is invalid or ends in a crash. The story is saved because it can't be
-//! rebuilt later: the store doesn't keep the record of the nodes' activity.
+//! rebuilt later: it needs the nodes' activity, which isn't stored.
 
 use std::io::Write;
 

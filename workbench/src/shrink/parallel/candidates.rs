@@ -79,8 +79,8 @@ impl<'a> Candidates<'a> {
         Candidates { search, run }
     }
 
-    /// Returns the case without the steps that follow its failure, and then the candidates derived from that shorter
-    /// case. Returns nothing if the case has no steps after the failure.
+    /// Cuts off the steps that follow the case's failure. Returns the shortened case, followed by the candidates
+    /// derived from it. Returns nothing if there are no steps to cut off.
     pub fn cut_at_failure(&self) -> Vec<Candidate> {
         let (base, failure) = (&self.search.best, self.search.failure);
         let Some(end) = failure_time(self.run).filter(|_| !failure.is_after_faults()) else {
@@ -143,7 +143,7 @@ impl<'a> Candidates<'a> {
     }
 
     /// Whether `new` removes the network latency but still has concurrent operations. A race between those operations
-    /// would then depend on microseconds, so it might reproduce on this machine and never on another.
+    /// would then depend on microseconds, so it might reproduce only on this machine.
     fn narrows_race(&self, new: &Case) -> bool {
         let has_latency = |case: &Case| !case.options.latency.is_zero();
         self.uses_network()
@@ -168,7 +168,7 @@ impl<'a> Candidates<'a> {
         same
     }
 
-    /// Applies `edits` to the best case, one after another. Returns the result of each edit, in reverse order.
+    /// Applies `edits` to the best case cumulatively. Returns the case after each edit, the most edited case first.
     fn combined(&self, edits: &[Edit]) -> Vec<Case> {
         let mut edits = edits.to_vec();
         // An edit may shift the later entries in its pass's list, so apply the highest indexes first.
@@ -190,8 +190,8 @@ impl<'a> Candidates<'a> {
         interleave(clues.map(|clue| (2, guesses::from_clue(&pinned, &clue, faults))).collect())
     }
 
-    /// Keeps the cases that could show the same bug. A case with more latency than the best case is kept only if the
-    /// servers use the network, and if the extra latency can't cause the same failure for a different reason.
+    /// Keeps the cases that could show the same bug. A case that adds latency is dropped if the servers don't use the
+    /// network, or if the added latency could itself cause the failure.
     fn admissible(&self, cases: Vec<Case>) -> Vec<Candidate> {
         let search = &self.search;
         let is_slower = |case: &Case| case.options.latency > search.best.options.latency;

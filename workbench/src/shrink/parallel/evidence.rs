@@ -14,7 +14,7 @@ use crate::shrink::search::invocations;
 /// How many violations are used as clues. Several are used, because the first may depend on lucky timing.
 const MAX_CLUES: usize = 3;
 
-/// The operations and the time that the explanation of one violation points to.
+/// The operations and the time named in the explanation of one violation.
 pub struct Clue {
     /// The operations involved, as indexes in the order of invocation.
     pub operations: Vec<usize>,

@@ -13,7 +13,7 @@ use crate::run::{FinishedRun, check_scenario};
 use crate::shrink::case::Case;
 use crate::shrink::failure::FailureKind;
 
-/// How long [`Executor::next`] waits at most, so that its caller can react to Ctrl-C.
+/// The timeout of [`Executor::next`]. It is short, so that the caller can react to Ctrl-C.
 const POLL: Duration = Duration::from_millis(100);
 
 pub(super) trait Executor {
@@ -22,7 +22,7 @@ pub(super) trait Executor {
     /// Abandons the current round, and starts another. If the cases can't all run at once, earlier cases start first.
     fn start(&mut self, cases: Vec<Case>);
 
-    /// Like [`Executor::start`], for one case that runs while no other run is in progress.
+    /// Like [`Executor::start`], but runs a single case, with no other run in progress.
     fn start_alone(&mut self, case: Case) {
         self.start(vec![case]);
     }

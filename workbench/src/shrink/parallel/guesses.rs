@@ -20,10 +20,10 @@ use crate::shrink::case::{Case, Span};
 /// A latency that is much longer than the scheduler's jitter, so that simultaneous operations always overlap.
 const RACE_LATENCY: Duration = Duration::from_millis(50);
 
-/// How many nearby operations a guess adds to the operations that its clue names. Each count is tried in turn.
+/// A guess has the operations of its clue, plus this many nearby operations. Each count is tried in turn.
 const NEIGHBOURS: [usize; 3] = [0, 2, 6];
 
-/// How many nearby operations the last guess, an [`excerpt`] of the run, includes.
+/// The number of nearby operations in the last guess, which is an [`excerpt`] of the run.
 const EXCERPT: usize = 16;
 
 /// The guesses for a clue, the most likely first. The operations of `case` must be assigned to nodes, and be
@@ -65,8 +65,8 @@ pub fn steadier(case: &Case) -> Vec<Case> {
     vec![calm.spaced(), calm.with_spacing(1_000), calm.racing(), calm.spaced().with_race_latency()]
 }
 
-/// The operations that a clue names, plus the `count` other operations that are nearest to the clue's time. Those other
-/// operations must have a name that `is_wanted` accepts.
+/// The operations that a clue names, plus the `count` other operations that are nearest to the clue's time. `is_wanted`
+/// filters those other operations by name.
 fn suspects(case: &Case, clue: &Clue, count: usize, is_wanted: fn(&str) -> bool) -> Vec<Step> {
     let operations = case.operations();
     let is_other = |position: &usize| {
@@ -81,8 +81,8 @@ fn suspects(case: &Case, clue: &Clue, count: usize, is_wanted: fn(&str) -> bool)
     positions.into_iter().filter_map(|position| operations.get(position).cloned()).collect()
 }
 
-/// The step that started the partition that is active at `time`. If no partition is active, returns the first partition
-/// step within [`MARGIN`] after `time`.
+/// The step that started the partition in effect at `time`. If the network is whole at that time, returns the first
+/// partition step within [`MARGIN`] after `time`.
 fn partition_at(case: &Case, time: Time) -> Option<&Step> {
     let changes = case.scenario.steps.iter();
     let changes = changes.filter(|step| matches!(step.action, Action::Partition(_) | Action::Heal));
@@ -144,7 +144,7 @@ impl Case {
         nodes.collect()
     }
 
-    /// Removes nodes that get no operations, until `count` nodes remain or none is idle.
+    /// Reduces the cluster to `count` nodes, or as near as possible. Only nodes without operations are removed.
     fn with_nodes(&self, count: usize) -> Case {
         let (all, involved) = (self.options.nodes.count(), self.involved_nodes());
         let idle = (0..all).rev().filter(|node| !involved.contains(node));

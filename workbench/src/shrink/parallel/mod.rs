@@ -15,9 +15,8 @@
 //! The simplifications come from the passes of the sequential search: see `candidates`. `rank` compares cases.
 //!
 //! A single failure may be due to chance, so the next round also repeats the best case. If that case rarely fails,
-//! `trials` falls back to a larger case. If any case was flaky, the search ends with an extra round of repeats, and the
-//! reported failure rate is computed from that round. The winner then runs with no other run beside it,
-//! because concurrent runs can disturb each other.
+//! `trials` falls back to a larger case. If any case was flaky, an extra round of repeats picks the winner and measures
+//! its failure rate. Finally, the winner runs alone, because concurrent runs can disturb each other.
 //!
 //! Shrinking never shortens the recovery time, because a correct node could then fail just for being slow.
 
@@ -58,7 +57,7 @@ pub(crate) struct Confirmed<R> {
 }
 
 impl<R: CaseRun> Confirmed<R> {
-    /// Whether the failure has never occurred again.
+    /// Whether the case passed in all its repeats, and also when it ran alone.
     pub fn is_unconfirmed(&self) -> bool {
         self.repeats.failed == 0 && self.fails_alone == Some(false)
     }

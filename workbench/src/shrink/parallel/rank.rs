@@ -8,8 +8,8 @@ use world::time::Time;
 use crate::options::Concurrency;
 use crate::shrink::case::Case;
 
-/// How long a real node may need to act on a request. If a fault follows a request sooner than this, the node may send
-/// its messages before the fault in one run, and after the fault in the next.
+/// How long a real node may need to act on a request. A fault that comes sooner after a request races with the node's
+/// messages, so the outcome may differ between runs.
 pub const MARGIN: Duration = Duration::from_millis(100);
 
 /// The size of a case. Sizes are compared field by field, in this order.
@@ -19,7 +19,7 @@ pub struct Size {
     operations: usize,
     faults: usize,
     nodes: usize,
-    /// How many of these three are random in the case: message loss, duplication and latency.
+    /// How many network conditions are random, out of message loss, duplication and latency.
     random_conditions: usize,
     message_faults: usize,
 }

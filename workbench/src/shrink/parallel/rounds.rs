@@ -26,14 +26,14 @@ const MAX_TIDYING: usize = 2;
 /// How long a round continues after a smaller case has failed, so that runs of a similar length can finish.
 const GRACE: Duration = Duration::from_secs(3);
 
-/// If failures are flaky, a round repeats this many of the best cases, and runs each candidate up to this many times.
+/// With flaky failures, a round repeats the `HEDGE` best cases, and runs each candidate up to `HEDGE` times.
 const HEDGE: usize = 3;
 
-/// A best case with more operations than this will probably be replaced soon, so it is repeated only in rounds that
-/// have fewer than `WIDTH` candidates.
+/// A best case with more operations than this will probably be replaced soon, so confirming it has low priority. It is
+/// repeated only if the round has fewer than `WIDTH` candidates.
 const FEW_OPERATIONS: usize = 12;
 
-/// How many times a flaky case may pass on its own before concurrent runs are suspected.
+/// If a flaky case runs alone this many times without failing, concurrent runs may have caused its failures.
 const ATTEMPTS_ALONE: usize = 3;
 
 pub struct Progress<'a> {
@@ -97,9 +97,9 @@ impl<R: CaseRun> Rounds<R> {
         }
     }
 
-    /// Runs a last round if any case was flaky, because the best case may have ranked first only by chance. The ranking
-    /// also considers reliability, so the best case may not be the simplest. The round repeats both cases, and the
-    /// simplest wins unless the best fails clearly more often.
+    /// Runs a last round if any case was flaky, because chance may then have affected the ranking. The round repeats
+    /// the best case and the simplest case, which can differ because the ranking also considers reliability. The
+    /// simplest case wins unless the best case fails clearly more often.
     fn confirm(
         &mut self,
         executor: &mut impl Executor<Run = R>,
@@ -125,8 +125,7 @@ impl<R: CaseRun> Rounds<R> {
         self.run_alone(executor, should_continue)
     }
 
-    /// Runs the best case while nothing else runs. A failure that is flaky may be caused by concurrent runs, if their
-    /// nodes share a file or a port.
+    /// Runs the best case alone. Concurrent runs can cause a flaky failure if their nodes share a file or a port.
     fn run_alone(
         &mut self,
         executor: &mut impl Executor<Run = R>,
@@ -166,7 +165,7 @@ impl<R: CaseRun> Rounds<R> {
         };
         let steadier = flaky.map(|flaky| self.derive(flaky, |source| source.steadier()));
         let simpler = self.derive(best, |source| {
-            // If a round has found nothing smaller, the steps after the failure may be needed after all.
+            // Stop cutting after a round without progress, because the steps after the failure may be needed after all.
             let cut = if self.idle == 0 { source.cut_at_failure() } else { vec![] };
             [cut, source.all(&self.edits)].concat()
         });
@@ -199,8 +198,8 @@ impl<R: CaseRun> Rounds<R> {
         })
     }
 
-    /// Runs a round. Once a smaller case has failed, the round may end early. It first waits for every running case
-    /// that has at most half as many operations as the new best case, and then continues for at most `GRACE`.
+    /// Runs a round. Once a smaller case has failed, the round doesn't wait for all its runs. It waits only for much
+    /// smaller cases (at most half the operations of the new best case), and then for at most `GRACE`.
     fn run_round(
         &mut self,
         round: &[Candidate],
@@ -232,8 +231,8 @@ impl<R: CaseRun> Rounds<R> {
         }
         let best = self.trials.best();
         self.idle = if best.size < before { 0 } else { self.idle + 1 };
-        // Keep only the edits that removed no operation. An edit is just an index into a list of simpler cases, so an
-        // edit that removed operations would remove different ones when it is applied to the new best case.
+        // Discard the edits that removed operations. An edit is just an index into a list of simpler cases, so on the
+        // new best case it would remove different operations.
         failed.retain(|other| {
             other.case != best.case && Size::of(&other.case).operations() == before.operations()
         });

@@ -126,8 +126,8 @@ impl<R> Trials<R> {
         self.failing.iter().take_while(|trial| trial.missing_repeats() > 0)
     }
 
-    /// The simplest flaky case. Returns `None` if the best case is smaller than that case, or if the best case has the
-    /// same size and has failed in all its runs, including a full set of repeats.
+    /// The simplest flaky case, unless the best case makes it irrelevant. The best case does so if it is smaller, or if
+    /// it is equally small and confirmed: it has had all its repeats and has never passed.
     pub fn flaky(&self) -> Option<&Trial<R>> {
         let flaky = self.failing.iter().filter(|trial| trial.is_flaky);
         let flaky = flaky.min_by_key(|trial| (trial.size, &trial.clutter))?;

@@ -2,7 +2,7 @@
 //!
 //! A trace covers a *window*, which is a time range of the run. The same window always produces the same bytes. The
 //! trace is an object with the fields below. Times are in units of 100 µs since the start of the main phase, rounded
-//! down. A list marked "differences" holds the first number, and then each number minus the previous one.
+//! down. A list marked "differences" is delta-encoded: 5, 7, 10 is stored as `[5, 2, 3]`.
 //!
 //! | field | what |
 //! |---|---|
@@ -13,22 +13,25 @@
 //! | `from`, `to` | the window |
 //! | `partitions` | objects with `number`, `shape`, `sides` (as text), `from`, `until` (`null`: never healed), `blocked`: for each node, the nodes that it can't receive from |
 //! | `outages` | if nodes were killed or paused: objects with `node`, `kind` (`killed` or `paused`), `from`, `until` (`null`: to the end), and `destroyed` if the node never returns |
-//! | `standings` | if the members can change: a list of `[time, letters]`; see `standings.rs` |
+//! | `standings` | if the cluster's membership can change: a list of `[time, letters]`; see `standings.rs` |
 //! | `shapes` | the shapes of message bodies. A shape lists the fields in order, each as `[name]`, or as `[name, value]` if all bodies of the shape share the value |
 //! | `routes` | `[src, dest, shape]`: nodes are numbered from 0, `services` follow the last node, and clients c0, c1, … are -1, -2, … |
 //! | `route` | for each message, ordered by end time: the index of its route |
 //! | `ended` | for each message: when it was delivered, dropped or lost; differences |
 //! | `flight` | for each message: how long it was in flight |
-//! | `fate` | one letter per message: `d`elivered, dropped at a `p`artition, `l`ost (`--loss`), `m`issed by a node that was down, `u`nder way when the run ended (such a message ends when the trace ends) |
+//! | `fate` | one letter per message; see below |
 //! | `duplicates` | the messages that are second copies (`--duplicate`); differences |
-//! | `fields` | the values that fill each message's shape, concatenated |
+//! | `fields` | the field values of all message bodies in one list, except the values that are in `shapes` |
 //! | `values` | the values that clients had broadcast by the end; differences |
 //! | `told` | for each node: the values that it had received before the window; differences |
 //! | `copies` | for each value: the indexes of the messages that carry it to a node; differences |
-//! | `logs` | the logs that clients have seen, if any. Each log's name maps to a list of `[message, node, offset, content]`. An entry is listed once per node, at the first `message` in which that node returned it. `message` is -1 before the window, `node` is -1 for an acknowledged send, and `content` is `null` for a committed offset |
+//! | `logs` | the Kafka-style logs that clients have seen, if any; see `TraceLogs` in `../logs.rs` |
 //! | `states` | the known state of nodes, disks and services, if any: objects with `of` (a node or a service, as in `routes`), `kind`, `changes` and `after`; see `states.rs` |
 //! | `violation` | the run's first violation, if its last symptom is in the window; see `violation.rs` |
 //! | `left_out` | how many later messages were omitted |
+//!
+//! A `fate` is `d` (delivered), `p` (dropped by a partition), `l` (lost through `--loss`), `m` (missed by a node that
+//! was down) or `u` (still under way when the run ended). A `u` message ends when the trace ends.
 //!
 //! A value that JavaScript would alter, such as a number of 20 digits, is stored as `{"": "its text"}`. A body without
 //! a usable shape has the shape `[]` and one value: the body's text, truncated if it is very long.

@@ -7,7 +7,7 @@ use world::time::Time;
 
 use super::units::units;
 
-/// After each event, one letter per node: `s`pare, `j`oining, `m`ember or `r`emoved.
+/// The membership after each event, as one letter per node: `s` (spare), `j` (joining), `m` (member) or `r` (removed).
 pub fn standings(events: &[(Time, MembershipEvent)], nodes: &NodeNames) -> Vec<(i64, String)> {
     let (mut membership, mut requested) = (Membership::new(nodes.count(), 0), vec![]);
     let after = |(time, event): &(Time, MembershipEvent)| {

@@ -13,9 +13,8 @@
 //! | `logged` | one more line of the node's log; `null` if later lines are omitted |
 //! | `service` | an object of keys, or the last timestamp of `lin-tso` |
 //!
-//! A track that has the field `after` can change several times in one instant. For each change, `after` has the index
-//! of the message that the node had just read, or -1 if there is none. A track without `after` keeps only the last
-//! value of each instant.
+//! Most tracks keep only the last value of each instant. A track with the field `after` can keep several. For each
+//! change, `after` gives the index of the message that the node had just read, or -1 if there is none.
 //!
 //! Large values are [abridged](world::json::abridge). In a long run, they are abridged further.
 
@@ -31,7 +30,7 @@ use world::time::Time;
 use super::units::units;
 use crate::report::message_window::{Message, MessageWindow};
 
-/// The size limit for all tracks of one kind, split equally. Once a track has used up its share, its value is unknown.
+/// The tracks of one kind share this many bytes equally. A track that exceeds its share ends with an unknown value.
 const MAX_BYTES_PER_KIND: usize = 2 * 1024 * 1024;
 
 /// The entry in `after` for a change that comes before all messages of its instant.
@@ -128,8 +127,8 @@ impl TraceTrack {
     /// Adds a change, unless the value stays the same. Returns how many bytes it has added.
     fn push(&mut self, time: i64, after: Option<i64>, json: String) -> usize {
         let is_same_instant = self.changes.last().is_some_and(|(last, _)| *last == time);
-        // If the window omits the message that caused this change, `after` is -1, which would put the change before the
-        // earlier changes of the same instant. So never let `after` decrease within an instant.
+        // Never let `after` decrease within an instant, because that would reorder the changes. It could otherwise drop
+        // to -1, if the window omits the message that caused this change.
         let after = after.max(self.after.last().copied().filter(|_| is_same_instant));
         if self.kind != "logged" {
             if is_same_instant && after == self.after.last().copied() {

@@ -8,7 +8,7 @@
 //! | one of two conflicting claims about a key's value | `claim`, the key and the value, both as text |
 //! | a crash | none |
 //!
-//! If the marked operations are reads that are missing a value, the violation's field `missing` is that value.
+//! If the violation is that reads didn't return a value, the field `missing` holds that value.
 
 use serde::Serialize;
 use world::time::Time;
@@ -39,8 +39,8 @@ impl TraceViolation {
     pub(super) fn of(message_window: &MessageWindow, to: Time) -> Option<TraceViolation> {
         let MessageWindow { info, window, conflict, evidence, .. } = message_window;
         let Evidence { symptoms, missing, final_reads } = evidence;
-        // One node can make both conflicting claims in the same instant, so node and time don't identify a claim. Each
-        // mark therefore removes its claim from this list, which leaves the other claim for the other mark.
+        // One node can make both conflicting claims in the same instant, so node and time may match both. Each mark
+        // removes its claim from this list, so that no claim is used twice.
         let mut claims = vec![];
         if let Some(conflict) = conflict {
             let texts = conflict.shown_values().map(|value| [conflict.shown_key(), value]);
