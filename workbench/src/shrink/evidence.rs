@@ -16,7 +16,7 @@ use crate::report::violation::is_in_focus;
 use crate::run::{FinishedRun, KeptJournal, check_scenario};
 use crate::shrink::search::invocations;
 
-/// The operations and the time that the explanation of one violation points to.
+/// The operations and the time named in the explanation of one violation.
 pub struct Clue {
     /// The operations involved, as indexes in the order of invocation.
     pub operations: Vec<usize>,
