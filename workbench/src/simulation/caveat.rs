@@ -90,14 +90,13 @@ impl fmt::Display for Caveat {
 ///
 /// Fails if a run cannot be started, or stalls.
 pub fn caveats(program: &Program, options: &Options, seed: u64) -> Result<Vec<Caveat>, Error> {
-    let written = Arc::new(Mutex::new(vec![]));
-    let journal = Journal::new(InMemory(written.clone()), &options.for_seed(seed).nodes);
+    let written = InMemory::default();
+    let journal = Journal::new(written.clone(), &options.for_seed(seed).nodes);
     if let (_, Err(Error::Storm { .. })) = simulate_run(program.clone(), options, seed, journal)? {
         // Skip the second run, because a message storm takes seconds to simulate.
         return Ok(vec![]);
     }
-    let written = std::mem::take(&mut *written.lock());
-    compare(program, options, seed, Cursor::new(written))
+    compare(program, options, seed, Cursor::new(written.take()))
 }
 
 /// Simulates a seed again, and compares the run with the `journal` of the first run. The second run doesn't call

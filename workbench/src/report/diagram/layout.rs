@@ -226,9 +226,9 @@ impl<'a> Layout<'a> {
             Fate::Dropped { partition: number, .. } => {
                 (self.stop(number, source, target), End::Dropped)
             }
-            Fate::Lost { .. } => (middle(source, target), End::Lost),
+            Fate::Lost { .. } => (f64::midpoint(source, target), End::Lost),
             Fate::Missed { .. } => (target, End::Missed),
-            Fate::UnderWay => (middle(source, target), End::Edge),
+            Fate::UnderWay => (f64::midpoint(source, target), End::Edge),
         };
         let window = self.selection.window;
         let ended = message.fate.time().unwrap_or(window.to);
@@ -259,8 +259,4 @@ impl<'a> Layout<'a> {
         let near = |one: &f64, other: &f64| (one - source).abs().total_cmp(&(other - source).abs());
         between.min_by(near).unwrap_or(target - GATE_WIDTH * (target - source).signum())
     }
-}
-
-fn middle(one: f64, other: f64) -> f64 {
-    f64::midpoint(one, other)
 }

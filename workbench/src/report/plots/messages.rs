@@ -5,7 +5,7 @@ use std::io;
 use world::text::counted;
 
 use super::Plot;
-use super::frame::{Across, Frame, Item};
+use super::frame::{Across, Frame, Item, duration};
 use super::marks::{Mark, MarkShape, colour};
 use crate::output::run_info::RunInfo;
 use crate::report::ticks::ticks;
@@ -22,7 +22,7 @@ pub fn plot(info: &RunInfo, traffic: &Traffic) -> io::Result<Plot> {
         let rates = series.counts.iter().enumerate();
         let rates = rates.map(|(place, &count)| {
             let middle = (place as f64 + 0.5) * stretch;
-            (middle.min(info.end.seconds().max(1.0)), count as f64 / stretch)
+            (middle.min(duration(info)), count as f64 / stretch)
         });
         rates.collect::<Vec<_>>()
     };

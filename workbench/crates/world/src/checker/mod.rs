@@ -18,5 +18,5 @@ pub(crate) use quantiles::quantiles;
 pub use quantiles::{QUANTILE_POINTS, Quantiles, at_points, quantile};
 pub use stats::{Counts, Failures, StatsResults};
 pub use targets::{Target, Targets, rounded};
-pub use unreachable::Unreachable;
+pub use unreachable::{RECOVERY_GRACE, Unreachable};
 pub use verdict::Verdict;

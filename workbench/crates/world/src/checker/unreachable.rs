@@ -9,8 +9,8 @@ use crate::record::history::{Event, Failure, History};
 use crate::record::outages::{Outage, outages};
 use crate::time::Time;
 
-/// How long a node may take to recover from an outage.
-const GRACE: Duration = Duration::from_secs(1);
+/// How long a node may take to recover from an outage. `--excuse-outages` also excuses failures during this time.
+pub const RECOVERY_GRACE: Duration = Duration::from_secs(1);
 
 /// The operations that failed while their node was down or paused, or shortly afterwards.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -67,7 +67,7 @@ pub(crate) fn failed_operations<'a>(
         let (node, at, failure) = (operation.node, completed?.time, completed?.failure.as_ref()?);
         let outages = &by_node[node];
         let last = outages[..outages.partition_point(|outage| outage.from <= at)].last();
-        let is_unreachable = last.is_some_and(|last| last.meets(invoked.time - GRACE, at));
+        let is_unreachable = last.is_some_and(|last| last.meets(invoked.time - RECOVERY_GRACE, at));
         Some(FailedOperation { node, invoked, at, failure, is_unreachable })
     })
 }

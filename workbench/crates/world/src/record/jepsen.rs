@@ -86,8 +86,7 @@ pub fn error(failure: &Failure) -> Edn {
     match failure {
         Failure::Timeout => Edn::keyword("net-timeout"),
         Failure::Reply { code, text } => {
-            let number = code.as_u64().and_then(|code| u32::try_from(code).ok());
-            let named = number.and_then(|code| ErrorCode::from(code).name());
+            let named = failure.code().and_then(ErrorCode::name);
             let name = named.map_or(Edn::from(code), Edn::keyword);
             Edn::Vector(vec![name, Edn::from(text.as_str())])
         }

@@ -95,7 +95,7 @@ impl Session for IdClient {
     }
 
     fn probe(&self, _main_phase: &History, _number: usize, _turn: usize) -> Option<Request> {
-        Some(Request { f: "generate", value: None })
+        Some(GENERATE)
     }
 
     fn client(&self) -> Box<dyn Client> {

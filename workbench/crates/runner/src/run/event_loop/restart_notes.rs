@@ -4,19 +4,14 @@
 //! for a process that mishandles a message that came before `init`, and the other is for a process that is slow to
 //! answer `init`. Simulated nodes never need these two notes, because `common` handles `init` for them.
 
-use std::time::Duration;
-
 use serde_json::value::RawValue;
+use world::checker::RECOVERY_GRACE;
 use world::endpoint::Endpoint;
 use world::record::outages::{OutageKind, outages};
 use world::text::wrap;
 use world::time::Time;
 
 use super::EventLoop;
-
-/// How long a node may take to recover after a restart. With `--excuse-outages`, operations that fail during this time
-/// don't count against availability.
-const GRACE: Duration = Duration::from_secs(1);
 
 /// The latest restart of a process.
 #[derive(Debug, Clone, Copy)]
@@ -72,7 +67,7 @@ impl EventLoop<'_> {
             " It then received a message before init, as any restarted node can."
         } else if self.has_topology() && !is_restarting && !self.nodes[node].has_contacted_peer {
             " It has not contacted another node since. A restarted node gets no second topology."
-        } else if is_restarting || self.now() < restarted + GRACE {
+        } else if is_restarting || self.now() < restarted + RECOVERY_GRACE {
             ""
         } else {
             return None;
@@ -87,10 +82,10 @@ impl EventLoop<'_> {
     }
 
     /// Returns the node's restart time if the node may still be handling a message that arrived before `init`. We
-    /// assume that the node handles such a message within `GRACE` of answering `init`.
+    /// assume that the node handles such a message within `RECOVERY_GRACE` of answering `init`.
     pub(super) fn reacts_to_early_message_since(&self, node: usize) -> Option<Time> {
         let Restart { at, has_early_message, answered } = self.nodes[node].restart?;
-        let is_recent = answered.is_none_or(|answered| self.now() < answered + GRACE);
+        let is_recent = answered.is_none_or(|answered| self.now() < answered + RECOVERY_GRACE);
         (has_early_message && is_recent).then_some(at)
     }
 
@@ -127,7 +122,7 @@ impl EventLoop<'_> {
             || state.resumed.is_some()
             || self.watchdog.delay().is_some_and(|delay| delay.is_backlog);
         let took = self.now().since(at);
-        if took > GRACE
+        if took > RECOVERY_GRACE
             && !is_excused
             && !std::mem::replace(&mut self.restart_notes.slow_init, true)
         {
@@ -135,7 +130,7 @@ impl EventLoop<'_> {
             let rule = format!(
                 "Clients don't wait for a restarted node to be ready, and --excuse-outages covers only the \
                  first {} s after a restart.",
-                GRACE.as_secs()
+                RECOVERY_GRACE.as_secs()
             );
             self.print_note(node, at, &what, &rule);
         }

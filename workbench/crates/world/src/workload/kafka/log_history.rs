@@ -51,11 +51,15 @@ impl LogOperation<'_> {
         }
     }
 
+    /// The entries that the operation returned, by key. Empty unless it was a poll.
+    pub(crate) fn polled(&self) -> &[(usize, Entries)] {
+        if let LogAction::Poll(polled) = &self.action { polled } else { &[] }
+    }
+
     /// The messages that the operation returned at `offset`. Empty unless it was a poll.
     pub fn returned(&self, key: usize, offset: i64) -> impl Iterator<Item = &LogMessage> {
-        let polled = if let LogAction::Poll(polled) = &self.action { &**polled } else { &[] };
-        let entries =
-            polled.iter().filter(move |(other, _)| *other == key).flat_map(|(_, all)| all);
+        let entries = self.polled().iter().filter(move |(other, _)| *other == key);
+        let entries = entries.flat_map(|(_, all)| all);
         entries.filter(move |(other, _)| *other == offset).map(|(_, message)| message)
     }
 

@@ -3,7 +3,7 @@
 use super::known_log::KnownLog;
 use crate::edn::Edn;
 use crate::record::jepsen;
-use crate::workload::kafka::log_history::{LogAction, LogOperation};
+use crate::workload::kafka::log_history::LogOperation;
 use crate::workload::kafka::message::LogMessage;
 
 /// An anomaly in the log of one key.
@@ -198,8 +198,7 @@ const LONG_POLL: usize = 1_000;
 /// number of messages as `:messages`. The messages themselves are in `history.json`, in the event with the same index.
 fn operation(operation: &LogOperation) -> Edn {
     let event = operation.completion;
-    let polled = if let LogAction::Poll(polled) = &operation.action { &**polled } else { &[] };
-    let messages: usize = polled.iter().map(|(_, entries)| entries.len()).sum();
+    let messages: usize = operation.polled().iter().map(|(_, entries)| entries.len()).sum();
     if messages <= LONG_POLL {
         return jepsen::operation(event, jepsen::steps(event));
     }

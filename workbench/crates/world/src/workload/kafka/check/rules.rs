@@ -113,8 +113,7 @@ fn polls<'a>(
     history: &'a LogHistory<'a>,
 ) -> impl Iterator<Item = (&'a LogOperation<'a>, usize, &'a Entries)> {
     history.operations.iter().flat_map(|operation| {
-        let polled = if let LogAction::Poll(polled) = &operation.action { &**polled } else { &[] };
-        polled.iter().map(move |(key, entries)| (operation, *key, entries))
+        operation.polled().iter().map(move |(key, entries)| (operation, *key, entries))
     })
 }
 

@@ -187,9 +187,8 @@ fn answers<'a>(anomaly: &LogAnomaly<'a>, log: &KnownLog<'a>) -> Vec<Sighting<'a>
         LogFault::LostWrite { message, writer, max_read, .. } => {
             // `max_read` is the poll that read furthest in the log. Take the message from that poll's own reply,
             // because other polls may have returned a different message at the same offset.
-            let polled =
-                if let LogAction::Poll(polled) = &max_read.action { &**polled } else { &[] };
-            let entries = polled
+            let entries = max_read
+                .polled()
                 .iter()
                 .filter(|(key, _)| *key == anomaly.key)
                 .flat_map(|(_, entries)| entries);

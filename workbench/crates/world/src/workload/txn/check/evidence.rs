@@ -56,6 +56,7 @@ pub struct Dependency {
     /// The corresponding step of the later transaction.
     pub after: StepId,
 }
+
 /// The results of the checks that run before the search for cycles.
 #[derive(Debug, Default)]
 pub struct Findings {

@@ -138,12 +138,11 @@ impl<'a> EndedRun<'a> {
     fn find_writes(&mut self) {
         let mut is_written = vec![false; self.writers.len()];
         for (index, transaction) in self.transactions.all.iter().enumerate() {
-            let is_unknown = match transaction.kind {
-                Kind::Ok => is_altered(transaction),
-                kind => kind != Kind::Info,
+            let has_writes = match transaction.kind {
+                Kind::Ok => !is_altered(transaction),
+                kind => kind == Kind::Info,
             };
-            for (step, operation) in transaction.steps().iter().enumerate().filter(|_| !is_unknown)
-            {
+            for (step, operation) in transaction.steps().iter().enumerate().filter(|_| has_writes) {
                 let Access::Write(value) = operation.access else { continue };
                 let id = StepId { transaction: index, step };
                 let is_first = !std::mem::replace(&mut is_written[value], true);

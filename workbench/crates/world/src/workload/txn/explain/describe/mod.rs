@@ -338,10 +338,7 @@ impl Explainer<'_> {
     /// Describes a step: `read key 5 = 2`, `wrote key 5 = 3` or `appended 3 to key 5`.
     fn did(&self, step: StepId) -> String {
         let kind = self.transactions().all[step.transaction].kind;
-        self.did_what(self.transactions().micro_operation(step), kind)
-    }
-
-    fn did_what(&self, MicroOperation { key, access }: &MicroOperation, kind: Kind) -> String {
+        let MicroOperation { key, access } = self.transactions().micro_operation(step);
         let name = self.key(*key);
         match (access, self.objects) {
             (Access::Read(_), _) if kind != Kind::Ok => format!("asked for {name}"),
