@@ -322,7 +322,7 @@ pub(crate) fn shrink_with(
     let mut judge = Simulator::new(program, max_work, max_operations, &mut should_continue);
     judge.exception = exception;
     let mut search = Search::new(judge, case, failure);
-    let is_cut_short = search.run(*first).is_err();
+    let is_cut_short = search.run(&first).is_err();
     let Search { best: case, failure, runs, .. } = search;
     Ok(Shrunk { case, failure, from: origin(failure), runs, is_cut_short })
 }

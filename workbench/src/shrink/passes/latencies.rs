@@ -39,9 +39,12 @@ impl Case {
 }
 
 impl<J: Judge> Search<J> {
-    /// Tries the run with a constant latency, which makes the timing of each operation independent of earlier ones.
-    /// Runs with long outages are slow to shrink, so failed requests are first tried without outages.
+    /// Tries a [chaotic](Case::is_chaotic) run with a constant latency, which makes its timing less fragile. Runs with
+    /// long outages are slow to shrink, so failed requests are first tried without outages.
     pub fn make_latency_constant(&mut self) -> Result<(), Over> {
+        if !self.best.is_chaotic() {
+            return Ok(());
+        }
         let mut constant = self.best.with_operations_at_nodes();
         (constant.options.latency_dist, constant.options.latency_until) = (None, None);
         let calm =

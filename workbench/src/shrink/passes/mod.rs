@@ -15,7 +15,6 @@ use world::record::recording::Recording;
 
 use crate::shrink::MAX_RUNS;
 use crate::shrink::case::Case;
-use crate::shrink::evidence::clues_in_history;
 use crate::shrink::judge::Judge;
 use crate::shrink::search::{Over, Search};
 
@@ -59,50 +58,48 @@ impl<J: Judge> Search<J> {
 
     /// Searches until there is nothing left to try. `first` is the recording of the original run.
     ///
-    /// Fails if the search was cut short.
-    pub fn run(&mut self, first: Recording) -> Result<(), Over> {
-        self.remember(&first);
+    /// Fails as soon as the budget is spent. The remaining passes are not started, because a pass can take minutes just
+    /// to list its candidates.
+    pub fn run(&mut self, first: &Recording) -> Result<(), Over> {
+        self.remember(first);
         // Nodes that must pass a liveness check have timers, so even an idle period costs messages.
         self.is_time_expensive =
             self.best.options.added().liveness.is_some() || self.best.is_chaotic();
-        let with_fewer_checks = self.best.with_fewer_checks(self.failure, &first.history);
-        if self.best.is_chaotic() {
-            let whole = with_fewer_checks.clone().unwrap_or_else(|| self.best.clone());
-            let clues = clues_in_history(&self.best, self.failure, &first);
-            if self.reschedule_suspects(&whole, &clues)? {
-                return self.try_all(MAX_CYCLES);
-            }
-        }
-        self.keep_first_that_fails(with_fewer_checks)?;
-        self.keep_if_fails(self.best.with_faults_by_name(first.faults))?;
-        self.isolate_reconfigurations()?;
-        if self.best.is_chaotic() {
-            self.make_latency_constant()?;
-        }
-        self.try_all(MAX_CYCLES)
+        self.narrow(first)?;
+        self.refine(MAX_CYCLES)
     }
 
-    /// Runs the passes. Returns `Over` as soon as the budget is spent, without starting the remaining passes, because a
-    /// pass can take minutes just to list its candidates. Also returns `Over` if the refinements were still making
-    /// progress after `cycles` repetitions.
-    fn try_all(&mut self, cycles: usize) -> Result<(), Over> {
+    /// Runs the passes that remove most of the original run, once each.
+    fn narrow(&mut self, first: &Recording) -> Result<(), Over> {
         const PATIENCE: usize = 200;
+        let original = self.best.clone();
+        if !(original.is_chaotic() && self.reschedule_suspects(&original, first)?) {
+            self.keep_first_that_fails(original.with_fewer_checks(self.failure, &first.history))?;
+            self.keep_if_fails(self.best.with_faults_by_name(first.faults.clone()))?;
+            self.isolate_reconfigurations()?;
+            self.make_latency_constant()?;
+        }
         self.drop_kinds_of_faults()?;
-        let drawn = self.best.clone();
         self.cut_at_failure()?;
         self.name_latencies()?;
         self.pin_operations()?;
         self.zoom_in()?;
-        if self.is_time_expensive && self.is_long() {
-            self.narrow_to_failure()?;
-        }
+        self.narrow_to_failure()?;
         self.start_with_few()?;
         self.try_single_nodes()?;
         self.thin_out_steps()?;
         self.close_gaps()?;
-        if !self.drop_operations_within(PATIENCE)? && !self.is_small() {
-            self.start_with_a_part_of(&drawn)?;
+        let is_stuck = !self.drop_operations_within(PATIENCE)? && self.is_long();
+        if is_stuck && !original.is_chaotic() {
+            self.reschedule_suspects(&original, first)?;
+            self.name_latencies()?;
         }
+        Ok(())
+    }
+
+    /// Repeats the refinements until they change nothing. Returns `Over` if they were still making progress after
+    /// `cycles` repetitions.
+    fn refine(&mut self, cycles: usize) -> Result<(), Over> {
         let mut is_settled = false;
         for _ in 0..cycles {
             let before = self.best.clone();
@@ -143,7 +140,7 @@ mod tests {
             let mut should_continue = |_: &Case, _, _| true;
             let judge = Simulator::new(&silent, max_work, usize::MAX, &mut should_continue);
             let mut search = Search::new(judge, case.clone(), FailureKind::NodeFailed);
-            search.try_all(cycles).is_ok()
+            search.refine(cycles).is_ok()
         };
         assert!(is_complete(MAX_CYCLES, u64::MAX));
         assert!(!is_complete(1, u64::MAX));

@@ -3,7 +3,7 @@
 use world::compact::SortCompact;
 use world::plan::scenario::Step;
 
-use crate::shrink::case::{Case, Span};
+use crate::shrink::case::Span;
 use crate::shrink::judge::Judge;
 use crate::shrink::minimize::{minimize, thin_out};
 use crate::shrink::search::{Over, Search};
@@ -35,6 +35,9 @@ impl<J: Judge> Search<J> {
     /// later operations can't affect earlier ones. Then makes one quick pass to remove earlier operations. Each
     /// remaining message keeps its latency.
     pub fn narrow_to_failure(&mut self) -> Result<(), Over> {
+        if !self.is_time_expensive || !self.is_long() {
+            return Ok(());
+        }
         let (operations, spans) = (self.best.operations(), self.best.spans());
         let mut fails = |part: &[Step]| self.keep_if_fails_as_slow(self.best.with(part, &spans));
         let (mut too_few, mut enough) = (0, operations.len());
@@ -62,23 +65,6 @@ impl<J: Judge> Search<J> {
             self.keep_if_fails(self.best.with(&operations[..FEW], &[]).with_spacing(1_000))?;
         }
         Ok(())
-    }
-
-    /// Looks for the failure in short excerpts of the run `whole`. Each excerpt gets a different seed, and is tried
-    /// twice: with all its operations at once, and with its original timing. This helps when delta debugging can remove
-    /// hardly any operation, because each removal changes all later random numbers.
-    pub fn start_with_a_part_of(&mut self, whole: &Case) -> Result<(), Over> {
-        const LENGTH: usize = 24;
-        const TRIES: u64 = 60;
-        let operations = whole.operations();
-        let parts = operations.chunks(LENGTH).cycle().zip(1..=TRIES).flat_map(|(part, seed)| {
-            let part = Case { seed, ..whole.with(part, &[]).with_earlier_start(1) };
-            [part.without_latency().with_operations_at_nodes().with_spacing(0), part]
-        });
-        if self.best.operations().len() > 2 * LENGTH {
-            self.keep_first_that_fails(parts)?;
-        }
-        self.name_latencies()
     }
 
     /// Reduces a run that seems to need many operations. Testing each operation is expensive, so this removes faults

@@ -1,9 +1,9 @@
-//! Shrinks a long run with outages and random latencies, by rescheduling the few operations that a violation names.
+//! Shrinks a long run by rescheduling the few operations that a violation names.
 //!
-//! In such a run, an operation fails because something interrupts it at the wrong moment. That moment depends on every
+//! Some bugs show only if an operation is interrupted at the wrong moment. In a busy run, that moment depends on every
 //! earlier slow message and competing operation, so delta debugging can remove hardly any of them. This pass starts
 //! again from an empty run instead. It takes the *suspects*, which are the operations that a violation names and a few
-//! of their neighbours, and tries them in many random schedules. Most schedules interrupt the first suspect:
+//! of their neighbours, and tries them in many random schedules. If the run has outages, most schedules look like this:
 //!
 //! ```text
 //! 0.000 s  operation at n0
@@ -30,11 +30,12 @@ use world::plan::node_faults::NodeFault;
 use world::plan::scenario::{Action, Step};
 use world::random;
 use world::record::outages::Verb;
+use world::record::recording::Recording;
 use world::time::Time;
 use world::workload::WorkloadKind;
 
 use crate::shrink::case::Case;
-use crate::shrink::evidence::Clue;
+use crate::shrink::evidence::{Clue, clues_in_history};
 use crate::shrink::failure::FailureKind;
 use crate::shrink::judge::Judge;
 use crate::shrink::search::{Over, Search};
@@ -61,14 +62,21 @@ const SECOND: Duration = Duration::from_secs(1);
 const LONG_OUTAGE: Duration = Duration::from_secs(6);
 
 impl<J: Judge> Search<J> {
-    /// Tries random schedules of the suspects that `clues` point to in `whole`, a [chaotic](Case::is_chaotic) version
-    /// of the best run. Returns true if a schedule has replaced the best run.
-    pub fn reschedule_suspects(&mut self, whole: &Case, clues: &[Clue]) -> Result<bool, Over> {
-        let mut scheduler = Scheduler::new(whole, &self.delays, self.failure);
+    /// Tries random schedules of the suspects in `first`, which is the recording of the long run `original`. Returns
+    /// true if a schedule has replaced the best run.
+    pub fn reschedule_suspects(
+        &mut self,
+        original: &Case,
+        first: &Recording,
+    ) -> Result<bool, Over> {
+        let clues = clues_in_history(original, self.failure, first);
+        let with_fewer_checks = original.with_fewer_checks(self.failure, &first.history);
+        let whole = with_fewer_checks.as_ref().unwrap_or(original);
+        let mut scheduler = Scheduler::new(whole, &first.delays, self.failure);
         let operations = whole.operations();
         let mut related = None;
         for seed in 1..=SCHEDULES {
-            let suspects = suspects(&operations, clues, &mut scheduler.rng);
+            let suspects = suspects(&operations, &clues, &mut scheduler.rng);
             let case = Case { seed, ..scheduler.schedule(suspects) };
             match self.attempt(case.clone(), &[])? {
                 Some(failure) if failure == self.failure => return Ok(true),
@@ -161,17 +169,17 @@ impl Scheduler {
                 let (case, _) = self.around_interruption(suspects, SECOND);
                 case.with_faults([(place, fault)].into_iter())
             }
+            _ if self.outages.is_empty() => self.race(suspects),
             _ => self.with_outage(suspects),
         }
     }
 
-    /// Starts the suspects at nearly the same time, at different nodes. Latencies stay random.
+    /// Starts the suspects at nearly the same time, at different nodes. Random latencies stay random.
     fn race(&mut self, mut suspects: Vec<Step>) -> Case {
         suspects.truncate(self.rng.random_range(2..=SUSPECTS));
-        let nodes = (0..self.empty.options.nodes.count()).cycle();
-        for (suspect, node) in suspects.iter_mut().zip(nodes) {
+        for (node, suspect) in suspects.iter_mut().enumerate() {
             let at = Time::ZERO + self.time_into_operation();
-            assign(suspect, at, node);
+            self.assign(suspect, at, node);
         }
         self.empty.with(&suspects, &[])
     }
@@ -196,7 +204,7 @@ impl Scheduler {
         let overlapping = down.max(up - self.time_into_operation());
         let slots = [(Time::ZERO, 0), (down, 1), (overlapping, 1), (up + SECOND, 1)];
         for (suspect, (at, node)) in suspects.iter_mut().zip(slots) {
-            assign(suspect, at, node);
+            self.assign(suspect, at, node);
         }
         let mut case = self.empty.with(&suspects, &[]);
         case.options.latency_dist = None;
@@ -209,16 +217,18 @@ impl Scheduler {
         let limit = if self.rng.random() { ROUND_TRIPS / 2 } else { ROUND_TRIPS };
         self.empty.options.latency * (2 * self.rng.random_range(0..limit) + 1)
     }
-}
 
-fn assign(operation: &mut Step, at: Time, node: usize) {
-    if let Action::Operation { assignment, .. } = &mut operation.action {
-        (operation.at, *assignment) = (at, Assignment::Node(node));
+    fn assign(&self, operation: &mut Step, at: Time, node: usize) {
+        if let Action::Operation { assignment, .. } = &mut operation.action {
+            (operation.at, *assignment) =
+                (at, Assignment::Node(node % self.empty.options.nodes.count()));
+        }
     }
 }
 
 impl Case {
-    /// Whether the case is a long run of several nodes, with both outages and random latencies.
+    /// Whether the case is a long run of several nodes, with both outages and random latencies. Delta debugging rarely
+    /// makes progress on such a run, so its suspects are rescheduled first.
     pub(super) fn is_chaotic(&self) -> bool {
         self.operations().len() > MANAGEABLE
             && self.options.nodes.count() > 1
