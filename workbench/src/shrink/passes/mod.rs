@@ -73,7 +73,7 @@ impl<J: Judge> Search<J> {
     fn narrow(&mut self, first: &Recording) -> Result<(), Over> {
         const PATIENCE: usize = 200;
         let original = self.best.clone();
-        if !(original.is_chaotic() && self.reschedule_suspects(&original, first)?) {
+        if !(original.is_chaotic() && self.reschedule_suspects(&original, first, 1_200)?) {
             self.keep_first_that_fails(original.with_fewer_checks(self.failure, &first.history))?;
             self.keep_if_fails(self.best.with_faults_by_name(first.faults.clone()))?;
             self.isolate_reconfigurations()?;
@@ -91,7 +91,7 @@ impl<J: Judge> Search<J> {
         self.close_gaps()?;
         let is_stuck = !self.drop_operations_within(PATIENCE)? && self.is_long();
         if is_stuck && !original.is_chaotic() {
-            self.reschedule_suspects(&original, first)?;
+            self.reschedule_suspects(&original, first, 300)?;
             self.name_latencies()?;
         }
         Ok(())

@@ -43,9 +43,6 @@ use crate::shrink::search::{Over, Search};
 /// The other passes can handle a run with up to this many operations.
 const MANAGEABLE: usize = 250;
 
-/// How many schedules are tried.
-const SCHEDULES: u64 = 600;
-
 /// How many operations a schedule has.
 const SUSPECTS: usize = 4;
 
@@ -62,12 +59,13 @@ const SECOND: Duration = Duration::from_secs(1);
 const LONG_OUTAGE: Duration = Duration::from_secs(6);
 
 impl<J: Judge> Search<J> {
-    /// Tries random schedules of the suspects in `first`, which is the recording of the long run `original`. Returns
-    /// true if a schedule has replaced the best run.
+    /// Tries `count` random schedules of the suspects in `first`, which is the recording of the long run `original`.
+    /// Returns true if a schedule has replaced the best run.
     pub fn reschedule_suspects(
         &mut self,
         original: &Case,
         first: &Recording,
+        count: u64,
     ) -> Result<bool, Over> {
         let clues = clues_in_history(original, self.failure, first);
         let with_fewer_checks = original.with_fewer_checks(self.failure, &first.history);
@@ -75,7 +73,7 @@ impl<J: Judge> Search<J> {
         let mut scheduler = Scheduler::new(whole, &first.delays, self.failure);
         let operations = whole.operations();
         let mut related = None;
-        for seed in 1..=SCHEDULES {
+        for seed in 1..=count {
             let suspects = suspects(&operations, &clues, &mut scheduler.rng);
             let case = Case { seed, ..scheduler.schedule(suspects) };
             match self.attempt(case.clone(), &[])? {
@@ -162,9 +160,10 @@ impl Scheduler {
 
     fn schedule(&mut self, suspects: Vec<Step>) -> Case {
         let percentile = self.rng.random_range(0..100);
-        match (percentile, self.messages.choose(&mut self.rng).copied()) {
+        let message = self.messages.sample(&mut self.rng, 2).min_by_key(|place| place.nth).copied();
+        match (percentile, message) {
             (0..25, _) => self.race(suspects),
-            (25..40, Some(place)) => {
+            (25..45, Some(place)) => {
                 let fault = MessageFault { latency: Some(SECOND), ..MessageFault::default() };
                 let (case, _) = self.around_interruption(suspects, SECOND);
                 case.with_faults([(place, fault)].into_iter())
