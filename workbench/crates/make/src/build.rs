@@ -5,8 +5,9 @@ use std::process::{Command, Stdio};
 
 use crate::error::{MakeError, reject};
 
-/// The crates in which a simulation spends its time.
-const SIMULATOR: [&str; 3] = ["workbench-world", "workbench-runner", "common"];
+/// The crates in which a simulation spends its time. A run with real processes mostly waits, so it doesn't need them to
+/// be optimised.
+const SIMULATOR: [&str; 4] = ["workbench-world", "workbench-runner", "common", "tokio"];
 
 /// Large crates that the book's readers don't edit. Building them non-incrementally speeds up the first build.
 const RARELY_REBUILT: [&str; 2] = ["workbench", "workbench-runner"];
