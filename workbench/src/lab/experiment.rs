@@ -58,8 +58,8 @@ impl Experiment {
         // Drop the cost targets, which only suit long runs. Don't count requests to a node that is down as failures.
         let max_failures = options.targets.max_failures;
         options.targets = Targets { max_failures, excuse_outages: true, ..Targets::default() };
-        // Remove the liveness check too, because it adds faults and requests that the user didn't ask for.
         options.remove_cost_limits();
+        // Remove the liveness check too, because it adds faults and requests that the user didn't ask for.
         options.remove_liveness_check();
         Experiment::of(&options, &Scenario::default())
     }

@@ -57,8 +57,8 @@ fn cannot_judge(what: &str, cause: &str) -> Error {
     Error::System { doing: "judge the run".into(), source: io::Error::other(why) }
 }
 
-/// If load may have caused `outcome`, returns an error to replace it. `starved` is the largest fraction of any
-/// measurement interval that one of the run's threads spent waiting for a processor.
+/// If load may have caused `outcome`, returns an error to replace it. `starved` is the fraction of time that a thread
+/// waited for a processor, for the run's worst thread in its worst measurement interval.
 pub(super) fn by_load(
     outcome: &Result<Results, Error>,
     delay: Option<Delay>,

@@ -23,6 +23,8 @@ pub struct Search<J> {
     max_outage: Option<Duration>,
     /// Whether a run costs many messages even if it has few steps. If so, it pays to shorten the run early.
     pub is_time_expensive: bool,
+    /// Whether `keep_if_fails_with_some_seed` goes beyond the case's own seed.
+    pub tries_other_seeds: bool,
     /// The failure that a candidate must reproduce.
     pub failure: FailureKind,
     /// The smallest run so far that fails.
@@ -43,6 +45,7 @@ impl<J: Judge> Search<J> {
         Search {
             max_outage: case.max_outage(failure),
             is_time_expensive: false,
+            tries_other_seeds: true,
             judge,
             failure,
             best: case,
@@ -151,7 +154,8 @@ impl<J: Judge> Search<J> {
     /// final read is last, and a value counts as lost only if the last read misses it.
     pub(super) fn keep_if_fails_with_some_seed(&mut self, case: Case) -> Result<(), Over> {
         const SEEDS: u64 = 8;
-        let seeds = std::iter::once(case.seed).chain(1..=SEEDS);
+        let others = if self.tries_other_seeds { SEEDS } else { 0 };
+        let seeds = std::iter::once(case.seed).chain(1..=others);
         self.keep_first_that_fails(seeds.map(|seed| Case { seed, ..case.clone() }))
     }
 }

@@ -41,8 +41,8 @@ const MAX_LINES: usize = 40;
 /// election takes several events.
 const MAX_FOLDED_LINES: usize = 60;
 
-/// A *symptom* is an event in which the violation becomes visible. With this constant set to `n`, abridging always
-/// keeps the `n` messages before each of the last `n` symptoms.
+/// Abridging always keeps this many messages before a *symptom* (an event in which the violation becomes visible).
+/// Only the last few symptoms keep their messages, and this is also the number of those symptoms.
 const ESSENTIAL_MESSAGES: usize = 3;
 
 /// The maximum length of the text for a crash or a fault. A partition of very many nodes can exceed it.
@@ -252,8 +252,8 @@ impl<'a> Source<'a> {
         rules: &FoldRules,
     ) -> (Vec<Line>, Option<String>) {
         let (all, nodes) = (&self.messages, &self.message_window.info.nodes);
-        // If all messages before the final phase are listed anyway, don't highlight the messages that led to an
-        // operation. Keep only the symptoms that aren't operations: conflicting claims and crashes.
+        // A symptom is an operation, a conflicting claim or a crash. If the story already lists every message before
+        // the final phase, highlight only the messages that led to a conflicting claim or a crash.
         let is_listed = messages::listed_until(all, self.history).is_some();
         let mut symptoms = if self.is_about_value { vec![] } else { self.symptoms.clone() };
         symptoms.retain(|symptom| !is_listed || symptom.invoked.is_none());

@@ -117,8 +117,7 @@ impl<'a> Candidates<'a> {
                 Search::simplify_times,
             ]);
         } else {
-            let refinements = Search::REFINEMENTS.into_iter().chain(Search::WITH_OTHER_SEEDS);
-            passes.extend(refinements.chain(Search::FINISHING));
+            passes.extend(Search::REFINEMENTS.into_iter().chain(Search::FINISHING));
         }
         let faults = message_faults(self.run);
         let (combined, guessed) = (self.combined(edits), self.guessed(&faults));

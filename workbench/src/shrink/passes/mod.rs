@@ -26,7 +26,7 @@ pub type Pass<J> = fn(&mut Search<J>) -> Result<(), Over>;
 
 impl<J: Judge> Search<J> {
     /// The passes that follow the removal of operations. They are repeated until nothing changes.
-    pub const REFINEMENTS: [Pass<J>; 14] = [
+    pub const REFINEMENTS: [Pass<J>; 15] = [
         |search| search.keep_if_fails_as_slow(search.best.with_operations_at_nodes()).map(drop),
         Self::simplify_operations,
         Self::drop_spans,
@@ -36,17 +36,13 @@ impl<J: Judge> Search<J> {
         Self::drop_nodes,
         Self::spare_nodes,
         Self::drop_faults,
+        Self::drop_faults_with_some_seed,
         Self::move_faults,
         Self::round_latencies,
         Self::simplify_conditions,
         Self::simplify_partitions,
         Self::simplify_times,
     ];
-
-    /// These passes try each candidate with several seeds. That is expensive, so they wait until the refinements change
-    /// nothing.
-    pub const WITH_OTHER_SEEDS: [Pass<J>; 2] =
-        [Self::drop_nodes_with_some_seed, Self::drop_faults_with_some_seed];
 
     /// The last passes. Each of them may change the run's random numbers.
     pub const FINISHING: [Pass<J>; 4] = [
@@ -100,6 +96,8 @@ impl<J: Judge> Search<J> {
     /// Repeats the refinements until they change nothing. Returns `Over` if they were still making progress after
     /// `cycles` repetitions.
     fn refine(&mut self, cycles: usize) -> Result<(), Over> {
+        // If attempts are expensive, try other seeds only after the run's own seed has stopped making progress.
+        self.tries_other_seeds = !self.is_time_expensive;
         let mut is_settled = false;
         for _ in 0..cycles {
             let before = self.best.clone();
@@ -109,10 +107,8 @@ impl<J: Judge> Search<J> {
             }
             self.close_gaps()?;
             Self::REFINEMENTS.iter().try_for_each(|pass| pass(self))?;
-            if self.best == before {
-                Self::WITH_OTHER_SEEDS.iter().try_for_each(|pass| pass(self))?;
-            }
-            is_settled = self.best == before;
+            is_settled = self.best == before && self.tries_other_seeds;
+            self.tries_other_seeds |= self.best == before;
             if is_settled {
                 break;
             }

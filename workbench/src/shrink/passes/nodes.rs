@@ -27,16 +27,6 @@ impl<J: Judge> Search<J> {
     pub fn drop_nodes(&mut self) -> Result<(), Over> {
         for node in (0..self.best.options.nodes.count()).rev() {
             if let Some(case) = self.best.without_node(node) {
-                self.keep_if_fails(case)?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Like `drop_nodes`, but tries several seeds for each node.
-    pub fn drop_nodes_with_some_seed(&mut self) -> Result<(), Over> {
-        for node in (0..self.best.options.nodes.count()).rev() {
-            if let Some(case) = self.best.without_node(node) {
                 self.keep_if_fails_with_some_seed(case)?;
             }
         }

@@ -73,7 +73,7 @@ impl<J: Judge> Search<J> {
         )
     }
 
-    /// If a change stalls only because an earlier one has stopped the cluster, shrinks that earlier failure instead.
+    /// If the cluster gets stuck even without the last reconfiguration, shrinks that lack of progress instead.
     fn drop_stalled_reconfiguration(&mut self) -> Result<(), Over> {
         let no_progress = FailureKind::Found(Finding::NO_PROGRESS);
         let (mut steps, others) = self.best.split_off(FaultKind::Reconfiguration);
@@ -94,7 +94,7 @@ impl<J: Judge> Search<J> {
         {
             return Ok(());
         }
-        // An operation for a spare or a destroyed node goes to a member. Make the scenario name that member.
+        // A run redirects operations from spare or destroyed nodes to members. Assign each one to that member.
         self.keep_if_fails(self.best.with_operations_as(&self.invocations))?;
         self.drop_stalled_reconfiguration()?;
         self.drop_steps_of(FaultKind::Reconfiguration)?;

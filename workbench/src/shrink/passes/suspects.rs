@@ -46,7 +46,7 @@ const MANAGEABLE: usize = 250;
 /// How many operations a schedule has.
 const SUSPECTS: usize = 4;
 
-/// A suspect's neighbours are this many operations before it, and this many after it.
+/// How many operations on each side of a suspect count as its neighbours.
 const NEIGHBOURS: usize = 8;
 
 /// An interruption comes during one of the first `ROUND_TRIPS` round trips of an operation.
@@ -99,8 +99,8 @@ impl<J: Judge> Search<J> {
     }
 }
 
-/// Chooses the operations of a random clue, and fills up with their neighbours. The clue's operations usually come
-/// first. If there is no clue, chooses neighbours anywhere in the run.
+/// Chooses the operations for one schedule: first those that a random violation names, and then their neighbours.
+/// Some schedules change that order. If there are no `clues`, chooses operations around a random point in the run.
 fn suspects(operations: &[Step], clues: &[Clue], rng: &mut StdRng) -> Vec<Step> {
     let mut chosen = clues.choose(rng).map_or(vec![], |clue| clue.operations.clone());
     chosen.retain(|index| *index < operations.len());

@@ -65,7 +65,7 @@ impl<T: Ord> Track<T> {
         &self.changes
     }
 
-    /// Discards the values that had already been replaced by `time`.
+    /// Discards every value that is older than the value that is current at `time`.
     pub fn forget_before(&mut self, time: T) {
         let past = self.changes.partition_point(|(since, _)| *since <= time);
         self.changes.drain(..past.saturating_sub(1));

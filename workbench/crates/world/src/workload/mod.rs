@@ -160,8 +160,8 @@ pub trait Workload: Sync {
         false
     }
 
-    /// Parses the result of operation `f` as stored in `history.json`, or returns `None` if the result is invalid. For
-    /// a read of a set, `never_broadcast` says how many elements at the end are values that no client had sent.
+    /// Parses the result of operation `f` as stored in `history.json`, or returns `None` if it is invalid. A read of a
+    /// set is stored as an array, whose last `never_broadcast` elements are values that no client had sent.
     fn reread(&self, _f: &str, value: &RawValue, _never_broadcast: usize) -> Option<Value> {
         JsonValue::read(value).ok().map(Value::from)
     }

@@ -134,6 +134,20 @@ fn bugs_that_need_an_interruption_shrink_to_at_most_three_operations() {
     }
 }
 
+/// Delta debugging alone leaves a dozen or more operations and slow messages of each of these runs.
+#[test]
+fn bugs_that_need_a_race_or_a_late_message_shrink_to_a_few_steps() {
+    for name in ["percolator: trusts concurrent reads", "percolator: no rollback marker"] {
+        let wrong = server(name);
+        let seed = wrong.first_failing(WATCHED).expect("a failing seed").seed;
+        let case = shrink(&wrong.program, &wrong.options(), seed, |_, _| true).unwrap().case;
+        assert!(
+            case.operations().len() + case.scenario.faults.iter().count() <= 5,
+            "{name}: {case:?}"
+        );
+    }
+}
+
 fn server(name: &str) -> Solution {
     table().solutions.into_iter().find(|wrong| wrong.name() == name).expect(name)
 }
