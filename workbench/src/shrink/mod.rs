@@ -3,8 +3,7 @@
 //! The run's plan is first written out as a scenario, which can be edited. A scenario with its flags and seed is a
 //! *case*. Each attempt removes or simplifies something in the case, and simulates the result in virtual time. The
 //! change is kept only if the run still has the same [`FailureKind`], so the result is always a run that was seen to
-//! fail. As an exception, `passes::suspects` may switch from one kind of transaction anomaly to another, and
-//! `passes::reconfigurations` from a stalled change to the earlier failure that caused it.
+//! fail. The one exception is a stalled reconfiguration, which may be replaced by the earlier failure that caused it.
 //!
 //! The first attempts are the coarsest: they keep only the operations that a violation names, or remove a whole kind of
 //! fault, a period of the run, or a node. Then single operations, faults and slow messages are removed by delta
@@ -93,8 +92,8 @@ const MAX_SCENARIO_LINES: usize = 40;
 pub struct Shrunk {
     /// The flags, seed and scenario of the run.
     pub case: Case,
-    /// How the run fails. The original run failed in the same way, but in `txn-list-append` the anomaly may differ,
-    /// and a stalled reconfiguration may turn out to be a failed liveness check.
+    /// How the run fails. The original run failed in the same way, except that a stalled reconfiguration may turn out
+    /// to be a failed liveness check.
     pub failure: FailureKind,
     /// A description of the original run's size.
     pub from: String,

@@ -32,7 +32,6 @@ use world::random;
 use world::record::outages::Verb;
 use world::record::recording::Recording;
 use world::time::Time;
-use world::workload::WorkloadKind;
 
 use crate::shrink::case::Case;
 use crate::shrink::evidence::{Clue, clues_in_history};
@@ -72,30 +71,13 @@ impl<J: Judge> Search<J> {
         let whole = with_fewer_checks.as_ref().unwrap_or(original);
         let mut scheduler = Scheduler::new(whole, &first.delays, self.failure);
         let operations = whole.operations();
-        let mut related = None;
         for seed in 1..=count {
             let suspects = suspects(&operations, &clues, &mut scheduler.rng);
-            let case = Case { seed, ..scheduler.schedule(suspects) };
-            match self.attempt(case.clone(), &[])? {
-                Some(failure) if failure == self.failure => return Ok(true),
-                Some(failure) if related.is_none() && self.is_related_to(failure) => {
-                    related = Some((case, failure));
-                }
-                _ => {}
+            if self.keep_if_fails(Case { seed, ..scheduler.schedule(suspects) })? {
+                return Ok(true);
             }
         }
-        Ok(related.map(|(case, failure)| self.switch_to(case, failure)).is_some())
-    }
-
-    /// Whether `failure` and the search's failure are both transaction anomalies. One bug causes many kinds
-    /// of anomaly, and the rare kinds appear only in large runs, so the search may switch to another kind.
-    fn is_related_to(&self, failure: FailureKind) -> bool {
-        let is_anomaly = |kind: FailureKind| {
-            matches!(kind, FailureKind::Found(_)) && kind.is_independent_of_latency()
-        };
-        self.best.options.workload == WorkloadKind::TxnListAppend
-            && is_anomaly(self.failure)
-            && is_anomaly(failure)
+        Ok(false)
     }
 }
 

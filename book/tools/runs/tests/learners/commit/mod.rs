@@ -153,14 +153,14 @@ fn server(name: &str) -> Solution {
 }
 
 #[test]
-fn a_rare_anomaly_shrinks_to_a_common_one_and_says_so() {
+fn a_rare_anomaly_shrinks_to_the_same_anomaly() {
     let wrong = server("commit-record: commits without compare-and-set");
     // Few seeds have such an anomaly, so the flags are fixed here, and don't follow the challenge.
     let flags = "-w txn-list-append --node-count 5 --concurrency 120n --time-limit 10 --rate 60 --latency 5 \
         --latency-dist spiky --key-count 4 --max-writes-per-key 2 --nemesis partition,kill,pause --nemesis-interval 0.5";
     let shrunk = shrink(&wrong.program, &flags.parse().unwrap(), 62, |_, _| true).unwrap();
     let text = shrunk.in_words(0.0, None);
-    assert!(text.starts_with("G0-realtime") && text.contains("(originally lost-update)"), "{text}");
+    assert!(text.starts_with("lost-update") && !text.contains("originally"), "{text}");
     assert!(shrunk.case.operations().len() <= 4, "{text}");
 }
 
