@@ -128,7 +128,9 @@ impl Summary {
             };
             self.line(
                 "",
-                format!("{count} of them coincided with an outage of their node{excuse}"),
+                format!(
+                    "{count} of them were during or just after an outage of their node{excuse}"
+                ),
             );
         }
         let unanswered = results.stats.failures.get(&Failure::Timeout.name());

@@ -161,7 +161,13 @@ fn a_liveness_violation_is_shown_until_the_last_request() {
 #[test]
 fn the_headline_counts_excused_failures_separately() {
     for (is_excused, parts) in [
-        (false, ["2 of 2 operations did not succeed", "; 1 of them coincided with an outage"]),
+        (
+            false,
+            [
+                "2 of 2 operations did not succeed",
+                "; 1 of them were during or just after an outage",
+            ],
+        ),
         (true, ["1 of 1 operation did not succeed", "; outages excuse 1 other failure"]),
     ] {
         let scenario = format!(
