@@ -35,7 +35,7 @@ pub struct Search<J> {
     pub invocations: Vec<(Time, usize)>,
     /// How many candidates have been tried, including those whose outcome was already known.
     pub runs: usize,
-    /// How each rejected candidate failed, if at all, by its fingerprint. Passes often suggest a candidate again.
+    /// Maps a rejected candidate's fingerprint to its failure, if any. The search often proposes a candidate twice.
     rejected: BTreeMap<u64, Option<FailureKind>>,
 }
 
@@ -160,7 +160,7 @@ impl<J: Judge> Search<J> {
     }
 }
 
-/// Identifies a candidate in far less memory than a copy would take. A collision could only make the result larger.
+/// Hashes a candidate, to avoid storing a copy. A collision only skips a candidate, so the run may shrink less.
 fn fingerprint(case: &Case, planned: &[Delay]) -> u64 {
     BuildHasherDefault::<DefaultHasher>::new().hash_one(format!("{case:?}{planned:?}"))
 }

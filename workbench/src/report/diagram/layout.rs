@@ -24,7 +24,7 @@ const RIGHT: f64 = 42.0;
 pub const HEADLINE: f64 = 17.0;
 /// The distance from the top of the lifeline area to the first lifeline.
 const FIRST: f64 = 36.0;
-/// How far before its receiver's lifeline a dropped message ends, if no wall stops it earlier.
+/// A dropped message ends this far short of its receiver's lifeline, unless a wall stops it earlier.
 const GATE_WIDTH: f64 = 15.0;
 /// The minimum width of an outage's bar, so that even an instant restart is visible.
 const MIN_OUTAGE_WIDTH: f64 = 4.0;

@@ -16,7 +16,7 @@ use crate::store::Store;
 
 const STORY: &str = "story.txt";
 
-/// A run with more operations or messages than these limits gets no story, because most of the story would be omitted.
+/// A run that exceeds either limit gets no story (a short list of its events), because few of its events would fit.
 const MAX_OPERATIONS: usize = 150;
 const MAX_MESSAGES: u64 = 20_000;
 

@@ -1,5 +1,5 @@
-//! Explains a run with too many failed requests, by showing the first failure and what its node did at the time. If the
-//! run *excuses* (doesn't count) failures at unreachable nodes, they are skipped, as they can far outnumber the rest.
+//! Explains a run with too many failed requests: shows the first failure and what its node did at the time. Skips
+//! *excused* failures (failures at unreachable nodes, if the verdict ignores them), which can far outnumber the others.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead};

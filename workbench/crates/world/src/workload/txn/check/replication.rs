@@ -15,8 +15,8 @@ use crate::record::outages::outages;
 use crate::time::Time;
 use crate::workload::txn::objects::Objects;
 
-/// The default for `--max-staleness`: how long a healthy network may take to spread a write to the other nodes. The
-/// default is only used to compute `never_shown`, because stale reads are anomalies only if the flag is given.
+/// How long a healthy network may take to spread a write to the other nodes, if `--max-staleness` isn't given.
+/// Without that flag, stale reads aren't anomalies, so this value affects only `never_shown`.
 const MAX_STALENESS: Duration = Duration::from_secs(1);
 
 /// A node is reported in `never_shown` only if it has returned at least this many values on a healthy network.
