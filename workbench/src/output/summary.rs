@@ -129,7 +129,7 @@ impl Summary {
             self.line(
                 "",
                 format!(
-                    "{count} of them were during or just after an outage of their node{excuse}"
+                    "{count} of them came during or just after an outage of their node{excuse}"
                 ),
             );
         }

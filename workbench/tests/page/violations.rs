@@ -165,7 +165,7 @@ fn the_headline_counts_excused_failures_separately() {
             false,
             [
                 "2 of 2 operations did not succeed",
-                "; 1 of them were during or just after an outage",
+                "; 1 of them came during or just after an outage",
             ],
         ),
         (true, ["1 of 1 operation did not succeed", "; outages excuse 1 other failure"]),

@@ -91,7 +91,7 @@ fn failures(results: &Results) -> Option<String> {
     let outages = match stats.unreachable.count() {
         0 => String::new(),
         _ if excused > 0 => format!("; outages excuse {}", counted(excused, "other failure")),
-        count => format!("; {count} of them were during or just after an outage of their node"),
+        count => format!("; {count} of them came during or just after an outage of their node"),
     };
     let (failed, all) = (failed - excused, counted(operations - excused, "operation"));
     (failed > 0).then(|| format!("{failed} of {all} did not succeed{judgement}{outages}"))
