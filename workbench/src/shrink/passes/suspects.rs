@@ -93,6 +93,7 @@ fn suspects(operations: &[Step], clues: &[Clue], rng: &mut StdRng) -> Vec<Step> 
     neighbours.shuffle(rng);
     chosen.extend(neighbours);
     chosen.truncate(SUSPECTS);
+    // Shuffle all of them, all but the first, or none.
     let unshuffled = [0, 1, 1, SUSPECTS, SUSPECTS][rng.random_range(0..5)];
     chosen[unshuffled..].shuffle(rng);
     chosen.into_iter().map(|index| operations[index].clone()).collect()
@@ -142,6 +143,7 @@ impl Scheduler {
 
     fn schedule(&mut self, suspects: Vec<Step>) -> Case {
         let percentile = self.rng.random_range(0..100);
+        // Take the earlier of two messages, because a short run may never send a late one.
         let message = self.messages.sample(&mut self.rng, 2).min_by_key(|place| place.nth).copied();
         match (percentile, message) {
             (0..25, _) => self.race(suspects),
