@@ -13,6 +13,9 @@ pub trait Judge {
     /// Whether the search may try another candidate. `best` is the smallest failing case after `runs` runs.
     fn may_continue(&mut self, best: &Case, failure: FailureKind, runs: usize) -> bool;
 
+    /// Counts the work of building a candidate that started as a copy of `base`.
+    fn count_copy(&mut self, _base: &Case) {}
+
     /// Runs and judges a candidate. Each of the `delays` applies to the message that matches its link and send time.
     fn attempt(&mut self, case: &Case, delays: &[Delay]) -> Attempt;
 }

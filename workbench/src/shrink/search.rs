@@ -112,6 +112,20 @@ impl<J: Judge> Search<J> {
         if case == self.best || self.is_pointless(&case) {
             return Ok(None);
         }
+        self.judge.count_copy(&self.best);
+        self.run_candidate(case, planned)
+    }
+
+    /// Like `keep_if_fails`, for a case that was built from scratch, and so didn't cost a copy of the best case.
+    pub(super) fn keep_new_case_if_fails(&mut self, case: Case) -> Result<bool, Over> {
+        Ok(!self.is_pointless(&case) && self.run_candidate(case, &[])? == Some(self.failure))
+    }
+
+    fn run_candidate(
+        &mut self,
+        case: Case,
+        planned: &[Delay],
+    ) -> Result<Option<FailureKind>, Over> {
         if !self.judge.may_continue(&self.best, self.failure, self.runs) {
             return Err(Over);
         }

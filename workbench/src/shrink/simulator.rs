@@ -58,11 +58,14 @@ impl<'a> Simulator<'a> {
 
 impl Judge for Simulator<'_> {
     fn may_continue(&mut self, best: &Case, failure: FailureKind, runs: usize) -> bool {
-        self.spend(best.scenario.steps.len() / STEPS_PER_OPERATION);
         runs < MAX_RUNS
             && self.work < self.max_work
             && self.operations_left > 0
             && (self.should_continue)(best, failure, runs)
+    }
+
+    fn count_copy(&mut self, base: &Case) {
+        self.spend(base.scenario.steps.len() / STEPS_PER_OPERATION);
     }
 
     fn attempt(&mut self, case: &Case, delays: &[Delay]) -> Attempt {

@@ -73,7 +73,7 @@ impl<J: Judge> Search<J> {
         let operations = whole.operations();
         for seed in 1..=count {
             let suspects = suspects(&operations, &clues, &mut scheduler.rng);
-            if self.keep_if_fails(Case { seed, ..scheduler.schedule(suspects) })? {
+            if self.keep_new_case_if_fails(Case { seed, ..scheduler.schedule(suspects) })? {
                 return Ok(true);
             }
         }
