@@ -1,9 +1,9 @@
-//! A benchmark of the shrinker, on the known-bad consensus and commit servers.
+//! The cost of shrinking: a benchmark on the known-bad consensus and commit servers, and the budget of a sweep.
 
-use workbench::shrink::shrink;
+use workbench::shrink::{shrink, shrink_briefly};
 
 use super::consensus::{self, WATCHED, processor_time};
-use super::{Is, commit};
+use super::{Is, commit, solutions};
 
 #[test]
 #[ignore = "measures: prints the processor time and the result of shrinking each bug, so run it alone"]
@@ -24,4 +24,15 @@ fn every_first_failure_is_shrunk() {
     }
     times.sort_by(f64::total_cmp);
     eprintln!("{:7.2}  is the median", times[times.len() / 2]);
+}
+
+/// This bug needs a partition, so no schedule of its suspects fails.
+#[test]
+fn rescheduling_in_vain_does_not_use_up_the_budget_of_a_sweep() {
+    let all = solutions(&[Is::Wrong]);
+    let wrong = all.iter().find(|wrong| wrong.name() == "broadcast-3c: sends once").unwrap();
+    let flags = "-w broadcast --node-count 3 --rate 200 --time-limit 6 --latency 10 --latency-dist exponential \
+        --nemesis partition,pause --nemesis-interval 1";
+    let shrunk = shrink_briefly(&wrong.program, &flags.parse().unwrap(), 1, || true).unwrap();
+    assert!(shrunk.case.operations().len() <= 2, "{}", shrunk.in_words(0.0, None));
 }
