@@ -18,8 +18,8 @@ use crate::{Error, ErrorCode, Mutex, Result};
 /// # Ok(starts) }
 /// ```
 ///
-/// No method is `async`, so you can access the disk in `init`, and while you hold a lock. Every error has the code
-/// [`ErrorCode::Crash`], which means that the outcome is unknown: a failed write may still have stored the value.
+/// The methods aren't `async`, so you can call them in `Handler::init` or while you hold a lock. Every error has the
+/// code [`ErrorCode::Crash`], which means that the outcome is unknown: a failed write may still have stored the value.
 pub struct Disk(pub(crate) Arc<dyn Storage>);
 
 impl Disk {
@@ -47,7 +47,7 @@ impl Disk {
     }
 }
 
-/// The `BufWriter` is for speed: the compiler inlines serde's many small writes to it, but not writes to a bare `Vec`.
+/// Serde makes many small writes. They are faster through a `BufWriter` than to a bare `Vec`, because they get inlined.
 fn to_json(value: &impl Serialize) -> io::Result<Vec<u8>> {
     let mut writer = BufWriter::new(Vec::new());
     serde_json::to_writer(&mut writer, value)?;

@@ -43,13 +43,13 @@ pub trait Handler: Send + Sync + Sized + 'static {
     /// ```
     fn start(self: Arc<Self>) {}
 
-    /// Handles one request. Requests are handled concurrently. As long as the handler doesn't have
-    /// to wait at an `.await`, replies are sent in the order of the requests.
+    /// Handles one request. Requests are handled concurrently: while one request waits at an `.await`, later requests
+    /// can overtake it. If no request has to wait, replies are sent in the order of the requests.
     ///
     /// A returned error is sent as the reply, and a panic is answered with error 13 (crash). A
     /// request without a `msg_id` is handled, but not answered.
     ///
-    /// Implement this method or [`handle_from`](Self::handle_from). Otherwise, requests get error 10 (not supported).
+    /// Implement this method or [`handle_from`](Self::handle_from), or else requests get error 10 (not supported).
     fn handle(
         &self,
         request: Self::Request,
@@ -72,7 +72,7 @@ pub trait Handler: Send + Sync + Sized + 'static {
         self.handle(request)
     }
 
-    /// Shows the server's state in the lab and in replays of simulated runs. By default it shows nothing.
+    /// Describes the server's state for the workbench's debugging pages: the lab and replays. Shows nothing by default.
     ///
     /// ```
     /// # use {common::{Handler, Mutex, Node, View}, serde_json::Value};
@@ -90,18 +90,18 @@ pub trait Handler: Send + Sync + Sized + 'static {
     /// The simulator calls this method between messages, and also whenever all tasks are idle. It isn't called in a
     /// sweep (a test of many seeds), or when the node runs as a real process.
     ///
-    /// This method must only read the state. It must not panic, lock a [`Mutex`](crate::Mutex) twice, or use its
-    /// [`Node`] to send, log, spawn, generate random numbers or access the disk. If it does, the lab or replay shows an
-    /// error instead of the state.
+    /// This method must only read the state, and must not panic or lock a [`Mutex`](crate::Mutex) twice. Don't use the
+    /// [`Node`] here to send, log, spawn, generate random numbers or access the disk. If you break these rules, the
+    /// page shows an error instead of the state.
     fn show(&self, view: &mut View) {
         let _ = view;
     }
 
-    /// Returns a readable version of an opaque message between nodes, such as one in a library's binary format. The
-    /// lab, and the stories and diagrams of simulated runs, show this description instead of the body. By default, no
-    /// message has a description.
+    /// Returns a readable version of a message between nodes. This helps if the body is opaque, such as a library's
+    /// binary format. The workbench shows the result instead of the body when it displays a simulated run. By default,
+    /// every body is shown unchanged.
     ///
-    /// `body` is JSON text. Return an object with a `type`, like any other body, or `None` to show the body as it is.
+    /// `body` is JSON text. Return a JSON object with a `type` field, or `None` to show the body unchanged.
     ///
     /// ```
     /// # use {common::{Handler, Node}, serde_json::{Value, json}};

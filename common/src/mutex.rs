@@ -1,4 +1,4 @@
-//! A mutex that a panic doesn't poison. `parking_lot` has one too, but we don't want the stages to need that crate.
+//! A mutex without poisoning. `parking_lot` has such a mutex too, but we don't want the stages to depend on that crate.
 
 use std::sync::{MutexGuard, PoisonError, TryLockError};
 
@@ -6,8 +6,8 @@ use crate::view::check_effect;
 
 /// The standard library's mutex, except that [`lock`](Mutex::lock) returns the guard instead of a `Result`.
 ///
-/// If a handler panics while it holds the lock, the value stays usable. The standard mutex would be
-/// poisoned and fail every later lock, so the node would look alive but answer nothing.
+/// If a handler panics while it holds the lock, the value stays usable. The standard mutex would be poisoned instead,
+/// and every later `lock` would fail. The node would keep running, but could no longer serve requests.
 ///
 /// Hold the lock briefly. The compiler rejects a guard that is held across an `.await`, because the
 /// handler may continue on another thread:

@@ -21,7 +21,7 @@ pub enum Response {
     },
     WriteOk,
     CasOk,
-    /// Never sent, because `Request::Paxos` is a one-way message without a `msg_id`.
+    /// Never sent. `Request::Paxos`, which carries messages between nodes, has no `msg_id` and so gets no reply.
     PaxosOk,
 }
 

@@ -1,5 +1,5 @@
-//! A linearizable key-value store on OmniPaxos. The library decides the order of the commands, and does no I/O. This
-//! file gives it a clock and a network.
+//! A linearizable key-value store built on the OmniPaxos library. The library decides the order of the commands, but
+//! does no I/O. This file gives the library a clock and a network.
 
 pub mod kv;
 
@@ -28,7 +28,7 @@ const DECISION_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub struct Server {
     node: Node,
-    /// The names of all nodes, sorted. The library's ID for a node is its index in this list plus 1.
+    /// The names of all nodes, sorted. The library numbers nodes from 1, so `names[0]` has the ID 1.
     names: Vec<String>,
     state: Mutex<State>,
 }
@@ -38,7 +38,7 @@ struct State {
     kv: Kv,
     /// How many entries of the log have been applied.
     applied: usize,
-    /// The commands executed so far. If the network duplicates a proposal, the log has the same command twice.
+    /// The commands executed so far, to skip duplicates: a duplicated message can put a command into the log twice.
     executed: BTreeSet<CommandId>,
     /// How many commands this node has proposed.
     proposed: u64,
@@ -73,7 +73,7 @@ impl Handler for Server {
     type Response = Response;
 
     fn init(node: Node) -> Self {
-        // Simulated nodes share a process, so only the first of them succeeds in installing the subscriber.
+        // This fails if a subscriber is already installed, which is fine: simulated nodes share one process.
         let _ = tracing_subscriber::fmt().with_writer(std::io::stderr).try_init();
 
         let mut names = [node.peers(), &[node.id().to_owned()]].concat();

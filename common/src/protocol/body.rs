@@ -1,8 +1,8 @@
-//! Lets serde deserialise a request's body into an enum, with or without `#[serde(tag = "type")]`. With the attribute,
-//! serde chooses the variant by the `type` field. Without the attribute, this module does so.
+//! Lets serde deserialise a request's body into an enum, using the `type` field to choose the variant. Serde does that
+//! itself if the enum has `#[serde(tag = "type")]`. This module does it for enums without that attribute.
 //!
-//! The two kinds of enum treat numbers differently. With the attribute, serde buffers all fields first, which turns
-//! integers of more than 64 bits into floats. Without the attribute, each field is read directly, so a `RawValue` keeps
+//! The attribute affects how numbers are read. With it, serde buffers all fields first, which turns integers of more
+//! than 64 bits into floats. Without it, each field is read straight from the JSON, so a field of type `RawValue` keeps
 //! its exact text.
 
 use std::borrow::Cow;
@@ -120,7 +120,7 @@ impl<'de, M: MapAccess<'de>> VariantAccess<'de> for Fields<'de, M> {
 #[serde(transparent)]
 pub struct Text<'a>(#[serde(borrow)] pub Cow<'a, str>);
 
-/// Deserialises `text` with `seed`. If `text` borrows from the JSON input, the result can borrow from it too.
+/// Deserialises `text` with `seed`, without copying the string if it is borrowed from the JSON input.
 pub fn forward_str<'de, S: DeserializeSeed<'de>, E: de::Error>(
     text: &Cow<'de, str>,
     seed: S,

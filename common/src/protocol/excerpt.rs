@@ -7,9 +7,9 @@ const MAX_CHARS: usize = 200;
 
 /// Truncates `text` to 200 characters. If anything was cut off, appends the original length in bytes.
 ///
-/// Invalid UTF-8 becomes `�`. [Invisible](is_invisible) characters are escaped as in Rust, such as
-/// `\n` and `\u{1b}`, so that a sender cannot control a reader's terminal. Tabs, which are common
-/// in stack traces, become four spaces.
+/// Invalid UTF-8 becomes `�`. [Invisible](is_invisible) characters become Rust escapes such as `\n` and `\u{1b}`, so
+/// that the text cannot control the terminal that displays it. Tabs, which are common in stack traces, become four
+/// spaces.
 pub fn excerpt(text: impl AsRef<[u8]>) -> String {
     let text = text.as_ref();
     excerpt_of(text, text.len())

@@ -23,7 +23,7 @@ pub struct Message<B = Box<RawValue>> {
     pub body: B,
 }
 
-/// The fields that any body may have (Maelstrom protocol, Message bodies).
+/// The fields that any body may have. See "Message bodies" in the Maelstrom protocol.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Header<'a, Id = MessageId> {
     /// The body's `type`: what kind of message this is.
@@ -90,7 +90,7 @@ pub struct Body<'a, B> {
     /// Set on a request that expects a reply.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub msg_id: Option<i64>,
-    /// Set on a reply, to the request's `msg_id`.
+    /// In a reply, the `msg_id` of the request.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub in_reply_to: Option<&'a MessageId>,
 }
@@ -123,8 +123,8 @@ fn text(line: &[u8]) -> Result<&str, &'static str> {
     }
 }
 
-/// Serde's error message, escaped and truncated because it may quote untrusted input. Omits serde's line and column
-/// numbers, which would mislead when only the body was parsed rather than the whole message.
+/// Serde's error message, escaped and truncated because it may quote untrusted input. Omits the line and column: when
+/// we parse only the body, they count from the start of the body, which would mislead.
 fn describe(error: &serde_json::Error) -> String {
     let location = format!(" at line {} column {}", error.line(), error.column());
     let description = error.to_string();

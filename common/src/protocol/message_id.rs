@@ -5,7 +5,7 @@ use serde::ser::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::value::RawValue;
 
-/// A `msg_id`: an integer of any size and sign (Maelstrom protocol, Message bodies).
+/// A `msg_id`, which may be an integer of any size and sign. See "Message bodies" in the Maelstrom protocol.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MessageId {
     /// An ID that fits into an `i64`, as nearly all do.

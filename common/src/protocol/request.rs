@@ -12,7 +12,7 @@ use serde::de::{
 use super::body::{RequestFields, Text, forward_str};
 use crate::{Error, ErrorCode, Message, Result, excerpt};
 
-/// The fields of a body that a handler never sees.
+/// The fields that are removed from a body before the handler sees it.
 const IDS: [&str; 2] = ["msg_id", "in_reply_to"];
 
 /// Reads the body of a request whose `type` is `kind`.

@@ -1,4 +1,4 @@
-//! The file that serves as the disk of a node that runs as a process.
+//! When a node runs as a real process, its disk is a file.
 
 use std::env;
 use std::fs::{self, DirBuilder, File};
@@ -15,8 +15,8 @@ pub struct DiskFile {
 }
 
 impl DiskFile {
-    /// The disk of the node `id`. The workbench passes the disk's folder in an environment variable. Maelstrom doesn't,
-    /// so the fallback is a folder named after `id` and the parent process's ID. Both stay the same after a restart.
+    /// The disk of the node `id`. The workbench passes the folder in an environment variable, but Maelstrom doesn't.
+    /// The fallback is a folder named after `id` and the parent process's ID, so a restarted node finds it again.
     ///
     /// This fallback fails in two cases. With Maelstrom's `--test-count`, all runs have the same parent process, so a
     /// node finds the previous run's disk. And if a wrapper script starts the node without `exec`, the node has a new

@@ -1,4 +1,4 @@
-//! The outbox, through which all of a node's output passes, in order.
+//! The outbox. All of a node's messages and log lines pass through it, in order.
 
 use std::fmt::Display;
 use std::sync::Arc;
@@ -42,8 +42,8 @@ impl Outbox {
 
     /// Replies to a request. Does nothing if the request has no `msg_id`.
     ///
-    /// Fails if the body does not serialise to a JSON object. The code is [`ErrorCode::Crash`], because the request
-    /// itself was valid and may have taken effect.
+    /// Fails if the body does not serialise to a JSON object. The error code is then [`ErrorCode::Crash`] (outcome
+    /// unknown), because the request was valid and may have taken effect.
     pub fn reply(&self, request: &ReplyTo, body: &impl Serialize) -> Result<()> {
         let Some(msg_id) = &request.msg_id else { return Ok(()) };
         let body = Body { fields: body, msg_id: None, in_reply_to: Some(msg_id) };

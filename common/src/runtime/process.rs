@@ -9,9 +9,9 @@ use super::host::{Host, msg_id_base_after};
 impl Host {
     /// The host for this process.
     ///
-    /// A restarted node must not reuse message IDs, so its first message ID is based on the restart count. The
-    /// workbench passes that count in an environment variable. Without the variable, the first message ID is random if
-    /// the node is in a cluster, and 1 otherwise.
+    /// A restarted node must not reuse message IDs, so each restart gets a new range of IDs. The workbench passes the
+    /// restart count in an environment variable. Without that variable, IDs start at a random number. If the node isn't
+    /// in a cluster, because a person is running it by hand, they start at 1 instead.
     pub(crate) fn of_process(is_in_cluster: bool) -> Host {
         let restarts = env::var(Host::RESTARTS_VARIABLE).ok().and_then(|text| text.parse().ok());
         let msg_id_base = match restarts {

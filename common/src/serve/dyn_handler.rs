@@ -68,8 +68,8 @@ impl<H: Handler> Inspect for Adapter<H> {
     }
 }
 
-/// Polls the handler for `request` once, and returns its reply, or `None` if it hasn't replied yet. To capture the
-/// reply, this function passes its own outbox to `with_outbox`, which must return a server that replies through it.
+/// Polls the handler for `request` once, and returns its reply, or `None` if it hasn't replied yet. `with_outbox` must
+/// return a server that replies through the given outbox. That outbox captures the reply instead of sending it.
 fn reply_at_once(
     request: &Message,
     with_outbox: &dyn Fn(Outbox) -> Arc<dyn DynHandler>,

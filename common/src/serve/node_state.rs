@@ -92,7 +92,7 @@ fn not_initialised(kind: &str) -> Error {
     Error::new(ErrorCode::TemporarilyUnavailable, text)
 }
 
-/// The body of `init` (Maelstrom protocol, Initialization).
+/// The body of an `init` message. See "Initialization" in the Maelstrom protocol.
 #[derive(Deserialize)]
 struct Identity {
     node_id: String,

@@ -21,8 +21,8 @@ impl Renderer for Pages {
     fn render(&self, context: &RenderContext) -> mdbook_renderer::errors::Result<()> {
         let source = context.source_dir();
         let mut context = context.clone();
-        // mdBook copies every file from its source folder. To prevent that, we point it at the output folder, which is
-        // still empty. This loses no pages, because they are already loaded.
+        // Stop mdBook from copying files, by telling it that the still empty output folder is the source folder.
+        // mdBook has already loaded the pages, so it still renders them.
         context.config.book.src = context.config.build.build_dir.clone();
         HtmlHandlebars::new().render(&context)?;
         for file in files(&source)?.iter().filter(|file| file.extension() != Some("md".as_ref())) {

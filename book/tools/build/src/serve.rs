@@ -34,7 +34,7 @@ impl Server {
     /// 0 means any free port. `allowed_host` is an extra host name to accept, for port forwarding.
     ///
     /// # Errors
-    /// If the port is taken, if `allowed_host` would have no effect, or if [`build`] fails.
+    /// If the port is taken, if `allowed_host` is a name that is always accepted anyway, or if [`build`] fails.
     pub fn start(book: &Path, port: u16, allowed_host: Option<HostName>) -> Result<Server, Error> {
         let server = LocalServer::listen(port)?.allow(allowed_host)?;
         let version = Arc::new(AtomicU64::new(0));
@@ -50,7 +50,7 @@ impl Server {
         self.address
     }
 
-    /// Rebuilds the book if a source file has changed, which makes browsers reload it. Returns whether it was rebuilt.
+    /// Rebuilds the book if a source file has changed, and returns whether it did. Browsers then reload the page.
     ///
     /// # Errors
     /// If [`build`] fails. In that case, only some of the pages may have been updated.

@@ -9,7 +9,7 @@ use mdbook_driver::MDBook;
 
 use crate::Error;
 
-/// Fails if a link to a folder of scripts or style sheets is a plain file. The error says how to restore the link.
+/// Fails if one of the theme's script or CSS folders is a plain file. The error says how to restore the symbolic link.
 pub fn check(book: &MDBook) -> Result<(), Error> {
     let html = book.config.html_config().unwrap_or_default();
     let assets = html.additional_css.iter().chain(&html.additional_js);

@@ -1,5 +1,5 @@
-//! Checks that the pages' generated blocks match the code, or updates the blocks. A *mark* is the HTML comment above a
-//! block, which says what the block shows.
+//! Keeps the generated parts of the pages in sync with the code. Each such part is a *block*. The HTML comment above a
+//! block is its *mark*, and says what the block shows.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -48,7 +48,7 @@ impl Book {
         Ok(check::ids(&self.read(page)?))
     }
 
-    /// The names of the outputs, pictures and traces in the book. A test must pass each name to [`keep`](Book::keep).
+    /// The names of the book's outputs, pictures and recorded runs. Tests must call [`keep`](Book::keep) for each name.
     pub fn kept_names(&self) -> Result<BTreeSet<String>, String> {
         let mut names = BTreeSet::new();
         for (folder, extension) in [(PICTURES, ".svg"), (TRACES, ".json")] {
@@ -63,8 +63,8 @@ impl Book {
         Ok(names)
     }
 
-    /// Checks that every block that shows `name` is up to date. `made` is the output, picture or trace that a test has
-    /// just produced under that name. Also fails if no page shows `name`.
+    /// Checks the book against `made`: the output, picture or recorded run that a test has just produced. `name` is
+    /// what the marks call it. Fails if a block with that name is outdated, or if there is no such block.
     pub fn keep(&self, name: &str, made: &str) -> Result<(), String> {
         let mut problems = Vec::new();
         let (mut is_shown, mut asset) = (false, None);
@@ -106,8 +106,8 @@ impl Book {
         none_or(&check::redirects::problems(&self.repository)?)
     }
 
-    /// Compares each mark's block with the text that `wanted` returns for that mark, and returns the problems. If
-    /// `accepts` is set, outdated blocks are updated instead of reported. Skips a mark if `wanted` returns `None`.
+    /// Compares each mark's block with `wanted(mark)`, and returns the problems. Skips the mark if `wanted` returns
+    /// `None`. If `accepts` is set, outdated blocks are updated instead of reported.
     fn update(
         &self,
         page: &str,

@@ -2,11 +2,11 @@
 
 use crate::page::{Fault, Mark};
 
-/// Adds the mark's callouts to `lines`. `comment` is the language's comment marker, such as `//`. For example, the
-/// callout `① while node.rpc` appends `// ①` to the line that contains `while node.rpc`.
+/// Appends callouts to `lines`. They come from `mark`, the HTML comment above the listing. For example, `① node.rpc`
+/// appends `// ①` to the line that contains `node.rpc`. `comment` is the language's comment marker, here `//`.
 ///
 /// # Errors
-/// If a callout is malformed, or doesn't match exactly one line. Lines for which `may_hold` is false never match.
+/// If a callout is malformed, or doesn't match exactly one line. Only lines that `may_hold` accepts are searched.
 pub fn place(
     mark: &Mark,
     lines: &[String],

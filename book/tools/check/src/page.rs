@@ -18,7 +18,7 @@ pub struct Mark {
     pub kind: String,
     /// The remaining words of the first line.
     pub words: Vec<String>,
-    /// The comment's other lines, trimmed, with their line numbers. Each should be a callout, like `① while node.rpc`.
+    /// The comment's other lines, trimmed, with their line numbers. Each labels a line of code, as in `① node.rpc`.
     pub callouts: Vec<(usize, String)>,
     /// The generated text below the comment. It ends at the first empty line that isn't inside a code block.
     pub block: String,
@@ -27,7 +27,7 @@ pub struct Mark {
 }
 
 impl Mark {
-    /// The file, output or mutation that the mark names.
+    /// The name of what the mark shows, such as a file's path.
     pub fn source(&self) -> &str {
         self.words.first().map_or("", String::as_str)
     }
@@ -46,7 +46,7 @@ pub fn marks(parts: &[Part]) -> impl DoubleEndedIterator<Item = &Mark> {
 /// A page's parts, in order.
 ///
 /// # Errors
-/// Fails if the end of a block is unclear. Replacing such a block could delete handwritten text.
+/// If it is unclear where a block ends. Guessing could delete handwritten text when the block is regenerated.
 pub fn parts(page: &str) -> Result<Vec<Part>, Fault> {
     let lines: Vec<&str> = page.lines().collect();
     let mut parts = Vec::new();
@@ -84,8 +84,8 @@ fn mark(lines: &[&str], first: usize) -> Result<Mark, Fault> {
     let mut place = last + 1..last + 1;
     while is_filled(&place.end) {
         let (index, text) = (place.end, lines[place.end]);
-        // A mark's block consists of fenced code. Only its first line may be something else: a caption, a picture or
-        // a comment with an mdBook `#include` directive.
+        // A block may start with one line that isn't code: a caption, a picture, or an mdBook `#include` comment.
+        // The rest of the block must be fenced code.
         let is_caption = lines.get(index + 1).is_some_and(|next| fence(next).is_some());
         let is_own = is_caption || text.starts_with("![") || text.starts_with("<!-- {");
         place.end = match end_of_code(lines, index)? {

@@ -1,4 +1,4 @@
-//! Reads and writes the pages and the files that they quote. Paths are relative to the repository.
+//! Reads and writes the book's pages, and reads the files that they quote. Paths are relative to the repository's root.
 
 use std::fs::{self, File};
 use std::io::ErrorKind;
@@ -10,7 +10,7 @@ use rustix::fs::{FlockOperation, flock};
 pub const PAGES: &str = "book/src/";
 /// The folder of the pages' pictures.
 pub const PICTURES: &str = "book/src/pictures/";
-/// The folder of the traces: recorded runs for the pages' replays and labs.
+/// The folder of the traces, which are the recorded runs that the pages embed.
 pub const TRACES: &str = "book/src/traces/";
 
 /// The repository that the book is about. Methods return errors as messages for the author.
@@ -52,7 +52,7 @@ impl Repository {
         locked.map_err(|error| format!("{PAGES} cannot be locked: {error}"))
     }
 
-    /// The sorted paths of a folder's files whose names end in `ending`. Hidden files are skipped.
+    /// The sorted paths of the files in `folder` that end in `ending`, such as `.md`. Hidden files are skipped.
     pub fn files(&self, folder: &str, ending: &str) -> Vec<String> {
         let entries = fs::read_dir(self.root.join(folder)).into_iter().flatten().flatten();
         let names = entries.filter_map(|entry| entry.file_name().into_string().ok());

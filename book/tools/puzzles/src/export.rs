@@ -1,8 +1,8 @@
-//! Adds the puzzles to the built book, for `make site`. The result needs no server.
+//! Adds the puzzles to the built book, for `make site`. They then run in the browser, without a backend.
 //!
-//! This module writes the pages of `make lab` to the book's `play` folder, together with the simulator as WebAssembly.
-//! It also finds each chapter's links to its puzzles, such as `[lose a value](puzzles.md#partition)`. After the
-//! paragraph that contains such a link, it inserts a box for starting the puzzle.
+//! This module writes the puzzles' pages, and a WebAssembly build of the simulator, to the book's `play` folder.
+//! A chapter refers to a puzzle with a link such as `[lose a value](puzzles.md#partition)`. Below the paragraph with
+//! that link, this module inserts a box from which the reader can start the puzzle.
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -6,7 +6,7 @@ use workbench::lab::{Experiment, LabStep};
 use world::error::Error;
 use world::plan::scenario::ScenarioFile;
 
-/// A server with a bug, and a guarantee to break. The text fields support no markup except `code` in backticks.
+/// A puzzle: the player must make a buggy server violate a guarantee. In text fields, the only markup is `code`.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Puzzle {
@@ -16,13 +16,13 @@ pub struct Puzzle {
     pub title: String,
     /// The chapter that links to the puzzle, without `.md`.
     pub chapter: String,
-    /// The name of the buggy server: an entry of `mutations.toml`, a solution that is wrong on purpose, or a stage.
+    /// The buggy server's name. It can be a stage, a deliberately wrong solution, or a patch from `mutations.toml`.
     pub server: String,
-    /// The stage without the bug. The steps that break `server` must not break this stage.
+    /// A stage that doesn't have the bug. It must pass when it is run with the steps that break `server`.
     pub correct: String,
     /// What is wrong with the server.
     pub bug: String,
-    /// The player's goal, and the kinds of step that are allowed.
+    /// Tells the player the goal, and which steps are allowed. A step is an action such as dropping a message.
     pub task: String,
     /// A hint for a player who is stuck.
     pub hint: String,
@@ -30,10 +30,10 @@ pub struct Puzzle {
     pub lesson: String,
     /// The scenario that the player adds steps to.
     start: String,
-    /// The time in the run, in seconds, at which the lab opens. The player can't add steps before this time. By
-    /// default, the lab opens just after the first request.
+    /// The simulated time, in seconds, at which the player takes over. Steps can't be added before this time. The
+    /// default is just after the first request.
     pub opens_at: Option<f64>,
-    /// The kinds of step that the player may add. A step is allowed if it matches every field of one of these patterns.
+    /// Patterns for the steps that the player may add, such as `{ do = "cut" }`. A step must match one pattern in full.
     pub allows: Vec<Map<String, Json>>,
     /// The shortest known solution.
     pub solution: Vec<LabStep>,
@@ -59,9 +59,9 @@ impl Puzzle {
         self.solution.len()
     }
 
-    /// The experiment that the player adds steps to.
+    /// Parses the `start` scenario.
     ///
-    /// Fails if the `start` scenario is invalid.
+    /// Fails if the scenario is invalid.
     pub fn start(&self) -> Result<Experiment, Error> {
         let name = format!("puzzles.toml, the start of {}", self.name);
         Experiment::read(ScenarioFile::new(name.as_str(), self.start.as_str()))

@@ -1,4 +1,4 @@
-//! Answers a request from the lab in a separate process.
+//! Starts a separate process to answer a request from a puzzle's web page.
 
 use std::io::{self, Write};
 use std::path::Path;
@@ -6,7 +6,7 @@ use std::process::{Command, Output, Stdio};
 
 use world::error::{Error, WRONG_ARGUMENTS};
 
-/// If this environment variable names a server, the `puzzles` program simulates that server instead of serving pages.
+/// If this environment variable is set, the `puzzles` program serves no pages. It simulates the named server instead.
 pub const SERVER_VARIABLE: &str = "PUZZLE_SERVER";
 
 /// Runs `program` to answer a [`Question`](workbench::lab::Question) about `server`. The question

@@ -1,5 +1,5 @@
-//! Draws the README's animation: two runs side by side, showing how the broadcast value 0 spreads in each. It is an SVG
-//! with CSS, because GitHub runs no scripts. With `prefers-reduced-motion`, it shows only the end of the runs.
+//! Draws the README's animation of how the broadcast value 0 spreads in two runs, side by side. GitHub runs no scripts,
+//! so the animation is an SVG with CSS. With `prefers-reduced-motion`, it shows only the final state.
 
 use std::f64::consts::TAU;
 
@@ -25,7 +25,7 @@ line { stroke: currentColor; stroke-opacity: 0.3 }
 
 /// Draws the two runs, each below its title. `label` describes them for screen readers.
 ///
-/// Panics unless each run starts with a partition that heals. Only tests call this.
+/// Panics if a run has no partition, or if its first partition never heals. Only tests call this.
 pub fn svg(label: &str, runs: [(&str, &MessageWindow); 2]) -> String {
     let mut film = Film { end: runs[0].1.window.to, shapes: Vec::new(), keyframes: Vec::new() };
     for (index, (title, run)) in runs.into_iter().enumerate() {
@@ -72,7 +72,7 @@ struct Film {
 }
 
 impl Film {
-    /// Draws the links, and a caption about the network. Links that the partition cuts appear only once it has healed.
+    /// Draws the links, and a caption about the network. A link that is cut stays hidden until the partition heals.
     fn network(&mut self, run: &MessageWindow) {
         let partition = &run.info.partitions[0];
         let heal = partition.until.expect("a heal");

@@ -31,8 +31,8 @@ pub struct Make {
     seeds: Option<u64>,
 }
 
-/// Parses a command. It must be `make simulate` with `SEED=`, `make sweep` with `SEEDS=`, or `make compare` with
-/// `SEEDS=`. It must not set `SCENARIO=`, or any variable that has no effect on it.
+/// Parses a command. Accepts `make simulate` with `SEED=`, and `make sweep` or `make compare` with `SEEDS=`. Rejects
+/// `SCENARIO=`, and any variable that the make target ignores.
 impl FromStr for Make {
     type Err = String;
 
@@ -61,8 +61,8 @@ impl FromStr for Make {
 }
 
 impl Make {
-    /// Sets the extra flags from a stage's `Cargo.toml`, which are appended to the challenge's flags. The extra flags
-    /// are ignored if the command sets `CHALLENGE=`.
+    /// Sets the flags that a stage adds in its `Cargo.toml`. They are appended to the flags of the stage's challenge.
+    /// They are ignored if the command chooses a challenge with `CHALLENGE=`.
     pub fn with_own_flags(self, own_flags: &str) -> Make {
         Make { own_flags: own_flags.to_owned(), ..self }
     }
@@ -77,10 +77,10 @@ impl Make {
         self.seed.unwrap_or(1)
     }
 
-    /// Runs the command on `program`, and returns what it would print to stdout. If the run ends without a verdict,
-    /// returns stderr instead. Omits the leading empty line, and the path that a sweep prints at the end.
+    /// Runs the command with `program` as the server, and returns its stdout. If the run ends without a verdict (valid
+    /// or invalid), returns stderr instead. Omits the leading empty line, and the path that a sweep prints last.
     ///
-    /// The flags come from the challenge that `CHALLENGE=` names, or by default from the challenge of `stage`.
+    /// The run uses the workbench flags of `stage`, unless the command chooses others with `CHALLENGE=`.
     ///
     /// Panics if the flags are invalid. Only tests call this.
     pub fn prints(&self, program: &Program, stage: &str) -> String {
@@ -108,8 +108,8 @@ impl Make {
         }
     }
 
-    /// Returns the stdout of `make compare`, without the leading empty line. `from` is the name and program of the
-    /// baseline stage, and `to` is the program of the stage that `MODULE=` names.
+    /// Returns the stdout of `make compare`, without the leading empty line. `from` is the baseline's name and program.
+    /// `to` is the program to compare with it; its name comes from `MODULE=`.
     ///
     /// Panics if the flags are invalid. Only tests call this.
     pub fn compares(&self, from: (&str, &Program), to: &Program) -> String {
@@ -196,7 +196,7 @@ pub fn leave_out_set_up(message_window: &mut MessageWindow) {
     message_window.messages.retain(|message| !is_set_up(message));
 }
 
-/// A shared buffer into which another thread writes the run's journal: the record of every message.
+/// A shared buffer for the run's journal, which records every message. Another thread writes to it.
 #[derive(Clone, Default)]
 struct Written(Arc<Mutex<Vec<u8>>>);
 

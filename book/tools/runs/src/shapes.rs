@@ -25,7 +25,7 @@ const NODE: f64 = 13.0;
 pub const COLOURS: &str = "svg { --paper: #fff; color: #222; background: var(--paper) } \
     @media (prefers-color-scheme: dark) { svg { --paper: #16181d; color: #ddd } }";
 
-/// One partition of each shape over `nodes` nodes, chosen at random from `seed`.
+/// One random partition of each shape, for a cluster of `nodes` nodes.
 fn partitions(nodes: usize, seed: u64) -> impl Iterator<Item = Partition> {
     let nodes = NodeNames::numbered(nodes);
     SHAPES
@@ -33,7 +33,7 @@ fn partitions(nodes: usize, seed: u64) -> impl Iterator<Item = Partition> {
         .map(move |shape| Partition::of_shape(0, shape, &nodes, &mut generator(seed, "nemesis")))
 }
 
-/// Describes each shape as text: its name, and the nodes on each side. For a ring, lists each node's peers instead.
+/// Describes each shape as text: its name, and the nodes on each side. For the ring shape, lists who reaches whom.
 pub fn words(nodes: usize, seed: u64) -> String {
     let line = |partition: Partition| {
         let words = partition.to_string().replace(", ", &format!("\n{:16}", ""));

@@ -1,4 +1,4 @@
-//! The workloads that stages define.
+//! The custom workloads of the `lock` and `causal-broadcast` stages.
 
 #[path = "../../../stages/causal-broadcast/workload.rs"]
 mod causal_broadcast;

@@ -1,4 +1,4 @@
-//! Generates the block for a `diff OLD NEW` mark: the difference between two Rust files.
+//! Generates the Markdown below a `<!-- diff OLD NEW -->` comment (a *mark*): the difference between two Rust files.
 
 use similar::TextDiff;
 
@@ -10,7 +10,7 @@ use crate::repository::Repository;
 /// How many unchanged lines are shown before and after a change.
 const CONTEXT: usize = 3;
 
-/// The block for a `diff` mark: a line with both paths and the number of changed lines, and then the diff.
+/// Returns a heading line with both paths and the number of changed lines, followed by the diff.
 pub fn diff(mark: &Mark, repository: &Repository) -> Result<String, Fault> {
     let [old, new] = &mark.words[..] else {
         return Err((mark.line, "name two files: the old one and the new one".into()));

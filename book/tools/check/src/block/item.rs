@@ -8,7 +8,7 @@ use syn::{ImplItem, Item, TraitItem, Type};
 
 /// The lines of the item `name` in the Rust file `source`, with its doc comment and attributes.
 ///
-/// `name` may name a function, struct, enum, constant, static, type, trait, macro or module. Use
+/// `name` can refer to a function, struct, enum, constant, static, type, trait, macro or module. Use
 /// `Type::name` for an associated item, and `impl Trait` or `impl Type` for a whole impl.
 ///
 /// # Errors
@@ -24,7 +24,7 @@ pub fn lines(source: &str, name: &str) -> Result<Range<usize>, String> {
     let short = |full: &str| full.rsplit("::").next() == Some(&name);
     let mut found: Vec<_> = named.iter().filter(|item| item.names.contains(&name)).collect();
     if found.is_empty() {
-        // `Type::` may be omitted from an associated item's name, if the rest is unique.
+        // Also accept `init` for `Server::init`, as long as only one item has that short name.
         found = named.iter().filter(|item| short(&item.names[0])).collect();
     }
     match found[..] {
@@ -90,7 +90,7 @@ fn collect(items: &[Item], named: &mut Vec<Named>) {
     }
 }
 
-/// Adds associated items to `named`, with names such as `Server::init`. `of` is the name of their type or trait.
+/// Adds the associated items of the type or trait `of` to `named`, with names such as `Server::init`.
 fn inside<T: Spanned>(
     of: &str,
     items: &[T],

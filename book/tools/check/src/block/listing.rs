@@ -1,4 +1,4 @@
-//! Generates the block for a `listing PATH:item` mark: a file or one of its items, with numbered callouts.
+//! Generates the code listing below a `<!-- listing PATH:item -->` comment. It shows a whole file or one Rust item.
 
 use super::{fenced, item};
 use crate::callout;
@@ -21,7 +21,7 @@ pub fn listing(mark: &Mark, repository: &Repository) -> Result<String, Fault> {
     Ok(format!("`{path}`\n{}", fenced(language, &lines)))
 }
 
-/// A file's language and comment marker. Callouts go in comments, so that copied code still works.
+/// A file's language and comment marker. Callouts such as ① go in comments, so that readers can still copy the code.
 fn language(path: &str) -> (&str, &str) {
     match path.rsplit('.').next() {
         Some("rs") => ("rust", "//"),

@@ -1,4 +1,4 @@
-//! Generates the Markdown block that belongs below each mark. A mark is an HTML comment that says what to show.
+//! A *mark* is an HTML comment in a page that says what to show. This module generates the Markdown *block* below it.
 
 mod diff;
 mod item;
@@ -18,7 +18,7 @@ pub fn is_kept(mark: &Mark) -> bool {
     ["output", "picture", "replay", "lab"].contains(&mark.kind.as_str())
 }
 
-/// Generates the block for a mark on `page`. `made` is the output, picture or trace that a test has produced.
+/// Generates the block for a mark on `page`. `made` is what a test produced: an output, a picture or a recorded run.
 pub fn of_test(mark: &Mark, page: &str, made: &str) -> Result<String, Fault> {
     without_callouts(
         mark,
@@ -30,7 +30,7 @@ pub fn of_test(mark: &Mark, page: &str, made: &str) -> Result<String, Fault> {
     )
 }
 
-/// The path and contents of the picture or trace file that the mark's block refers to, if any.
+/// The path and contents of the separate file that a mark's block needs, if any: a picture or a recorded run.
 pub fn asset(mark: &Mark, made: &str) -> Option<(String, String)> {
     let name = mark.source();
     match mark.kind.as_str() {
@@ -63,8 +63,8 @@ fn without_callouts(mark: &Mark, block: Result<String, String>) -> Result<String
     }
 }
 
-/// Formats lines as a fenced code block. Trims trailing spaces: an editor would remove them from the page, and the
-/// block would then look outdated.
+/// Formats lines as a fenced code block, without trailing spaces. Otherwise, an editor that strips those spaces from
+/// the page would make the block look outdated.
 fn fenced(language: &str, lines: &[impl AsRef<str>]) -> String {
     let code: String = lines.iter().map(|line| format!("{}\n", line.as_ref().trim_end())).collect();
     let mut fence = "```".to_owned();

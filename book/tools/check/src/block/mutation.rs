@@ -1,4 +1,4 @@
-//! Generates the block for a `mutation NAME` mark: a small change to a stage, and a command to see what it does.
+//! Generates the Markdown below `<!-- mutation NAME -->`: a small change to a stage, and a command to try it.
 
 use std::collections::BTreeMap;
 

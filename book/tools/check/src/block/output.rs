@@ -1,10 +1,10 @@
-//! Generates the blocks for `output NAME` and `file PATH` marks: the output of a test, or the contents of a file.
+//! Generates the code block below an `<!-- output NAME -->` or `<!-- file PATH -->` comment, which is called a *mark*.
 
 use super::fenced;
 use crate::page::Mark;
 use crate::repository::Repository;
 
-/// Formats `text` as a code block. The mark may set the language with `lang=`, and select lines with `lines=`.
+/// Formats a test's output as a code block. The mark may set the language with `lang=`, and select lines with `lines=`.
 pub fn output(mark: &Mark, text: &str) -> Result<String, String> {
     let all: Vec<&str> = text.trim_end().lines().collect();
     let (mut language, mut shown) = ("text", all.clone());

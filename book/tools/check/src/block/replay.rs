@@ -1,12 +1,12 @@
-//! Generates the blocks for `replay NAME` and `lab NAME` marks. Each embeds a trace: a run that a test has recorded.
+//! Embeds a *trace* (a recorded run) below a *mark*: a `<!-- replay NAME -->` or `<!-- lab NAME -->` comment.
 //!
-//! A page opened from `file://` can't fetch a file, so the trace has to be inside the built page. We don't want the
-//! trace in the Markdown, so the block is only `<!-- {{#include traces/NAME}} -->`. When mdBook builds the page, it
-//! inserts the trace into this HTML comment.
+//! A page opened from `file://` can't fetch a file, so the trace has to be inside the built page. To keep the trace out
+//! of the Markdown, we generate only the line `<!-- {{#include traces/NAME}} -->`. When mdBook builds the page, it
+//! replaces the `#include` with the trace.
 
 use crate::page::Mark;
 
-/// The start of the block. This `#include` is the only mdBook directive that a page may contain.
+/// The start of the generated line. This `#include` is the only mdBook directive that a page may contain.
 pub const INCLUDE_TRACE: &str = "<!-- {{#include traces/";
 
 /// Validates the mark's options, and returns the HTML comment that includes the trace's file.

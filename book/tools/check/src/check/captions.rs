@@ -1,5 +1,5 @@
-//! Checks the block quote below each replay (an embedded recording of a run). The book's script reads the replay's
-//! label and captions from this quote.
+//! Checks the label and captions of each replay, which is a recorded run embedded in a page. They are written as a
+//! Markdown block quote below the replay, where the book's JavaScript reads them.
 
 use crate::page::{Fault, Part};
 
@@ -11,7 +11,7 @@ pub fn faults(parts: &[Part]) -> Vec<Fault> {
         if mark.kind != "replay" {
             continue;
         }
-        // Skip the mark and the empty line after it.
+        // Skip the `<!-- replay … -->` comment and the empty line after it.
         let mut quoted = parts.iter().skip(index + 2).map_while(|part| match part {
             Part::Line { line, text, .. } if text.starts_with('>') => Some((*line, text)),
             _ => None,

@@ -1,4 +1,4 @@
-//! Checks that the `make` commands on a page name existing targets and stages.
+//! Checks that the targets and stages in a page's `make` commands exist.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use crate::repository::Repository;
 
 /// Returns the problems with the commands in a page's `sh` blocks. `earlier` is the text of the preceding pages.
 ///
-/// A command may name a stage that isn't in the repository, if an earlier `make new` in the book creates that stage.
+/// A stage also counts as existing if an earlier `make new` command in the book creates it.
 pub fn faults(parts: &[Part], earlier: &str, repository: &Repository) -> Vec<Fault> {
     let makefile = repository.read("Makefile").unwrap_or_default().replace("\\\n", " ");
     let phony = makefile.lines().find_map(|line| line.strip_prefix(".PHONY:"));
@@ -70,7 +70,7 @@ fn commands(parts: &[Part]) -> Vec<(usize, &str)> {
         };
         let text = text.trim();
         if text.starts_with("```") {
-            // Two blocks may be adjacent, so we track the fences ourselves. Only an opening fence can name a language.
+            // Track the fences, because one block may directly follow another. A fence with a language opens a block.
             inside = !inside || text.len() > 3;
             shell = inside && text.trim_start_matches('`') == "sh";
         } else if shell && (text == "make" || text.starts_with("make ")) {

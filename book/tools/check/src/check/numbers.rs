@@ -75,7 +75,7 @@ fn exceptions(page: &str, repository: &Repository) -> Result<BTreeSet<String>, S
     Ok(pages.remove(page).unwrap_or_default().into_keys().collect())
 }
 
-/// The part of a mark's block that is visible as text on the page.
+/// The text that readers see in a generated block. `mark` holds the block, and says what kind it is.
 fn shown_by(mark: &Mark, repository: &Repository) -> String {
     match mark.kind.as_str() {
         "picture" => {
@@ -105,7 +105,7 @@ fn typed(parts: &[Part]) -> Typed {
             }
             Part::Line { text, code: true, .. } if is_command => typed.commands.push(text.clone()),
             Part::Line { line, text, .. } => {
-                // A caption's time is only a position in the replay, so it isn't checked.
+                // Don't check the timestamp of a replay's caption, which only says when to show the caption.
                 let text = caption(text).map_or(text.as_str(), |(_, words)| words);
                 typed.lines.push((*line, text.to_owned()));
             }
@@ -131,7 +131,7 @@ fn without_references(text: &str) -> String {
     REFERENCE.replace_all(text, line_breaks).into_owned()
 }
 
-/// Whether a number looks like a year. A quantity isn't mistaken for a year, because it has a comma, as in `2,000`.
+/// Whether a number looks like a year. The book writes quantities with a comma, so `2,000` doesn't count as a year.
 fn is_year(number: &str) -> bool {
     number.parse().is_ok_and(|year: u16| (1900..2100).contains(&year))
 }
@@ -194,7 +194,7 @@ fn sum(before: &str, after: &str) -> Option<Sum> {
     (words.len() > 1).then_some(Sum { terms, value: total + product, result })
 }
 
-/// Whether `value`, rounded to as many decimals as `number` has, equals `number`.
+/// Whether `value` rounds to `number`. For example, 2.0566 rounds to `2.06` and to `2`.
 fn is_about(value: f64, number: &str) -> bool {
     let decimals = number.split_once('.').map_or(0, |(_, decimals)| decimals.len());
     let unit = 10_f64.powi(-(decimals as i32));

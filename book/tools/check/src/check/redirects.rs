@@ -8,7 +8,7 @@ use crate::repository::{PAGES, Repository};
 
 const FILE: &str = "book/book.toml";
 
-/// Returns a problem for each redirect whose new address doesn't exist, or whose old address still exists.
+/// Reports each broken or needless redirect. A redirect must lead from a removed address to an existing address.
 ///
 /// # Errors
 /// If `book.toml` cannot be read.

@@ -1,5 +1,5 @@
-//! Checks a page as GitHub renders it: no mdBook directive is visible, no block is empty, no link
-//! is broken, and no image is loaded from another site.
+//! Checks that a page also works on GitHub. Reports mdBook directives (GitHub shows them as plain text), empty code
+//! blocks, broken links, and images that are loaded from another site.
 
 use std::collections::BTreeSet;
 use std::fs;
