@@ -1,4 +1,4 @@
-//! The part of a server's state that is shown in the lab and in replays.
+//! The part of a server's state that the workbench shows in the browser, both in replays and in its interactive lab.
 
 use std::cell::Cell;
 use std::fmt::Display;
@@ -68,8 +68,8 @@ thread_local! {
     static IS_READ_ONLY: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Calls `show` with side effects forbidden, so that it can't change the run. Any side effect panics. `show` must catch
-/// its own panics, because unwinding through this function would leave `IS_READ_ONLY` set.
+/// Calls `show`, which must not change the run: any side effect causes a panic. `show` must catch its own panics,
+/// because unwinding through this function would leave `IS_READ_ONLY` set.
 pub(crate) fn read_only<T>(show: impl FnOnce() -> T) -> T {
     IS_READ_ONLY.set(true);
     let result = show();

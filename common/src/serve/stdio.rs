@@ -74,8 +74,8 @@ fn stdin() -> Box<dyn AsyncRead + Unpin> {
 /// Runs a node on the given streams, with one message per line, until `input` ends.
 ///
 /// If a line is not a message or is longer than 16 MiB, an excerpt goes to `log` and the node continues. Output is
-/// flushed whenever no input is ready. While a write to `output` blocks, no input is read, so the node's buffer stays
-/// bounded even if its output is consumed slowly.
+/// flushed whenever no input is ready. The node reads no input while it waits to write. A slow reader therefore can't
+/// make the output buffer grow without bound.
 ///
 /// `seed` is used as in [`serve`](crate::serve). Fails if writing to `output` fails.
 pub async fn serve_streams<H: Handler>(

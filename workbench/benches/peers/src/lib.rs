@@ -1,4 +1,4 @@
-//! The protocol of stage 3c, for any simulator: a node forwards each new value to every peer, with retries.
+//! The protocol of `broadcast-3c`, for any simulator: a node forwards each new value to every peer, with retries.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};

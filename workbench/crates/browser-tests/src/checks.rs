@@ -16,7 +16,7 @@ impl Page {
         self.evaluate(include_str!("checks/contrast.js")).await
     }
 
-    /// Problems with tabbing: the focus moves out of document order, lands on a hidden element, or isn't visible.
+    /// Presses Tab repeatedly. Reports if the focus jumps backwards, lands on a hidden element, or has no indicator.
     pub async fn focus_problems(&self) -> Result<Vec<String>> {
         self.run(include_str!("checks/focus.js")).await?;
         for _ in 0..STOPS {

@@ -92,7 +92,7 @@ impl Page {
     pub async fn look(&self, view: View) -> Result<()> {
         self.view.set(view);
         let (width, height) = (i64::from(view.width), i64::from(view.height));
-        // Turn mobile emulation off, so that a page that is too wide scrolls sideways instead of shrinking.
+        // Turn mobile emulation off, because it would shrink an overly wide page instead of letting it scroll sideways.
         let metrics = SetDeviceMetricsOverrideParams::new(width, height, 1.0, false);
         self.page.execute(metrics).await?;
         let scheme = if view.dark { "dark" } else { "light" };
@@ -118,8 +118,8 @@ impl Page {
         Ok(())
     }
 
-    /// Waits up to a minute for the page's only `iframe` to load an address that ends with `end`.
-    /// Scripts and selectors then apply to that frame, until another page is opened.
+    /// Waits up to a minute for the page's only `iframe` to load a URL that ends with `end`. From then on, scripts and
+    /// selectors apply to that frame, until another page is opened.
     pub async fn enter_frame(&self, end: &str) -> Result<()> {
         let has_arrived = format!("location.pathname.endsWith({end:?})");
         for _ in 0..3000 {
@@ -303,8 +303,8 @@ impl Page {
         self.picture(name, true).await?;
         // The screenshot resized the window, so restore the view.
         self.look(self.view.get()).await?;
-        // The page may show an animated replay, which notices the new size in one animation frame and redraws in the
-        // next. Wait for that redraw.
+        // The page may contain an animation that detects the new size in one frame and redraws in the next. Wait for
+        // that redraw.
         for _ in 0..3 {
             self.run("new Promise(requestAnimationFrame)").await?;
         }

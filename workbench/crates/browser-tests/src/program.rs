@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use crate::Result;
 
-/// The names to look for in the `PATH`, in order of preference. Google Chrome comes first because Chromium has two
-/// problems on Ubuntu: the system blocks the sandbox of some builds, and Ubuntu's Chromium package is a snap, which
+/// The names to look for in the `PATH`, in order of preference. Google Chrome comes first, because Chromium has two
+/// problems on Ubuntu. Ubuntu blocks the sandbox of some Chromium builds. And its own Chromium package is a snap, which
 /// can't see files outside the home folder.
 const NAMES: [&str; 5] =
     ["google-chrome", "google-chrome-stable", "chromium", "chromium-browser", "chrome"];
@@ -18,7 +18,7 @@ const APPLICATIONS: [&str; 2] = [
     "/Applications/Chromium.app/Contents/MacOS/Chromium",
 ];
 
-/// The browser that the `CHROMIUM` environment variable names, or else the best installed browser.
+/// The browser to use. The environment variable `CHROMIUM` can set its path. Otherwise we search for one.
 ///
 /// Fails with installation advice if there is no browser.
 pub fn program() -> Result<PathBuf> {

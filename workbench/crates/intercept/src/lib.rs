@@ -1,7 +1,7 @@
 //! Intercepts a thread's calls to the C library, so that a simulation can supply the results.
 //!
 //! `SystemTime::now()` calls the C function `clock_gettime`, and `HashMap::new()` gets its keys from `getrandom`. If a
-//! program defines a function with such a name, the linker prefers it to the one in the C library. The technique is
+//! program defines its own function with the same name, the linker uses that definition instead. The technique is
 //! called symbol interposition, and madsim uses it too. Our definitions look at a thread-local flag:
 //!
 //! ```text
@@ -11,9 +11,9 @@
 //!
 //! A node's code is therefore simulated without any change. For other code, the overhead is one flag check and a jump.
 //!
-//! Interception works on 64-bit Linux with a dynamically linked glibc. The definitions for macOS have never been run,
-//! so the `runner` crate checks that they work before it relies on them. Nothing is intercepted on other platforms.
-//! Interception is also disabled for fuzzing, because the sanitizer needs its own definition of `pthread_create`.
+//! Interception works on 64-bit Linux with a dynamically linked glibc. The macOS version is untested, so the `runner`
+//! crate checks at run time that it works. Nothing is intercepted on other platforms. Interception is also disabled for
+//! fuzzing, because the sanitizer needs its own definition of `pthread_create`.
 //!
 //! All of the workspace's `unsafe` code is in `libc_functions.rs`. The workbench tests it through
 //! simulations, in `tests/standard_library.rs` and `tests/processes/unsimulated.rs`.
@@ -47,7 +47,7 @@ pub trait System {
     /// Fills a buffer with random bytes.
     fn fill_random(&self, buffer: &mut [u8]);
 
-    /// Observes a call that goes to the real system.
+    /// Observes a call that isn't simulated. See [`Call`] for the kinds of call.
     fn observe(&self, call: Call);
 
     /// Called for each write to stderr. Returns whether the written bytes should be discarded.
@@ -78,7 +78,7 @@ pub enum Call<'a> {
     },
     /// These bytes were written to stderr, and discarded.
     DiscardedStderr(&'a [u8]),
-    /// The process is about to abort. This may be observed in a signal handler, on a small stack.
+    /// The process is about to abort. `observe` may then be running in a signal handler, on a small stack.
     Abort,
 }
 

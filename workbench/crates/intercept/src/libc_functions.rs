@@ -63,8 +63,8 @@ replace! {
         unsafe { fill_random(buffer, length) }.map(|()| length as isize)
     }
 
-    // `rand` 0.8 gets its random bytes through `syscall` instead of `getrandom`. In C, `syscall` is variadic. We can
-    // declare six ordinary arguments instead, because Linux passes both kinds of argument in the same way.
+    // `rand` 0.8 gets its random bytes through `syscall` instead of `getrandom`. In C, `syscall` is variadic. Linux
+    // passes variadic and ordinary arguments in the same way, so we can declare six ordinary arguments instead.
     #[cfg(target_os = "linux")]
     fn syscall(
         number: libc::c_long,
@@ -121,8 +121,8 @@ replace! {
         None
     }
 
-    // We replace `open64` only on Linux. In C, `mode` is a variadic argument, but we declare it as an ordinary one.
-    // Linux passes both kinds of argument in the same way, whereas Apple silicon doesn't.
+    // In C, `mode` is a variadic argument, but we have to declare it as an ordinary argument. That works on Linux,
+    // which passes both kinds in the same way. Apple silicon doesn't, so we replace `open64` only on Linux.
     #[cfg(target_os = "linux")]
     fn open64(path: *const c_char, flags: c_int, _mode: mode_t) -> c_int {
         if flags & libc::O_ACCMODE != libc::O_RDONLY {
@@ -165,8 +165,8 @@ unsafe extern "C" fn exit(status: c_int) -> ! {
     unsafe { mem::transmute::<*mut c_void, Original>(original(&ORIGINAL, "exit\0"))(status) }
 }
 
-/// Looks up the C library's function called `name`, which must be zero-terminated. Once the address is cached, no lock
-/// is taken. That matters because signal handlers call `write`, and a lock could deadlock there.
+/// Looks up a function in the C library. `name` must be zero-terminated. The cache is an atomic instead of a mutex,
+/// because signal handlers call `write`, and taking a lock in a signal handler could deadlock.
 fn original(cache: &AtomicPtr<c_void>, name: &str) -> *mut c_void {
     let mut address = cache.load(Ordering::Relaxed);
     if address.is_null() {
@@ -214,11 +214,11 @@ fn monotonic_time(system: &dyn System) -> std::time::Duration {
     system.monotonic_time()
 }
 
-/// Stops mimalloc from reading the clock, which it does to decide when to free memory. Every read advances the
-/// simulated clock a little, so mimalloc's reads would make a node's time depend on the state of the heap.
+/// mimalloc reads the clock to decide when to free memory, and this function turns that off. Every read advances the
+/// simulated clock a little, so a node's time would otherwise depend on the state of the heap.
 ///
-/// This function is called on the first simulated clock read. That is before any node runs, because tokio reads the
-/// clock while it builds a runtime.
+/// The first read of the simulated clock calls this function. No node is running yet at that point, because tokio
+/// already reads the clock while it builds a runtime.
 #[cfg(feature = "mimalloc")]
 fn stop_allocator_from_reading_the_clock() {
     use mimalloc as _;

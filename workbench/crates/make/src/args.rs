@@ -20,10 +20,10 @@ pub struct MakeArgs<'a> {
 }
 
 impl MakeArgs<'_> {
-    /// The invocation of one goal, with the variables that apply to it.
+    /// Returns the command for one goal, with only the variables that apply to that goal.
     ///
-    /// Fails if a value is invalid. Also fails if the command line sets a variable that none of its goals uses, or sets
-    /// both a variable and its alias.
+    /// Fails if a value is invalid, or if a variable on the command line has no effect on any of `goals`. Also fails if
+    /// both a variable and its alias are set, such as `MODULE=` and `STAGE=`.
     pub fn invocation(&self, goal: Goal) -> Result<Invocation, MakeError> {
         let mut invocation = Invocation::of(goal);
         for name in &self.names {

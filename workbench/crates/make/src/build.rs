@@ -5,8 +5,8 @@ use std::process::{Command, Stdio};
 
 use crate::error::{MakeError, reject};
 
-/// The crates in which a simulation spends its time. A run with real processes mostly waits, so it doesn't need them to
-/// be optimised.
+/// A simulation spends most of its time in these crates. We don't optimise them for a run with real processes, because
+/// such a run mostly waits.
 const SIMULATOR: [&str; 4] = ["workbench-world", "workbench-runner", "common", "tokio"];
 
 /// Large crates that the book's readers don't edit. Building them non-incrementally speeds up the first build.
@@ -18,14 +18,14 @@ const JSON_MESSAGES: [&str; 2] = ["--message-format", "json-render-diagnostics"]
 /// The prefix of the name of each stage's simulation executable.
 pub const SIMULATION_PREFIX: &str = "simulate-";
 
-/// The name of the cargo example that simulates a stage. As in [`Build`], `stage` is a package name.
+/// The name of the cargo example that simulates a stage. `stage` is the name of the stage's package.
 pub fn simulation_of(stage: &str) -> String {
     format!("{SIMULATION_PREFIX}{stage}")
 }
 
-/// Compiler flags that turn debug assertions off in the example crate that simulates a stage. That crate is almost all
-/// generic code from other crates, so its assertions would only check the standard library. We use flags because a
-/// cargo profile applies to the whole package, and would also turn off the assertions in the stage's library.
+/// Turns debug assertions off in the cargo example that simulates a stage. The example has almost no code of its own,
+/// so its assertions would only check the standard library. We can't use a cargo profile for this, because a profile
+/// would also turn off the assertions in the stage's library, which is in the same package.
 const WITHOUT_ASSERTIONS: [&str; 2] = ["-Cdebug-assertions=off", "-Coverflow-checks=on"];
 
 /// How much a simulation executable is optimised.
@@ -33,7 +33,7 @@ const WITHOUT_ASSERTIONS: [&str; 2] = ["-Cdebug-assertions=off", "-Coverflow-che
 pub enum Profile {
     /// Cargo's profile `dev`: for tests, single runs, shrinking, `make watch` and everyday sweeps.
     Dev,
-    /// Like `Dev`, but the stage is one codegen unit. The build takes a few seconds longer, and the result runs faster.
+    /// Like `Dev`, but with `codegen-units=1` for the stage. Takes a few seconds longer to build, and runs faster.
     Sweep,
     /// Cargo's profile `sweep`. It gives the fastest simulation, but takes minutes to build.
     LongSweep,
@@ -42,9 +42,8 @@ pub enum Profile {
 /// One call of cargo.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Build {
-    /// The executables of these packages: the workbench, or a stage's node. The simulator's crates aren't optimised,
-    /// because optimising them is slow, and a run at a low `--rate` is mostly idle anyway. For high rates, use
-    /// [`optimised_workbench`].
+    /// The executables of these packages: the workbench, or a stage's node. To save build time, the simulator's crates
+    /// aren't optimised. That is enough for a low `--rate`. For high rates, use [`optimised_workbench`].
     Programs(Vec<String>),
     /// The program that simulates this stage.
     Simulation(String, Profile),
@@ -133,8 +132,8 @@ fn last_program(messages: &str) -> Option<&Path> {
     rest.split('"').next().map(Path::new)
 }
 
-/// Finds the most recently built workbench or simulation in cargo's target folder, without running cargo. Skips
-/// simulations that are older than the running program, because they may be missing newer subcommands.
+/// Finds the newest workbench or simulation executable in cargo's target folder, without running cargo. Skips
+/// simulations that were built before the current executable, because they may be missing newer subcommands.
 pub fn last_built() -> Option<PathBuf> {
     let running = std::env::current_exe().ok()?.canonicalize().ok()?;
     let mut programs = vec![];

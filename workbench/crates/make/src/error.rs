@@ -28,7 +28,7 @@ impl MakeError {
         move |source| MakeError::System { doing, source }
     }
 
-    /// The failed program's exit status, or the workbench's status for this kind of error.
+    /// The status to exit with: 254 for an invalid command, 255 for a system error, or the status of cargo or git.
     pub fn exit_status(&self) -> u8 {
         match self {
             MakeError::Asked(_) => 254,

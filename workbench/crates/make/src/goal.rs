@@ -70,7 +70,7 @@ named! {
     }
 }
 
-/// The variable that names a puzzle for `make lab`. Adding it to [`Variable`] would break the released API.
+/// `make lab PUZZLE=…` selects a puzzle. This isn't a [`Variable`], because a new variant would be a breaking change.
 pub(crate) const PUZZLE: &str = "PUZZLE";
 
 impl Goal {
@@ -79,10 +79,10 @@ impl Goal {
         Goal::ALL.iter().copied().find(|goal| goal.name() == name).unwrap_or(Goal::Other)
     }
 
-    /// Whether this goal uses `--draw` by default. The workbench's subcommand of the same name follows the same rule.
+    /// Whether this goal uses `--draw` by default. `workbench sweep`, `workbench shrink` etc. have the same defaults.
     ///
-    /// With `--draw`, each seed also randomises the challenge's flags. It is the default for goals that search for a
-    /// failing seed, with two exceptions:
+    /// With `--draw`, each seed also randomises the challenge's flags. Goals that search for a failing seed use
+    /// `--draw` by default, with two exceptions:
     /// - `sweep` and `shrink` with a scenario, because a scenario is one fixed run.
     /// - `shrink` with a seed, because that seed must select the same run as it does in `workbench test`.
     pub fn implies_draw(self, has_seed: bool, has_scenario: bool) -> bool {
@@ -127,8 +127,8 @@ impl Goal {
 }
 
 impl Variable {
-    /// The name under which the variable is read from the environment. We don't read `STAGE` or `CHALLENGE` from there,
-    /// because other programs may set them. We read `MODULE` and `WORKLOAD` instead.
+    /// The name of the corresponding environment variable. We read `MODULE` and `WORKLOAD` from the environment, but
+    /// not their synonyms `STAGE` and `CHALLENGE`, because other programs may set those names.
     pub(crate) fn environment_name(self) -> &'static str {
         if self == Variable::Challenge { "WORKLOAD" } else { self.name() }
     }

@@ -22,7 +22,7 @@ impl Invocation {
         Invocation { goal, values: Default::default(), puzzle: None, other_words: vec![] }
     }
 
-    /// Parses a displayed command, such as the value of `--reproduce-with`. None if it isn't a make command.
+    /// Parses a command such as `make run MODULE=echo`. Returns `None` if `text` isn't a make command.
     pub fn read(text: &str) -> Option<Invocation> {
         let mut read = Invocation::of(Goal::Other);
         for word in shell::words(text.strip_prefix("make ")?) {
@@ -97,7 +97,7 @@ impl Invocation {
         kept
     }
 
-    /// Sets `CHALLENGE=`. If `challenge` is the stage's own name, unsets the variable, because that is the default.
+    /// Sets `CHALLENGE=`. Omits it if `challenge` equals `MODULE=`, because the challenge defaults to the stage's name.
     pub fn facing(self, challenge: &str) -> Invocation {
         match self.get(Stage) == Some(challenge) {
             true => self.without(Challenge),
@@ -105,14 +105,14 @@ impl Invocation {
         }
     }
 
-    /// Whether seeds randomise the challenge: the value of `DRAW=`, or by default [`Goal::implies_draw`].
+    /// Whether each seed also randomises the challenge's flags. Without `DRAW=`, [`Goal::implies_draw`] decides.
     pub fn draws(&self) -> bool {
         let implied =
             self.goal.implies_draw(self.get(Seed).is_some(), self.get(Scenario).is_some());
         self.get(Draw).map_or(implied, |answer| answer == "yes")
     }
 
-    /// The command for a single run with the same settings. Add a seed to it to reproduce one of this command's runs.
+    /// The command for a single run with the same settings. Add `SEED=` to reproduce, say, one run of a sweep.
     pub fn single_run(&self) -> Invocation {
         let has_processes = self.goal == Goal::Run || self.get(Bin).is_some();
         let goal = if has_processes { Goal::Run } else { Goal::Simulate };
@@ -120,8 +120,8 @@ impl Invocation {
         if self.draws() { run.with(Draw, "yes") } else { run }
     }
 
-    /// The flags to append to the challenge's flags. `more` holds the words of `FLAGS=`. Those words come last, because
-    /// they may include `--` and the node's arguments.
+    /// Returns the flags for `SEED=` and `FAULTS=`, followed by `more`, the words of `FLAGS=`. `more` comes last,
+    /// because it may end with `--` and the node's arguments.
     pub fn added_flags(&self, more: &[String]) -> Vec<String> {
         let mut flags = vec![];
         for (flag, variable) in [("--seed", Seed), ("--faults", Faults)] {

@@ -15,9 +15,9 @@ use crate::error::MakeError;
 /// How many seeds are run to record the profile.
 const SEEDS: &str = "100";
 
-/// The cargo setting through which we pass our compiler flags. It is a `target` key, because cargo ignores
-/// `build.rustflags` if the user has set any `target.….rustflags`. The `cfg` is always true. Its unusual spelling
-/// avoids a clash with a key in the user's config, because cargo may fail to merge two values of the same key.
+/// The cargo setting that carries our compiler flags. We can't use `build.rustflags`, because cargo ignores it if the
+/// user has set any `target.….rustflags`. `cfg(not(any()))` is always true. We spell it this way so that the user's
+/// config is unlikely to have the same key: cargo may fail to merge two values of one key.
 const SETTING: &str = r#"target."cfg(not(any()))".rustflags"#;
 
 /// What profile-guided optimisation needs besides cargo.
@@ -29,7 +29,7 @@ pub struct Pgo {
 }
 
 impl Pgo {
-    /// Finds the tools. None unless the toolchain has the profiler runtime and a matching `llvm-profdata`.
+    /// Finds the tools. Returns `None` if the profiler runtime or a matching `llvm-profdata` is missing.
     pub fn find() -> Option<Pgo> {
         let libraries = PathBuf::from(stdout_of("rustc", "--print=target-libdir")?.trim_end());
         let mut names = libraries.read_dir().ok()?.flatten().map(|entry| entry.file_name());
@@ -41,8 +41,8 @@ impl Pgo {
         Some(Pgo { host: platform.file_name()?.to_str()?.to_owned(), profdata })
     }
 
-    /// Builds the simulation of a stage for sweeps with these flags, and returns its folder. None if no profile was
-    /// recorded, which happens if `RUSTFLAGS` overrides `-Cprofile-generate`.
+    /// Builds a stage's simulation, optimised for a sweep with `flags`, and returns the output folder. Returns `None`
+    /// if no profile was recorded, which happens if `RUSTFLAGS` overrides `-Cprofile-generate`.
     ///
     /// Fails if the stage does not compile, or the simulation rejects the flags.
     pub fn build(&self, stage: &str, flags: &[String]) -> Result<Option<PathBuf>, MakeError> {
@@ -75,7 +75,7 @@ impl Pgo {
         let raw = program.with_extension("counts");
         let mut sweep = Command::new(program);
         sweep.arg("outcomes").args(flags).args(["--seeds", SEEDS]).stdout(Stdio::null());
-        // With `%m`, nodes in separate processes add to the same file.
+        // `%m` makes LLVM merge the counts of all processes into one file, which matters if nodes are processes.
         let swept = sweep.env("LLVM_PROFILE_FILE", raw.join("%m.profraw")).status();
         let swept = swept.map_err(MakeError::path("run", program))?;
         let mut merge = Command::new(&self.profdata);
@@ -87,8 +87,8 @@ impl Pgo {
     }
 }
 
-/// Reads the user's `build.rustflags` from the environment, or else from the nearest config file. We have to pass
-/// these flags explicitly, because `SETTING` makes cargo ignore them.
+/// Reads the user's `build.rustflags` from the environment, or else from the nearest config file. Cargo ignores
+/// `build.rustflags` once we set `SETTING`, so we have to pass those flags ourselves.
 fn build_rustflags() -> Vec<String> {
     let words = |text: &str| text.split_whitespace().map(str::to_owned).collect();
     let in_file = |path: PathBuf| {

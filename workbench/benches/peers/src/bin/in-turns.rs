@@ -1,7 +1,7 @@
 //! Runs several programs on one core, and prints each one's throughput per CPU second.
 //!
-//! Each argument is `NAME=PATH`, where `PATH` is a build of `../servers`. All builds are compared with the first. With
-//! `--train PATH`, this program instead runs every challenge once, to collect a profile from an instrumented build.
+//! Each argument is `NAME=PATH`, where `PATH` is an executable built from `../servers`. All builds are compared with
+//! the first. `--train PATH` instead runs every challenge once, to collect a profile from an instrumented build.
 
 use std::io::read_to_string;
 use std::process::{Command, Stdio};
@@ -18,7 +18,7 @@ const MESSAGES_TIME: Duration = Duration::from_secs(15);
 /// How long to keep rerunning the programs for each challenge.
 const VERDICTS_TIME: Duration = Duration::from_secs(4);
 
-/// The challenges, each with a number of seeds that takes about a second to run.
+/// Each challenge, and how many of its seeds run in about a second.
 const CHALLENGES: [(&str, u32); 16] = [
     ("echo", 1500),
     ("unique-ids", 16),
@@ -86,8 +86,8 @@ fn messages(names: &[&str], programs: &[&str], latency: u32) {
         command.args([seeds, latency].map(|number| number.to_string()));
         command
     };
-    // The madsim and turmoil programs perform 10 broadcasts per second, and no reads. Half of our operations are reads,
-    // so we need `--rate 20` for the same number of broadcasts.
+    // The madsim and turmoil programs perform 10 broadcasts per second, and no reads. In the workbench, half of the
+    // operations are reads, so it needs `--rate 20` for the same number of broadcasts.
     let flags = format!(
         "-w broadcast --node-count 5 --time-limit 20 --rate 20 --latency {latency} --latency-dist uniform"
     );
@@ -165,8 +165,8 @@ fn repeat(mut command: Command, end: Instant) -> Option<Timed> {
 }
 
 fn once(command: &mut Command) -> Option<Timed> {
-    /// We measure a child's CPU time as the increase in the total for all children. The kernel adds a child's time to
-    /// that total during `wait`, so only one thread may wait at a time.
+    /// `getrusage` reports the total CPU time of all children, and `wait` adds a child's time to that total. We measure
+    /// the increase, so only one thread may wait at a time.
     static WAITING: Mutex<()> = Mutex::new(());
     let started = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn();
     let mut child = started.unwrap_or_else(|error| panic!("{command:?}: {error}"));
@@ -183,7 +183,7 @@ fn seconds_of_children() -> f64 {
 }
 
 impl Timed {
-    /// The number of messages. madsim and turmoil print it directly, and a sweep prints a line of JSON for each run.
+    /// The total number of messages. madsim and turmoil print it. For a sweep, we compute it from each run's JSON.
     fn messages(&self) -> f64 {
         let of_line = |line| match serde_json::from_str(line).ok()? {
             Json::Number(messages) => messages.as_f64(),

@@ -1,4 +1,4 @@
-//! A new stage's `Cargo.toml`. It starts as a copy of another one, and is edited as text to keep comments and layout.
+//! A new stage's `Cargo.toml`, copied from another stage. We edit it as text, to keep its comments and layout.
 
 use std::ops::Range;
 
@@ -51,7 +51,7 @@ impl Manifest {
         self.add(path, self.0.len(), "\n[dependencies.tokio]\nworkspace = true\n");
     }
 
-    /// Sets the key `flags` to `$(challenge)`, followed by the flags in `more`. Returns false if it can't be inserted.
+    /// Sets `flags = "$(challenge) more"` in the stage's metadata. Returns false if the key can't be inserted.
     pub fn set_challenge(&mut self, challenge: &str, more: &str) -> bool {
         let path = format!("{STAGE_TABLE}.flags");
         let flags = format!("$({challenge}) {more}").trim_end().to_owned();
@@ -84,8 +84,8 @@ impl Manifest {
         self.add(&path, flags.end, &format!(",{pair}"));
     }
 
-    /// Inserts `text` at byte offset `at`, but only if that creates the missing key `path`. TOML has several syntaxes
-    /// for a table, so a caller can try each syntax in turn, and only the first that works takes effect.
+    /// Adds the key `path` by inserting `text` at byte offset `at`. Does nothing if the key already exists, or if the
+    /// insertion wouldn't create it. Callers can therefore try each of TOML's table syntaxes in turn.
     fn add(&mut self, path: &str, at: usize, text: &str) {
         if self.span(path).is_none() {
             let changed = Manifest([&self.0[..at], text, &self.0[at..]].concat());

@@ -31,7 +31,7 @@ pub fn rejection(name: &str, root: &Path) -> Option<&'static str> {
     if CARGO_NAMES.contains(&name) {
         return Some("cargo needs that name itself; choose another");
     }
-    // Make would try to read a folder with this name instead of `Makefile`.
+    // Make looks for `makefile` before `Makefile`, and would try to read the stage's folder.
     if name == "makefile" {
         return Some("make needs that name itself; choose another");
     }

@@ -1,4 +1,4 @@
-//! Creates a stage of your own, as a copy of a stage or a solution, or from scratch.
+//! Creates a user's stage, either from scratch or by copying an existing stage or an exercise's solution.
 
 use std::fs;
 use std::io;
@@ -19,16 +19,16 @@ pub struct NewStage<'a> {
     pub name: &'a str,
     /// The stage or the solution to copy. If this is `None`, the new stage starts from scratch.
     pub from: Option<&'a str>,
-    /// The new stage's challenge. If the user doesn't name one, pass the same name as in `from`. A solution's name then
-    /// stands for that solution's challenge.
+    /// The name of the new stage's challenge. If the user didn't choose a challenge, pass the name in `from`. The new
+    /// stage then gets the challenge of the copied stage or solution.
     pub challenge: &'a str,
 }
 
 impl NewStage<'_> {
     /// Creates the stage. Returns a few lines that suggest what to do next.
     ///
-    /// Fails, and leaves nothing behind, if the name cannot be used, if the stage to copy or the challenge does not
-    /// exist, or if a file cannot be written.
+    /// Fails if the name isn't allowed, if `from` or `challenge` doesn't exist, or if a file can't be written. A
+    /// failure leaves no files behind.
     pub fn create(&self, workspace: &Workspace) -> Result<String, MakeError> {
         let from = self.from.filter(|from| *from != STARTER);
         let solution = from.map(|name| workspace.solution(name)).transpose()?.flatten();
@@ -101,7 +101,7 @@ impl NewStage<'_> {
         )
     }
 
-    /// Writes the new stage's files. A solution is only a `lib.rs`, so its other files come from the starter crate.
+    /// Writes the new stage's files. A solution is only a `lib.rs`, so the other files come from the `starter` crate.
     fn copy(&self, workspace: &Workspace, solution: Option<&Solution>) -> Result<(), MakeError> {
         let (root, name) = (workspace.root(), self.name);
         let original = self.from.filter(|_| solution.is_none()).unwrap_or(STARTER);
@@ -118,8 +118,8 @@ impl NewStage<'_> {
         if let Some(solution) = solution {
             write(&target.join("src/lib.rs"), &read(&root.join(&solution.server))?)?;
         }
-        // Look for a custom workload, first in the challenge's stage and then in the original stage. Copy the workload
-        // together with `examples/simulate.rs`, which uses it.
+        // Look for a custom workload, first in the stage that is named after the challenge, then in the original stage.
+        // Copy the workload together with `examples/simulate.rs`, which uses it.
         let stages = [workspace.stage_crate(self.challenge), original.clone()];
         let with_workload = stages.iter().find(|stage| stage.has_workload(root));
         let mut workload = None;
@@ -151,7 +151,7 @@ impl NewStage<'_> {
         manifest.rename(&original.package, self.name, &format!("Your own stage{origin}."));
         manifest.remove_benches();
         manifest.add_tokio();
-        // A solution's flags apply only to the solution's own challenge.
+        // A solution may add flags to its challenge. Omit those flags if the user chose a different challenge.
         let faced = solution.filter(|solution| solution.challenge == self.challenge);
         let flags = faced.map_or("", |solution| &solution.flags);
         if !manifest.set_challenge(self.challenge, flags) {

@@ -11,7 +11,7 @@ const REMOVED_STAGES: &str = "target/removed";
 
 /// Removes a stage. Returns a line that says where its backup is.
 ///
-/// Fails, and removes nothing, if the stage doesn't exist, belongs to the tutorial, or is the basis of another stage.
+/// Fails without removing anything if the stage isn't one of the user's, or if another stage is based on it.
 pub fn remove(workspace: &Workspace, name: &str) -> Result<String, MakeError> {
     let reject = |why: &str| reject(&format!("cannot remove `{name}`: {why}"));
     if !workspace.challenge_names().contains(&name) {

@@ -1,4 +1,4 @@
-//! The inputs of a goal's recipe: make's variables, the workspace that they are checked against, and a builder.
+//! The inputs of the code that runs a make goal (its recipe): make's variables, the workspace and a builder.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -10,9 +10,9 @@ use crate::goal::Variable::{self, Bench, Bin, Challenge, From, Stage};
 use crate::invocation::Invocation;
 use crate::workspace::{STARTER, Solution, StageCrate, Workspace};
 
-/// The lowest `--rate` at which a run with real processes uses an optimised workbench. The retries after a partition
-/// can overload an unoptimised workbench. Replies are then late, which causes more retries, and the run ends without a
-/// verdict even if the node is correct.
+/// From this `--rate` upwards, a run with real processes uses an optimised workbench. An unoptimised workbench can be
+/// overloaded by the retries after a partition. It then delivers replies late, which causes more retries, and even a
+/// correct node gets no verdict.
 const HIGH_RATE: f64 = 100.0;
 
 /// Builds programs. The real implementation calls cargo, and tests use a fake.
@@ -31,7 +31,7 @@ pub trait Builder {
     /// The workbench or the simulation that was built last.
     fn last_built(&self) -> Option<PathBuf>;
 
-    /// Updates `Cargo.lock` for the current stages. Errors are only printed, because the next build updates it anyway.
+    /// Updates `Cargo.lock` for the current stages. A failure is only printed, because the next build tries again.
     fn update_lock(&self);
 }
 
@@ -82,7 +82,7 @@ impl Context<'_> {
         self.workspace.stage_crate(stage).package
     }
 
-    /// The stage that `FROM=` names, or else the previous stage.
+    /// The stage to copy or compare with: `FROM=`, which defaults to the stage before `MODULE=`.
     pub(super) fn other_stage(&self) -> Result<&str, MakeError> {
         match self.asked.get(From) {
             None => self.workspace.stage_before(self.stage()?),
@@ -90,7 +90,7 @@ impl Context<'_> {
         }
     }
 
-    /// The challenge that `CHALLENGE=` names, or else the stage's challenge.
+    /// The name of the challenge: `CHALLENGE=`, which defaults to `MODULE=`.
     pub(super) fn challenge(&self) -> Result<&str, MakeError> {
         let name = self.asked.get(Challenge).or(self.asked.get(Stage));
         one_of(Challenge.name(), name, "challenge", &self.workspace.challenge_names())
@@ -108,7 +108,7 @@ impl Context<'_> {
         })
     }
 
-    /// The program that `BIN=` names. A relative path is tried in `typed_in` first, and then in the workspace.
+    /// Resolves the path in `BIN=`. A relative path is tried in `typed_in` first, and then in the workspace.
     pub(super) fn program(&self, path: &str) -> Result<PathBuf, MakeError> {
         if self.asked.get(Stage).is_some() {
             return reject("BIN= replaces MODULE=: set only one of them");
@@ -134,7 +134,7 @@ impl Context<'_> {
     }
 
     /// Like [`Context::workbench`], but builds an optimised workbench if `flags` or `FLAGS=` set a high `--rate`. If a
-    /// stage defines a custom workload, that stage's simulation program is used in place of the workbench.
+    /// stage defines a custom workload, uses that stage's simulation executable instead, which includes the workload.
     pub(super) fn workbench_for_processes(
         &self,
         packages: &[&str],

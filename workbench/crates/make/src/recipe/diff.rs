@@ -56,14 +56,14 @@ impl Sources {
         Ok(Sources { name, crate_name, files: files.collect(), is_solution: false })
     }
 
-    /// A solution is only a `lib.rs`. As in `make new`, its other files come from the starter crate.
+    /// A solution is only a `lib.rs`. As in `make new`, its other files come from the template crate, `starter`.
     fn of_solution(workspace: &Workspace, solution: &Solution) -> Result<Sources, MakeError> {
         let mut starter = Sources::of_stage(workspace, STARTER)?;
         starter.files.insert("lib.rs".into(), workspace.root().join(&solution.server));
         Ok(Sources { name: solution.name.clone(), is_solution: true, ..starter })
     }
 
-    /// The old and the new path of each file that differs by more than the name of its crate.
+    /// Returns the old and the new path of each changed file. Renaming the crate doesn't count as a change.
     fn changes<'a>(&'a self, new: &'a Sources) -> impl Iterator<Item = [&'a Path; 2]> {
         let names: BTreeSet<&PathBuf> = self.files.keys().chain(new.files.keys()).collect();
         let missing = Path::new("/dev/null");
@@ -80,7 +80,7 @@ impl Sources {
                         });
                     (!is_same).then_some([old_file.as_path(), new_file])
                 }
-                // The starter's files aren't part of a solution, so they don't count as added or removed.
+                // A solution only borrows the template's files, so don't report those files as added or removed.
                 (Some(file), None) => (!self.is_solution).then_some([file.as_path(), missing]),
                 (None, file) => file.filter(|_| !new.is_solution).map(|file| [missing, file]),
             }

@@ -1,4 +1,4 @@
-//! `make run BENCH=maelstrom`: the same challenge, judged by the real Maelstrom.
+//! `make run BENCH=maelstrom`: tests a node with the real Maelstrom instead of the workbench.
 
 use std::io::{self, Write};
 use std::os::unix::fs::PermissionsExt;
@@ -99,9 +99,9 @@ fn print_note(note: &str) {
     let _ = writeln!(io::stderr(), "{note}");
 }
 
-/// If a flag that takes a list, such as `--nemesis`, appears several times, keeps only the last one. Maelstrom would
-/// otherwise validate the earlier lists too. Also applies the `--reset-…` flags and removes them, because Maelstrom
-/// doesn't know them.
+/// Keeps only the last `--nemesis` and the last `--consistency-models`, because Maelstrom would also validate the
+/// overridden values. Maelstrom has no `--reset-…` flags, so this also removes each of them, along with the earlier
+/// flags that it resets.
 fn without_replaced_lists(words: Vec<String>) -> Vec<String> {
     let mut kept = vec![];
     for word in words {
@@ -122,8 +122,8 @@ fn without_replaced_lists(words: Vec<String>) -> Vec<String> {
     kept
 }
 
-/// Returns how many times to start Maelstrom, and removes a `--test-count` above 1 from `words`. Tests in a single
-/// Maelstrom process would share their disks, because a node's disk is named after the node's parent process.
+/// Removes `--test-count N` if N > 1, and returns how often to start Maelstrom. A node's disk folder is named after its
+/// parent process, so tests in the same Maelstrom process would share their disks.
 fn take_test_count(words: &mut Vec<String>) -> u32 {
     let mut others = words.clone();
     let count = take_flag(&mut others, "--test-count").and_then(|count| count.parse().ok());

@@ -64,7 +64,7 @@ pub fn follow(make: &Context) -> Result<LastStep, MakeError> {
     })
 }
 
-/// The invocation, with the canonical name of each stage and challenge.
+/// Normalises the stage and challenge names in the command. For example, `book/stages/counter` becomes `counter`.
 fn with_canonical_names(make: &Context) -> Invocation {
     let mut asked = make.asked.clone();
     for variable in [Variable::Stage, Variable::From, Variable::Challenge] {
@@ -82,7 +82,7 @@ fn report(make: &Context) -> Result<Command, MakeError> {
     Ok(command)
 }
 
-/// The command for `make prune`. Every workbench or simulation executable can prune, so reuse the last one built.
+/// The command for `make prune`. The workbench and all simulations have a `prune` subcommand, so reuse the last build.
 fn prune(make: &Context) -> Result<Command, MakeError> {
     if !make.workspace.root().join("store").is_dir() {
         return reject("there is no store/ folder: no run has been stored here");

@@ -1,4 +1,4 @@
-//! The recipe for `make lab` without a stage, which serves the puzzles.
+//! Serves the book's puzzles. `make lab` does this if the user names no stage.
 
 use std::process::Command;
 

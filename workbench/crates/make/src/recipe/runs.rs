@@ -80,7 +80,7 @@ pub(super) fn watch(make: &Context) -> Result<Command, MakeError> {
     command
         .arg("--simulate")
         .arg(folder.join("examples").join(simulation_of(&make.package(stage))));
-    // Omit the challenge and the scenario from `--reproduce-with`, because both can change while `watch` runs.
+    // Omit the challenge and the scenario from `--reproduce-with`, because the user can change them while watching.
     command
         .arg("--")
         .args(last_flags(make, &asked.single_run().without(Challenge).without(Scenario)));
@@ -136,8 +136,8 @@ pub(super) fn challenge_flags(make: &Context) -> Result<Vec<String>, MakeError> 
     make.workspace.flags(make.challenge()?, FlagsFor::Workbench { draws: make.asked.draws() })
 }
 
-/// The command that reproduces one run. The command names the challenge explicitly, so it still reproduces the run if
-/// the user later gives the stage another challenge.
+/// The command that reproduces one run. It names the challenge explicitly, so that it keeps working if the user later
+/// assigns a different challenge to the stage.
 pub(super) fn single_run(make: &Context, command: &Invocation) -> Result<Invocation, MakeError> {
     Ok(match command.get(Scenario) {
         Some(_) => command.single_run(),

@@ -1,4 +1,4 @@
-//! A challenge whose references to other challenges have been expanded into flags.
+//! A challenge: a named list of workbench flags. References to other challenges, such as `$(echo)`, are expanded.
 
 /// A line of `challenges.mk`, such as `broadcast-3c = -w broadcast --node-count 5 …`, or the line
 /// `flags = "$(broadcast-3c)"` in the `[package.metadata.stage]` table of a user's stage.
@@ -6,10 +6,10 @@
 pub struct Challenge {
     /// The name before the `=`. A stage with the same name uses this challenge.
     pub name: String,
-    /// The flags of `workbench test`, separated by spaces. Flags that set targets, such as `--max-latency`, come last.
+    /// The flags of `workbench test`, separated by spaces. Performance targets, such as `--max-latency`, come last.
     pub flags: String,
-    /// What a user's stage is based on: `echo` if its flags contain `$(echo)`. If the flags have no such reference, the
-    /// fallback is the stage's `previous` key, and then `name`. `None` for the tutorial's challenges.
+    /// What a user's stage is based on, such as `echo` for `flags = "$(echo)"`. Without a `$(…)`, this is the
+    /// `previous` key in the stage's `Cargo.toml`, or `name` as a last resort. `None` for the tutorial's challenges.
     pub began_as: Option<String>,
 }
 

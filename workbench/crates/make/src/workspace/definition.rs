@@ -8,12 +8,12 @@ pub(super) struct Definition {
     pub name: String,
     /// Its line number in `challenges.mk`. `None` if it comes from a `Cargo.toml`.
     pub line: Option<usize>,
-    /// The challenges that it refers to. Their flags come first, so `flags` override them.
+    /// The name in each `$(name)`. The flags of those challenges come first, so the field `flags` overrides them.
     pub references: Vec<String>,
     pub flags: Vec<String>,
     /// Whether the first line that defines it uses `+=` instead of `=`.
     pub is_addition: bool,
-    /// The stage that `make diff` and `make compare` compare this stage with.
+    /// The baseline stage for `make diff` and `make compare`.
     pub previous: Option<String>,
     /// Why the definition is invalid, if it is. The error is deferred until a command needs this definition's flags, so
     /// that other stages keep working.

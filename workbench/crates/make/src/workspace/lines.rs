@@ -1,7 +1,7 @@
 //! The file `challenges.mk`: lines `NAME = FLAGS`, in the notation of make.
 //!
-//! Users have added lines to this file in their own clones, so the format must keep working. Only make's assignments
-//! are supported, and they are simple enough to parse without a library.
+//! Users have added lines to this file in their own clones, so the format must keep working. We support only
+//! assignments, which are simple enough to parse without a library.
 
 use std::fs;
 use std::io;
@@ -11,7 +11,7 @@ use super::definition::Definition;
 use super::stage_crate::{PACKAGE_PREFIX, StageCrate};
 use crate::error::{MakeError, reject};
 
-/// The suffix of a line that adds targets (such as `--max-latency`) to a challenge, as in `echo_targets`.
+/// A line called `echo_targets` adds performance targets, such as `--max-latency`, to the challenge `echo`.
 pub(super) const TARGETS: &str = "_targets";
 
 /// The path of `challenges.mk` in the workspace `root`.
@@ -21,8 +21,8 @@ pub fn challenges_file(root: &Path) -> PathBuf {
 
 /// Reads all lines. If a git merge has left two lines with the same name, the last one wins.
 ///
-/// The user may have a stage with the same name as one of the book's stages, such as `counter`. In that case, the
-/// definitions for the book's stage are renamed to its package name, `stage-counter`. Both stages then remain usable.
+/// The user and the book may both have a stage called, say, `counter`. The book's definition is then renamed to
+/// `stage-counter`, its package name, so that both stages remain usable.
 pub(super) fn read(root: &Path) -> Result<Vec<Definition>, MakeError> {
     let path = challenges_file(root);
     parse(&read_text(&path)?, &path, &|stage| StageCrate::is_shadowed(root, stage))

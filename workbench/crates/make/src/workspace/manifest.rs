@@ -13,7 +13,7 @@ use crate::error::MakeError;
 
 pub(crate) const STAGE_TABLE: &str = "package.metadata.stage";
 
-/// Reads a crate's challenge. None if the crate isn't a stage: it has neither the table nor `examples/simulate.rs`.
+/// Reads a stage's challenge. Returns `None` for a crate with neither `STAGE_TABLE` nor `examples/simulate.rs`.
 pub(super) fn read(root: &Path, name: &str) -> Option<Definition> {
     let folder = root.join(StageCrate::find(root, name).folder);
     let bytes = fs::read(folder.join("Cargo.toml")).ok()?;
@@ -30,7 +30,7 @@ pub(super) fn read(root: &Path, name: &str) -> Option<Definition> {
         (Some(error), _) => {
             stage.mistake = Some(format!("{name}/Cargo.toml: {}", error.to_string().trim_end()))
         }
-        // If a user's stage has no flags and is named after a stage of the book, it uses that stage's challenge.
+        // A user's `counter` without flags gets the challenge of the book's `counter`, and likewise for other names.
         (None, None) if StageCrate::is_shadowed(root, name) => stage.add(&format!("$({name})")),
         (None, None) => {
             stage.mistake = Some(format!(
@@ -57,8 +57,8 @@ fn misspelt_key(key: &str) -> Option<String> {
     Some(format!("has no key `{key}`: {advice}"))
 }
 
-/// Sets the challenge of a user's stage, and leaves the rest of its `Cargo.toml` unchanged. Returns false if that file
-/// refers to no challenge.
+/// Sets the challenge of a user's stage, and leaves the rest of its `Cargo.toml` unchanged. Returns false if its
+/// `flags` contain no `$(challenge)` to replace.
 pub fn set_challenge(root: &Path, stage: &str, challenge: &str) -> Result<bool, MakeError> {
     let path = root.join(StageCrate::find(root, stage).manifest());
     let text = fs::read_to_string(&path).map_err(MakeError::path("read", &path))?;
@@ -77,7 +77,7 @@ fn with_challenge(text: &str, challenge: &str) -> Option<String> {
     Some(format!("{before}{opening}$({challenge}){more}{after}"))
 }
 
-/// The start of the comment above a new stage's flags.
+/// The first sentence of the comment that `make new` writes above `flags` in a stage's `Cargo.toml`.
 pub(crate) fn challenge_comment(challenge: &str) -> String {
     format!("# Its challenge: the flags of {challenge}.")
 }

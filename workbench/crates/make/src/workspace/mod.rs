@@ -36,11 +36,11 @@ pub struct Workspace {
 /// The program that receives a challenge's flags.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FlagsFor {
-    /// The real Maelstrom. It doesn't know the flags that set targets, such as `--max-latency`, so they are omitted.
+    /// The real Maelstrom. Performance targets such as `--max-latency` are omitted, because it doesn't support them.
     Maelstrom,
     /// The workbench.
     Workbench {
-        /// Whether seeds randomise the challenge (`--draw`).
+        /// Whether each seed also randomises the challenge's flags (`--draw`).
         draws: bool,
     },
 }
@@ -48,7 +48,7 @@ pub enum FlagsFor {
 impl Workspace {
     /// Reads the workspace in `root`.
     ///
-    /// Fails if it has no `challenges.mk`, or a line there is neither blank, nor a comment, nor `NAME = FLAGS`.
+    /// Fails if `challenges.mk` is missing or has an invalid line. Valid lines are blank, comments, or `NAME = FLAGS`.
     pub fn read(root: &Path) -> Result<Workspace, MakeError> {
         let mut definitions = lines::read(root)?;
         let folder = root.join(".");
@@ -71,7 +71,7 @@ impl Workspace {
 
     /// A workspace with only the challenges in `text`, the contents of a `challenges.mk`. It reads no file.
     ///
-    /// Fails if a line is neither blank, nor a comment, nor `NAME = FLAGS`.
+    /// Fails on an invalid line. Valid lines are blank, comments, or `NAME = FLAGS`.
     pub fn from_challenges(text: &str) -> Result<Workspace, MakeError> {
         let root = PathBuf::new();
         let mut definitions = lines::parse(text, &challenges_file(&root), &|_| false)?;
@@ -79,15 +79,15 @@ impl Workspace {
         Ok(Workspace { root, definitions })
     }
 
-    /// A note for each line of `challenges.mk` that is neither a challenge nor used by one.
+    /// A note for each unused line of `challenges.mk`: the line defines no challenge, and no challenge uses it.
     pub fn notes_on_unused_lines(&self) -> Vec<String> {
         unused::notes(&self.definitions, &self.root)
     }
 
     /// Replaces each stage name in a definition's `references` and `previous` with that stage's canonical name.
     ///
-    /// The canonical name of the book's `stage-counter` is normally `counter`. If the user also has a stage called
-    /// `counter`, the book's stage keeps the name `stage-counter`, and a reference to `counter` is ambiguous:
+    /// The book's package `stage-counter` normally has the canonical name `counter`. If the user also has a stage
+    /// called `counter`, the book's stage is called `stage-counter` instead. The meaning of `counter` then varies:
     /// - In the tutorial's definitions, and in the user's `counter` itself, it means the book's stage.
     /// - Everywhere else, it means the user's stage.
     fn resolve_names(&mut self) {
@@ -107,7 +107,7 @@ impl Workspace {
         }
     }
 
-    /// The name under which a stage or challenge is listed. `typed` may also be a package's name or a folder's path.
+    /// Normalises a stage or challenge name. For example, `stage-counter` and `book/stages/counter` become `counter`.
     pub fn canonical_name(&self, typed: &str) -> String {
         let typed = typed.trim_start_matches("./");
         let in_book = typed.strip_prefix(BOOK_STAGES).and_then(|name| name.strip_prefix('/'));
@@ -130,8 +130,8 @@ impl Workspace {
         solution::read_all(&self.root)
     }
 
-    /// Finds a solution by its name or file. None if a stage is called `name`, because stages take precedence. Fails if
-    /// [`solutions`](Workspace::solutions) fails.
+    /// Finds a solution by its name or file path. Returns `None` if a stage has the same name, because stages take
+    /// precedence. Fails if [`solutions`](Workspace::solutions) fails.
     pub fn solution(&self, name: &str) -> Result<Option<Solution>, MakeError> {
         if self.stages().contains(&name) {
             return Ok(None);
@@ -161,8 +161,8 @@ impl Workspace {
         self.names(&|one| self.has_folder(one) && one.is_own())
     }
 
-    /// The last tutorial stage that must pass even under heavy message loss. The search stops before the first stage
-    /// with `--liveness`, because no server reliably passes a liveness check while messages are lost.
+    /// The stage that `make soak` tests under heavy message loss. No server reliably passes a liveness check under such
+    /// loss, so this is the stage just before the first tutorial stage with `--liveness`.
     pub fn last_stage(&self) -> Option<&str> {
         let checks_liveness = |name| {
             let flags = self.flags(name, FlagsFor::Workbench { draws: false });
@@ -182,7 +182,7 @@ impl Workspace {
     /// Fails if there is no such challenge, or if it or a challenge that it refers to is invalid.
     pub fn flags(&self, name: &str, receiver: FlagsFor) -> Result<Vec<String>, MakeError> {
         let mut flags = self.flags_within(name, receiver, 0)?;
-        // These flags control how a seed randomises the challenge, so they apply only together with `--draw`.
+        // `--churn` and `--races` control how a seed randomises the challenge, so drop them if `--draw` is off.
         if matches!(receiver, FlagsFor::Workbench { draws: false }) {
             flags.retain(|flag| flag != "--churn" && !flag.starts_with("--races="));
             while let Some(index) = flags.iter().position(|flag| flag == "--races") {
@@ -228,8 +228,8 @@ impl Workspace {
     }
 
     /// All challenges with their flags. The lines of `challenges.mk` come first, then the user's stages. Each stage
-    /// comes after the challenge that it refers to. A reference to a challenge that no longer exists stays unexpanded:
-    /// the stage's flags are then just `$(name)`.
+    /// comes after the challenge that it refers to. If a stage refers to a challenge that no longer exists, the stage's
+    /// flags are just the unexpanded `$(name)`.
     ///
     /// Fails with a line number if a line refers to an unknown challenge, or sets targets for an unknown challenge.
     pub fn challenges(&self) -> Result<Vec<Challenge>, MakeError> {
@@ -274,8 +274,8 @@ impl Workspace {
         }
     }
 
-    /// Names a challenge in a way that stays valid if the user later changes a stage's challenge. If `name` is a
-    /// user's stage whose flags are just `$(other)`, this returns `other`. Otherwise it returns `name`.
+    /// Resolves an alias: for a user's stage whose flags are just `$(other)`, returns `other`. Otherwise returns
+    /// `name`. The result still names the same challenge if the user later edits that stage's flags.
     pub fn lasting_name<'a>(&'a self, name: &'a str) -> &'a str {
         let has_targets = self.find(&format!("{name}{TARGETS}")).is_some();
         match self.find(name).map(|one| (&one.references[..], &one.flags[..])) {
@@ -284,8 +284,8 @@ impl Workspace {
         }
     }
 
-    /// The stage to compare `stage` with. The `previous` key takes precedence, followed by a `$(name)` in the flags. If
-    /// `stage` has neither, this returns the preceding stage of the tutorial.
+    /// The stage to compare `stage` with. Tries the `previous` key in its `Cargo.toml`, then a `$(name)` in its flags.
+    /// If `stage` has neither, returns the preceding stage of the tutorial.
     pub fn stage_before(&self, stage: &str) -> Result<&str, MakeError> {
         let Some(own) = self.find(stage) else {
             return reject(&format!("there is no stage `{stage}`"));

@@ -5,8 +5,8 @@
 //! | the first five, and users' own | `echo` | `echo` |
 //! | the later ones | `book/stages/counter` | `stage-counter` |
 //!
-//! Cargo rejects a workspace in which two packages have the same name. Without the prefix `stage-`, adding a stage to
-//! the book would break the clone of every user who has a stage of that name.
+//! Cargo rejects a workspace in which two packages have the same name. The prefix `stage-` lets us add a stage to the
+//! book even if a user has already created a stage with the same name.
 
 use std::path::{Path, PathBuf};
 
@@ -34,8 +34,8 @@ pub struct StageCrate {
 }
 
 impl StageCrate {
-    /// The crate of a stage in the workspace `root`, whether or not that crate exists. A top-level folder takes
-    /// precedence over one in `book/stages`. For a stage of the book, `stage` may also be the package name.
+    /// Locates a stage's crate in the workspace `root`. The crate need not exist. A top-level folder takes precedence
+    /// over `book/stages`. `stage` may also be a package name, such as `stage-counter`.
     pub fn find(root: &Path, stage: &str) -> StageCrate {
         let top_level = StageCrate::top_level(stage);
         let in_book = StageCrate::in_book(stage.strip_prefix(PACKAGE_PREFIX).unwrap_or(stage));
@@ -72,7 +72,7 @@ impl StageCrate {
         self.folder.join("src/lib.rs")
     }
 
-    /// Whether the stage defines a custom workload. If so, even runs with real processes use its simulation program.
+    /// Whether the stage defines a custom workload. If so, all runs use its simulation executable as the workbench.
     pub fn has_workload(&self, root: &Path) -> bool {
         root.join(&self.folder).join(WORKLOAD_FILE).is_file()
     }

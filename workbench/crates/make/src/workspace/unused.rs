@@ -1,8 +1,8 @@
 //! Lines of `challenges.mk` that have no effect.
 //!
 //! An unused line normally causes only a note, because the user may refer to it on the command line, as in
-//! `FLAGS='$(name)'`. But a line called `echo_tragets` is probably a misspelt `echo_targets`. We then reject the
-//! challenge `echo`, because a run could otherwise pass without its targets being checked.
+//! `FLAGS='$(name)'`. But `echo_tragets` is probably a typo for `echo_targets`, which sets the performance targets of
+//! the challenge `echo`. We then reject `echo`, because a run could otherwise pass without meeting those targets.
 
 use std::path::Path;
 
@@ -15,7 +15,7 @@ pub(super) fn notes(definitions: &[Definition], root: &Path) -> Vec<String> {
     unused(definitions).map(note).collect()
 }
 
-/// Marks a challenge as invalid if an unused line looks like a misspelt attempt to add flags or targets to it.
+/// Marks a challenge as invalid if an unused line was probably meant for it, but has a typo in its name.
 pub(super) fn reject_misspelt(definitions: &mut [Definition], root: &Path) {
     let mistakes: Vec<(String, String)> = unused(definitions)
         .filter_map(|line| {
@@ -63,7 +63,7 @@ fn is_challenge(definition: &Definition, definitions: &[Definition]) -> bool {
         && flags.any(|flag| flag.starts_with("-w") || flag.starts_with("--workload"))
 }
 
-/// The name that an unused line should have had, if that is evident.
+/// Guesses the name that the user meant to give an unused line. Returns `None` if there is no likely candidate.
 fn intended_name(line: &Definition, definitions: &[Definition]) -> Option<String> {
     let challenges = definitions.iter().filter(|one| is_challenge(one, definitions));
     let candidates = challenges.flat_map(|Definition { name, line: number, .. }| {
@@ -73,7 +73,7 @@ fn intended_name(line: &Definition, definitions: &[Definition]) -> Option<String
         let as_targets = typos(&line.name, &targets)
             .or(typos(&line.name, &format!("{TARGETS}{name}")))
             .or(follows.then_some(usize::MAX));
-        // If a `+=` line matches no earlier line, its name may be a misspelt challenge name.
+        // A `+=` line that has no earlier line to append to may have a typo in the challenge's name.
         let as_addition = typos(&line.name, name).filter(|_| line.is_addition);
         let lines_below = lines_below.unwrap_or(usize::MAX);
         [(as_targets, targets), (as_addition, name.clone())]

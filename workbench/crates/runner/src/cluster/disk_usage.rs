@@ -17,7 +17,7 @@ pub(crate) struct DiskUsage {
     pub modified: Option<SystemTime>,
 }
 
-/// The parts of a disk, each with its size in bytes.
+/// The name and size in bytes of each part of a disk. A part is a file, or a JSON field of a simulated disk.
 pub(crate) type Parts = Vec<(String, u64)>;
 
 impl DiskUsage {

@@ -1,4 +1,4 @@
-//! The wording of node failures that other code has to recognise.
+//! Error messages about failed nodes, and functions that recognise those messages.
 //!
 //! `Error::Node` has no field for the cause, and adding one would break the released API. Stored runs also keep only
 //! the error's text. So the cause is parsed from the text, and this module both writes and parses each phrase.

@@ -11,7 +11,7 @@ use crate::cluster::NodeEvent;
 /// The capacity in bytes. A single line always fits, however long it is.
 const MAX_BUFFERED_BYTES: usize = 32 * 1024 * 1024;
 
-/// The number of bytes that each event counts for, in addition to its text.
+/// Each event uses this many bytes of capacity, in addition to the length of its text.
 const OVERHEAD_BYTES: usize = 256;
 
 /// An event, the time when it was sent, and a permit for the capacity that it occupies.

@@ -1,9 +1,9 @@
-//! Signals a node's child processes, even if they have left the node's process group. Finding them
-//! requires `/proc`. Without `/proc`, as on macOS, only the process groups are signalled.
+//! Sends signals to a node's child processes, even if they have left the node's process group. Finding them requires
+//! `/proc`. Without `/proc`, as on macOS, only the process groups are signalled.
 //!
 //! Children are recognised by two inherited *marks*: an environment variable, and a unique value of the file lock limit
-//! (`RLIMIT_LOCKS`). A program may clear its environment, but it has no reason to change that limit, because Linux
-//! hasn't enforced it since version 2.4.
+//! (`RLIMIT_LOCKS`). A program may clear its environment, which removes the first mark. But it has no reason to change
+//! the limit, because Linux hasn't enforced that limit since version 2.4.
 
 use std::ffi::OsString;
 use std::ops::RangeInclusive;
@@ -28,16 +28,16 @@ pub struct Marks {
 pub fn limits_of_run(mark: &str) -> RangeInclusive<u64> {
     const NODES: u64 = (1 << 16) - 1;
     let digits = mark.rsplit('-').next().unwrap_or(mark);
-    // Set bit 62 and clear bit 63: the limit is then far above any that a person would set, but below "unlimited".
+    // Set bit 62 and clear bit 63: the limit is then too high for a person to have set, but below "unlimited".
     let number = u64::from_str_radix(digits, 16).unwrap_or(0) >> 2 | 1 << 62;
     number & !NODES..=number | NODES
 }
 
-/// Held while a process is started. The file lock limit is shared by all threads, so without this
-/// lock, a process of another run could inherit the wrong mark and be killed by mistake.
+/// This mutex is held while a process is started. All threads share `RLIMIT_LOCKS`, so without the mutex, one run's
+/// process could inherit another run's mark and be killed by mistake.
 static STARTING: Mutex<()> = Mutex::new(());
 
-/// Calls `start` while no node's file lock limit is set, so that the processes it starts inherit no mark.
+/// Calls `start` with the workbench's original file lock limit, so that new processes don't inherit a node's limit.
 pub fn without_limit<T>(start: impl FnOnce() -> T) -> T {
     let _alone = STARTING.lock();
     start()
@@ -112,8 +112,8 @@ impl Marks {
             .collect()
     }
 
-    /// On macOS, tests with a null signal whether any of the groups still has a process. Elsewhere, returns false. The
-    /// test would be wrong on Linux, where signalling also succeeds for a process that has exited (a zombie).
+    /// Whether any of the groups still has a process, tested by sending signal 0. Always false except on macOS. On
+    /// Linux, the signal also succeeds for a process that has exited (a zombie), so the test would be wrong.
     fn has_living_group(&self) -> bool {
         cfg!(target_vendor = "apple")
             && self.groups.iter().any(|&group| test_kill_process_group(group).is_ok())
