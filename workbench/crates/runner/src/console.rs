@@ -74,7 +74,7 @@ impl fmt::Display for Status {
 #[derive(Debug, Default)]
 pub struct Console {
     live: Option<ProgressBar>,
-    /// How often the progress is shown, if at all.
+    /// The time between progress updates, or `None` if progress isn't shown.
     interval: Option<Duration>,
     quiet: bool,
 }
@@ -94,7 +94,7 @@ impl Console {
         Console { live, interval: Some(Console::LIVE), quiet: false }
     }
 
-    /// A console for a simulated run, which takes milliseconds and shows no progress.
+    /// A console that prints lines but shows no progress. It suits simulated runs, which take only milliseconds.
     pub fn brief() -> Console {
         Console::default()
     }
@@ -185,8 +185,8 @@ pub(crate) fn is_printing() -> bool {
     PRINTING.load(Ordering::SeqCst) > 0
 }
 
-/// Prints to stdout, in colour if the terminal supports it. A closed pipe is not an error, so that the exit status
-/// still reports the run's verdict.
+/// Prints to stdout, in colour if the terminal supports it. A closed pipe is ignored, because an error would replace
+/// the exit status that reports the run's verdict.
 pub fn print(text: &str) -> Result<(), Error> {
     print_to(anstream::stdout().lock(), text)
 }

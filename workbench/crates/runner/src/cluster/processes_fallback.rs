@@ -1,4 +1,4 @@
-//! Replaces `processes` on a platform without processes. The types here are uninhabited, so no method is ever called.
+//! A stub for the `processes` module on platforms without processes. Its types are uninhabited, so no method ever runs.
 
 #![expect(missing_docs, reason = "see `processes`")]
 

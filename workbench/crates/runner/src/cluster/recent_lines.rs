@@ -47,8 +47,8 @@ impl RecentLines {
         recent.lines.push_back(line);
     }
 
-    /// Tracks the unfinished line, given the stream's next bytes. An empty slice means that the
-    /// stream has ended, which also ends the line.
+    /// Updates the unfinished line with the stream's next bytes. An empty slice marks the end of the stream, which also
+    /// ends the line.
     pub fn watch(&self, bytes: &[u8]) {
         let mut recent = self.0.lock();
         if bytes.is_empty() {

@@ -1,5 +1,5 @@
-//! The watchdog of a run. It lets another thread see whether the event loop is making progress. It also records
-//! problems that the workbench itself caused, so that nodes aren't blamed for them.
+//! A run's watchdog lets another thread detect a *stall*, in which the event loop stops making progress. The watchdog
+//! also records problems that the workbench itself caused, so that nodes aren't blamed for them.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use super::processes::usage::Usage;
 pub struct Watchdog {
     ticks: Arc<AtomicU64>,
     over: Arc<AtomicBool>,
-    /// One more than the index of the running node, or 0 if no node is running.
+    /// The index of the running node plus one, or 0 if no node is running.
     current_node: Arc<AtomicUsize>,
     /// The ID of the node process that the simulation is waiting for, or 0 if there is none.
     current_process: Arc<AtomicU32>,
@@ -35,16 +35,16 @@ pub struct Watchdog {
     cannot_simulate: Arc<Mutex<Option<Error>>>,
 }
 
-/// A delay that the workbench or the machine caused in a run with real processes.
+/// A delay in a run with real processes, caused by the workbench or the machine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Delay {
     /// How long the delay was.
     pub time: Duration,
     /// True if the cause was a backlog: the nodes sent messages faster than the workbench could handle them. The run's
-    /// clock doesn't skip a backlog. If it did, a node that sends forever would prevent the run from ending.
+    /// clock keeps running during a backlog. Otherwise, a node that sends forever would prevent the run from ending.
     ///
-    /// False if the workbench or a node was stopped or starved of CPU. The run's clock skips such a delay.
+    /// False if the workbench or a node was stopped or starved of CPU. The run's clock doesn't count that time.
     pub is_backlog: bool,
 }
 
@@ -64,7 +64,7 @@ impl Watchdog {
         self.ticks.store(self.ticks() + 1, Ordering::Relaxed);
     }
 
-    /// Turns stall detection off at the end of the run, when writing the history may take a while.
+    /// Turns stall detection off at the end of the run, because writing the history may take a while.
     pub fn end(&self) {
         self.over.store(true, Ordering::Relaxed);
     }
@@ -154,7 +154,7 @@ impl Watchdog {
         self.is_set_up.store(true, Ordering::Relaxed);
     }
 
-    /// Takes the latest measurement of resource usage in a run with real processes, if there is a new one.
+    /// Takes the latest measurement of resource usage, if there is a new one. Only real processes are measured.
     pub fn take_usage(&self) -> Option<Usage> {
         self.usage.lock().take()
     }

@@ -18,7 +18,7 @@ struct Connection<P> {
     node: usize,
     last_msg_id: u64,
     awaited: Option<(u64, P)>,
-    /// Requests that timed out, and may still be answered.
+    /// The IDs of requests that timed out. Their replies may still arrive.
     given_up: BTreeSet<u64>,
 }
 

@@ -1,6 +1,6 @@
-//! The clock of a run with real processes: wall time, minus the time in which the run could not make progress.
+//! The clock of a run with real processes. It measures *run time*: wall time, minus any time when the run was held up.
 //!
-//! All deadlines use this clock: operations, faults, client timeouts, `init` and the recovery period. So do the
+//! This clock schedules operations, faults, client timeouts, `init` and the recovery period. It also provides the
 //! timestamps in the history and in the journal (the log of all messages). As a result, a client doesn't time out if
 //! Ctrl-Z stops the workbench while a reply is on its way:
 //!
@@ -16,9 +16,9 @@
 //!
 //! - The event loop reads the clock at least once per [`HEARTBEAT`]. A much longer gap between two readings means that
 //!   the workbench was stopped, starved or blocked. Such a gap adds only [`MAX_STEP`] to the run time.
-//! - Once per [`WINDOW`], the event loop reports how long the most starved thread (in the workbench or a node) had no
-//!   CPU. The window adds at most `2 * (window - starved)` to the run time. For example, if the thread was starved for
-//!   450 ms of a 500 ms window, the window adds 100 ms.
+//! - Once per [`WINDOW`], the event loop reports `starved`: the longest time that any thread of the workbench or of a
+//!   node waited for a CPU. The window adds at most `2 * (window - starved)` to the run time. For example, if a thread
+//!   was starved for 450 ms of a 500 ms window, the window adds 100 ms.
 //!
 //! The nodes' own clocks don't stop, so a long delay can still trigger their timeouts and retries. The total discounted
 //! time is therefore reported, and considered when the run is judged.
@@ -30,7 +30,7 @@ use tokio::time::Instant;
 /// The event loop never sleeps for longer than this.
 const HEARTBEAT: Duration = Duration::from_millis(20);
 
-/// The most that the clock advances between two readings.
+/// The clock advances by at most this much between two readings.
 const MAX_STEP: Duration = Duration::from_millis(50);
 
 const WINDOW: Duration = Duration::from_millis(500);
@@ -47,7 +47,7 @@ pub struct RunClock {
     read_at: Instant,
     /// How far run time is behind wall time.
     offset: Duration,
-    /// The part of `offset` that is reported as a delay. `skip` adds to it only the time beyond one `WINDOW`.
+    /// The part of `offset` that is reported as a delay. It excludes the first `WINDOW` of each `skip`.
     delay: Duration,
     /// The wall time and the offset at the start of the current window.
     window: (Instant, Duration),
@@ -67,8 +67,8 @@ impl RunClock {
         self.now
     }
 
-    /// Leaves the time since the latest reading out of the run time. Use this after work that should appear instant,
-    /// such as a kill. If that work took longer than one [`WINDOW`], the excess is reported as a delay.
+    /// Excludes the time since the latest reading from the run time. Use this after work that should appear instant,
+    /// such as killing a node. If that work took longer than one [`WINDOW`], the excess is reported as a delay.
     pub fn skip(&mut self, wall: Instant) {
         let gap = wall - std::mem::replace(&mut self.read_at, wall);
         self.offset += gap;
@@ -97,7 +97,7 @@ impl RunClock {
         self.window = (self.read_at, self.offset);
     }
 
-    /// Ends the current window. `starved` is how long the most starved thread had no CPU during the window.
+    /// Ends the current window. `starved` is the longest time that any thread waited for a CPU during the window.
     pub fn end_window(&mut self, starved: Duration) {
         let (length, offset) = (self.window(), self.window.1);
         let counted = length.saturating_sub(self.offset - offset);
@@ -106,7 +106,7 @@ impl RunClock {
         self.window = (self.read_at, self.offset);
     }
 
-    /// The total delay to report: all discounted time, plus any delay that `skip` has added.
+    /// The total delay to report: all discounted time, plus the excess from each `skip` longer than one [`WINDOW`].
     pub fn delay(&self) -> Duration {
         self.delay
     }

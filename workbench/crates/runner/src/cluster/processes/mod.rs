@@ -49,7 +49,7 @@ use crate::console::Console;
 /// The maximum number of unread bytes that may be queued for one node's stdin.
 const MAX_BACKLOG_BYTES: usize = 64 * 1024 * 1024;
 
-/// How long nodes have to exit after the end of their input.
+/// How long to wait for the nodes to exit after their stdin is closed.
 const EXIT_LIMIT: Duration = Duration::from_millis(500);
 
 /// Nodes as child processes. They never outlive the workbench, even if it is killed.
@@ -123,9 +123,9 @@ impl Processes {
         Ok((processes, logs))
     }
 
-    /// The most files that the workbench keeps open for a run with `nodes` nodes.
+    /// The maximum number of files that the workbench keeps open for a run with `nodes` nodes.
     pub fn max_open_files(nodes: usize) -> u64 {
-        // Each node has three pipes, a log and a process handle, and needs more while it starts.
+        // Each node has three pipes, a log and a process handle. Starting a node opens a few more files.
         8 * nodes as u64 + 16
     }
 
@@ -256,8 +256,8 @@ impl Processes {
         let marks = self.marks(nodes);
         marks.kill();
         for group in marks.groups {
-            // Wait here too, because `marks.kill()` may not wait on systems without `/proc`. `NOWAIT` leaves the exit
-            // status for the task that supervises the node. An error means that the task has already collected it.
+            // Without `/proc`, `marks.kill()` may return before the node exits, so wait here. `NOWAIT` leaves the exit
+            // status for the node's supervisor task. An error means that the task has already collected the status.
             let _ = waitid(WaitId::Pid(group), WaitIdOptions::EXITED | WaitIdOptions::NOWAIT);
             if let Some(reaper) = &mut self.reaper {
                 reaper.forget(group.as_raw_pid());
@@ -292,7 +292,7 @@ impl Processes {
         }
     }
 
-    /// How long the most starved thread has waited for a CPU since the last call. This covers the calling thread, and
+    /// The longest time that any thread has waited for a CPU since the last call. This covers the calling thread, and
     /// the threads of each node for which `should_run` returns true.
     pub(crate) fn starved(&mut self, should_run: impl Fn(usize) -> bool) -> Duration {
         let nodes = self.nodes.iter_mut().map(NodeProcess::starved).enumerate();
@@ -318,7 +318,7 @@ impl Processes {
         self.events.longest_wait()
     }
 
-    /// Waits for the next thing that a node does.
+    /// Waits for the next event from any node.
     pub async fn next(&mut self) -> NodeEvent {
         match self.events.recv().await {
             Some(event) => event,
@@ -360,7 +360,7 @@ impl Processes {
         !self.nodes[node].stdout.lines().is_empty()
     }
 
-    /// Describes a node that has exited: its last input, or a hint if it failed to start.
+    /// Extra text for the report of a node's exit: the node's last input, or a hint if it failed to start.
     pub(crate) fn describe_exit(&self, node: usize) -> String {
         let NodeProcess { input, stderr, .. } = &self.nodes[node];
         let has_started = self.has_written(node) || self.restarts[node] > 0;
@@ -398,10 +398,10 @@ impl Processes {
         }
     }
 
-    /// Kills every node and every process that they have started, and waits until they have ended.
+    /// Kills the nodes and all their descendants, and waits for them to exit.
     pub async fn stop(mut self) {
         self.kill_all();
-        // Close the channel, so that reader tasks don't wait for capacity. Their remaining output is dropped.
+        // Close the channel, so that the tasks that read the nodes' output can't block on it. That output is dropped.
         self.events.close();
         for node in &mut self.nodes {
             let _ = within(2 * LAST_OUTPUT_LIMIT, node.ended()).await;

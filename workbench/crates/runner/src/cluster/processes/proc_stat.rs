@@ -1,4 +1,4 @@
-//! What Linux reports about a process or a thread in its `stat` file. Other systems have no such file.
+//! Parses the `stat` file that Linux keeps in `/proc` for each process and thread. Other systems have no such file.
 
 use std::fs;
 use std::path::Path;
@@ -8,9 +8,9 @@ use std::path::Path;
 pub struct Stat {
     /// `R`: running or waiting for a processor. `S`: asleep. `T`: stopped. `Z`: exited.
     pub state: char,
-    /// The id of its process group.
+    /// The ID of the process group.
     pub group: i32,
-    /// When it started, in clock ticks since the system booted.
+    /// The start time, in clock ticks since the system booted.
     pub started: u64,
     threads: u64,
 }

@@ -1,4 +1,4 @@
-//! A node's process, with the tasks that read and write its streams and wait for it to exit.
+//! A node's process, and the tasks that handle its I/O and wait for it to exit.
 
 use std::io;
 use std::os::unix::process::ExitStatusExt;
@@ -129,15 +129,15 @@ impl NodeProcess {
         }
     }
 
-    /// Call this before killing the process, so that its exit and any unfinished line are not reported.
+    /// Call this before killing the process. The exit is then not reported, and neither is an unfinished output line.
     pub fn expect_kill(&self) {
         self.is_killed.store(true, Ordering::Relaxed);
         self.reader.abort();
     }
 }
 
-/// Like [`timeout`], but divides the wait into steps. If the user suspends the workbench with Ctrl-Z, only the current
-/// step expires, so the future still gets the rest of `limit` afterwards.
+/// Like [`timeout`], but tolerates Ctrl-Z. A single timeout could expire while the workbench is suspended. This
+/// function waits in short steps, so a suspension uses up only one step.
 pub async fn within<T>(limit: Duration, future: impl Future<Output = T>) -> Option<T> {
     const STEPS: u32 = 20;
     let mut future = pin!(future);

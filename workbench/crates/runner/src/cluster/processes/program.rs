@@ -21,9 +21,9 @@ pub struct NodeCommand {
 impl NodeCommand {
     /// Finds the file.
     ///
-    /// The path is made absolute, because nodes run in another folder. A symlink to a script is resolved, as Maelstrom
-    /// does, so that the script can find the files next to it. Other symlinks are kept, because some programs depend on
-    /// the path that they were started with. Python in a virtual environment is an example.
+    /// The path is made absolute, because nodes run in another folder. As in Maelstrom, a symlink to a script is
+    /// resolved, so that the script can find its neighbouring files. Other symlinks are kept, because some programs
+    /// depend on the path used to start them. Python in a virtual environment is an example.
     pub fn find(&self) -> Result<Executable<'_>, Error> {
         let is_name = self.file.components().count() == 1;
         if is_name && !self.file.exists() {
@@ -57,8 +57,8 @@ pub struct Executable<'a> {
 }
 
 impl Executable<'_> {
-    /// Calls `start` to spawn the program. A script without a shebang is retried under `/bin/sh`, to match Maelstrom.
-    /// Not every operating system has this fallback built in.
+    /// Calls `start` to spawn the program. If the system can't run a script because it has no shebang, this retries
+    /// with `/bin/sh`. That matches Maelstrom, even on operating systems that don't fall back to a shell themselves.
     pub fn start(&self, start: impl Fn(&mut Command) -> io::Result<Child>) -> io::Result<Child> {
         let Executable { command: NodeCommand { arguments, .. }, file, .. } = self;
         match start(Command::new(file).args(arguments)) {

@@ -18,8 +18,8 @@ use super::marks::{Marks, limits_of_run, without_limit};
 /// unique ID by which the reaper recognises the run's processes.
 pub const ARGUMENT: &str = "reap";
 
-/// The environment variable that holds the mark of a node's run. A node's children inherit the variable, even if they
-/// leave its process group.
+/// Each node gets the run's mark in this environment variable. A node's children inherit the variable, so the reaper
+/// can find them even if they leave the node's process group.
 pub const VARIABLE: &str = "WORKBENCH_RUN";
 
 /// The workbench's handle on a reaper.
@@ -61,14 +61,14 @@ impl Reaper {
 
     /// Tells the reaper to forget a process group that has been killed, because the system may reuse the group's ID.
     pub(super) fn forget(&mut self, group: i32) {
-        // Ignore the error: writing fails only if the reaper has exited, and then it can't kill the wrong group.
+        // Ignore the error: writing fails only if the reaper has already exited, and then it kills nothing.
         let _ = writeln!(self.groups, "-{group}");
     }
 
     /// Kills all nodes, and waits until that is done.
     pub fn reap(mut self) {
         drop(self.groups);
-        // Ignore the error: waiting fails only if the reaper's exit has already been collected.
+        // Ignore the error: `wait` fails only if the reaper's exit status has already been collected.
         let _ = self.process.wait();
     }
 }

@@ -13,7 +13,7 @@ pub struct RecentInput {
     lines: VecDeque<Line>,
     /// The last client request that was dropped from `lines`.
     earlier_request: Option<Line>,
-    /// The size of the first line above [`COMMON_LINE_LIMIT`], and how many lines have followed it.
+    /// The size of the first line that reached [`COMMON_LINE_LIMIT`], and the number of lines sent since then.
     first_long_line: Option<(usize, usize)>,
 }
 
@@ -34,7 +34,7 @@ impl RecentInput {
     /// How many lines are kept. One isn't enough, because more lines may be sent before an exit is noticed.
     const MAX_LINES: usize = 3;
 
-    /// Once this many lines have followed a long line, we assume that the long line didn't cause the process's exit.
+    /// If the process is sent this many more lines after a long line, we no longer blame the long line for an exit.
     const LINES_UNTIL_SURVIVED: usize = 32;
 
     /// Adds a line, without its newline.

@@ -24,7 +24,7 @@ pub struct StarvationMeter {
     pub memory: u64,
 }
 
-/// A thread's state, and how long it has run and waited for a processor since it started.
+/// A thread's state, its total CPU time, and the total time that it has spent waiting for a processor.
 #[derive(Debug, Clone, Copy, Default)]
 struct Sample {
     state: char,
@@ -33,13 +33,13 @@ struct Sample {
 }
 
 impl StarvationMeter {
-    /// Samples the calling thread. Returns how long it could not run since the previous sample.
+    /// Samples the calling thread. Returns how long it has been starved since the previous sample.
     pub fn of_this_thread(&mut self) -> Duration {
         self.of_threads(vec!["/proc/thread-self".into()])
     }
 
-    /// Samples all threads of a process and of its descendants. Returns the longest time that any thread could not run
-    /// since the previous sample. Returns [`Duration::MAX`] if a thread is stopped, or was starved throughout.
+    /// Samples all threads of a process and its descendants. Returns the longest time that any thread was starved since
+    /// the previous sample. A thread that is stopped, or was starved throughout, counts as [`Duration::MAX`].
     pub fn of_process(&mut self, process: Pid) -> Duration {
         let (mut processes, mut threads) = (vec![process.to_string()], vec![]);
         self.memory = 0;

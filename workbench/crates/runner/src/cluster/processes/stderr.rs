@@ -1,5 +1,5 @@
-//! Reads the stderr of a node's process, and copies it to the node's log. Each line is also recorded as *activity*
-//! (what the node did, for the replay). A line may be a *claim*: a fact that the node logs for the workbench to check.
+//! Copies a node's stderr to its log file, and records each line as *activity*, which the replay of the run shows. Some
+//! lines are *claims*: facts that the node logs so that the workbench can check them.
 
 use std::fs::File;
 use std::io::Write;
@@ -17,7 +17,7 @@ use crate::cluster::NodeEvent;
 use crate::cluster::recent_lines::RecentLines;
 use crate::console::Console;
 
-/// The most bytes to log after the run ends. Some programs print errors forever once their stdin closes.
+/// At most this many bytes are logged after the run ends. Some programs print errors forever once their stdin closes.
 const MAX_BYTES_AFTER_RUN: usize = 64 * 1024;
 
 /// Where a node's stderr goes.
@@ -61,7 +61,7 @@ impl StderrLog {
                     let detail = activity.detail();
                     activity.add_to_incarnation(index, incarnation, || detail.logged(line));
                 }
-                // A kill may cut a line short, so a malformed claim is not the node's fault.
+                // We killed the node, perhaps in the middle of this line, so don't blame it for a malformed claim.
                 Err(_) if is_killed.load(Ordering::Relaxed) => {}
                 Err(reason) => {
                     let bytes = reason.len() + excerpt.len();

@@ -1,4 +1,4 @@
-//! The stdout of a node: messages, and lines that are not valid messages.
+//! Parses a node's stdout into messages, and reports invalid lines.
 
 use common::{Lines, Message, excerpt, excerpt_of};
 use serde_json::value::{RawValue, to_raw_value};
@@ -14,9 +14,9 @@ use crate::cluster::recent_lines::RecentLines;
 /// Some languages write this UTF-8 byte order mark before their first output.
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
-/// Reads a node's stdout line by line, until it ends or the receiver of `events` is closed. Each line produces a
-/// `Message` event or an `InvalidLine` event. It produces both if it has a flaw but still contains a usable message.
-/// `recent_lines` keeps the last lines, including an unfinished one.
+/// Reads a node's stdout until it ends or the receiver of `events` is closed. Each line produces a `Message` event or
+/// an `InvalidLine` event. A flawed line that still contains a usable message produces both events. `recent_lines`
+/// keeps the last lines, even if the newest line is unfinished.
 pub async fn read_stdout(
     node: usize,
     stdout: impl AsyncRead + Unpin,

@@ -1,4 +1,4 @@
-//! The resources that a run with real processes uses, and the machine's limits.
+//! Measures the machine's limits, and the resource usage of a run whose nodes are real processes.
 //!
 //! The figures come from Linux's `/proc` and `/sys`. On other systems, usage isn't measured, and the limits are
 //! estimates.
@@ -11,7 +11,7 @@ use rustix::process::{Resource, getrlimit};
 
 use super::open_files;
 
-/// The resources that a run used during one measurement window after its set-up.
+/// A run's resource usage during one short time window. Usage is measured only after the nodes are set up.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 #[non_exhaustive]
 pub struct Usage {
@@ -21,7 +21,7 @@ pub struct Usage {
     pub memory: u64,
     /// How many threads the nodes have.
     pub threads: u64,
-    /// The fraction of the window in which the most starved thread could not run.
+    /// The longest time that any thread was stopped or waiting for a CPU, as a fraction of the window.
     pub starved: f64,
 }
 
@@ -43,11 +43,11 @@ impl Limits {
     /// Reads the limits, after raising the limit on open files.
     pub fn of_machine() -> Limits {
         const GUESSED_MEMORY: u64 = 4 << 30;
-        // Don't raise the limit further: nodes inherit it, and some programs start slowly if it is huge.
+        // Don't go higher: nodes inherit this limit, and a huge limit makes some programs start slowly.
         open_files::raise_limit(10_240);
         let limit = |resource| getrlimit(resource).current.unwrap_or(u64::MAX);
         let memory = available_memory().or_else(macos_memory).unwrap_or(GUESSED_MEMORY);
-        // The thread limit is per user, but we subtract all users' threads, so the estimate may be low.
+        // This may be an underestimate: the limit is per user, but we subtract the threads of all users.
         let threads = limit(Resource::Nproc).saturating_sub(existing_threads().unwrap_or(0));
         let memory_v1 = left_in_cgroups("memory", "memory.limit_in_bytes", "memory.usage_in_bytes");
         Limits {

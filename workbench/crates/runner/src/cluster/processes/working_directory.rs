@@ -1,4 +1,4 @@
-//! The nodes' working directory, and hints for users whose program expects to run in the user's current directory.
+//! Chooses the nodes' working directory. Also gives a hint if a program expects the user's current directory instead.
 
 use std::path::{Component, Path, PathBuf};
 use std::{env, fs};
@@ -7,14 +7,14 @@ use world::text::quoted;
 
 use super::program::NodeCommand;
 
-/// The nodes' shared working directory. It is next to the nodes' disk folders, which are named after the nodes. The
-/// name `_shared` can't clash with them, because no node's name starts with `_`.
+/// The nodes' shared working directory. `disks` also holds one folder per node, named after that node. The name
+/// `_shared` can't clash with a node's folder, because no node's name starts with `_`.
 pub fn shared_folder(disks: &Path) -> PathBuf {
     disks.join("_shared")
 }
 
-/// Whether an argument looks like a path relative to the system's temporary folder. Maelstrom runs nodes in that
-/// folder, so the workbench must do the same for such a command to work.
+/// Whether the nodes must run in the system's temporary folder, as they do under Maelstrom. This is the case if one of
+/// the program's arguments looks like a path relative to that folder.
 pub fn needs_temporary_folder(program: &NodeCommand) -> bool {
     let temporary = env::temp_dir();
     let is_started_there = env::current_dir().ok() == temporary.canonicalize().ok();
@@ -31,8 +31,8 @@ fn relative_paths(program: &NodeCommand) -> impl Iterator<Item = &Path> {
     words.map(Path::new).filter(|path| path.is_relative())
 }
 
-/// Advice for a program that failed to start in `folder`, and seems to need a file from the user's current directory.
-/// We look for such a file in the program's arguments and in `stderr`, and return `None` if there is none.
+/// Advice for a program that failed to start in `folder`. Returns `None` unless the program's arguments or `stderr`
+/// suggest that it needs a file from the user's current directory.
 pub fn hint(program: &NodeCommand, folder: &Path, stderr: &[String]) -> Option<String> {
     let here =
         env::current_dir().ok().filter(|here| Some(here) != folder.canonicalize().ok().as_ref())?;

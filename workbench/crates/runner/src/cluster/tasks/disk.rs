@@ -15,14 +15,14 @@ const SYNC: Duration = Duration::from_millis(5);
 /// How long the simulated operating system takes to sync a write if the node doesn't ask for a sync.
 const WRITE_BACK: Duration = Duration::from_secs(1);
 
-/// With `--separate-saves`, the disk keeps up to this many writes that were made at the same instant. Each further
-/// write replaces the newest one, so that a node that writes in a loop can't exhaust memory.
+/// With `--separate-saves`, the disk keeps simultaneous writes separately, up to this number. Beyond that, each write
+/// replaces the previous write. Without this limit, a node that writes in a loop could exhaust memory.
 const MAX_SEPARATE_WRITES: usize = 16;
 
-/// How many bytes a detailed replay shows from each end of a long value.
+/// A detailed replay shows this many bytes from each end of a long value.
 const DETAILED_BYTES: usize = 2_000;
 
-/// How many bytes a replay that isn't detailed shows from each end of a long value.
+/// Any other replay shows this many bytes from each end of a long value.
 const EXCERPT_BYTES: usize = 20;
 
 /// A disk's durable contents, and the writes that have not been synced yet.
@@ -49,14 +49,14 @@ struct Unsynced {
 }
 
 impl Unsynced {
-    /// Whether both writes are of the same kind, and were made at the same instant.
+    /// Whether both writes were made at the same instant and by the same method (`save` or `write`).
     fn is_simultaneous_with(&self, other: &Unsynced) -> bool {
         (self.synced_at, self.may_tear) == (other.synced_at, other.may_tear)
     }
 }
 
 impl SimulatedDisk {
-    /// From now on, writes that a node makes at the same instant aren't atomic: a crash may keep only the earlier ones.
+    /// From now on, a crash can fall between two writes that a node makes at the same instant.
     pub(crate) fn separate_writes(&mut self) {
         self.separates_writes = true;
     }
@@ -72,7 +72,7 @@ impl SimulatedDisk {
         DiskUsage { bytes, writes: self.writes, modified: None }
     }
 
-    /// Reads the disk for its node. Also returns whether the bytes are a torn write.
+    /// Like `read`, but counts as a load by the node. Also returns whether the bytes are a torn write.
     pub fn load(&mut self) -> (Option<Vec<u8>>, bool) {
         let is_torn = self.is_synced_torn && self.unsynced.is_empty();
         self.has_served_torn_write |= is_torn;
@@ -120,7 +120,7 @@ impl SimulatedDisk {
         damage
     }
 
-    /// The disk's state as JSON for a replay: the state `now` and, if a write is unsynced, the state after its sync.
+    /// The disk's state at `now`, as JSON for a replay. If a write is unsynced, a second entry shows it after its sync.
     pub fn states(&self, now: Instant, is_detailed: bool) -> Vec<(Instant, String)> {
         let kept = if is_detailed { DETAILED_BYTES } else { EXCERPT_BYTES };
         let state = |bytes, is_synced: bool, is_torn: bool| {
@@ -139,7 +139,7 @@ impl SimulatedDisk {
     fn add(&mut self, write: Unsynced, now: Instant) {
         self.settle(now);
         self.writes += 1;
-        // By default, simultaneous writes of the same kind are merged into one, so that a crash can't separate them.
+        // By default, this write replaces a simultaneous write, so that a crash can't fall between the two.
         let simultaneous =
             self.unsynced.iter().rev().take_while(|last| last.is_simultaneous_with(&write));
         if simultaneous.count() >= if self.separates_writes { MAX_SEPARATE_WRITES } else { 1 } {

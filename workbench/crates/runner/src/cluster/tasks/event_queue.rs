@@ -12,7 +12,7 @@ use tokio::task::coop;
 pub struct NodeEventQueue<T> {
     events: VecDeque<T>,
     reader: Option<Waker>,
-    /// The most events to queue. Without a limit, a handler that sends in an endless loop would exhaust memory.
+    /// The maximum queue length. Without a limit, a handler that sends in an endless loop would exhaust memory.
     capacity: usize,
 }
 

@@ -12,7 +12,7 @@ use super::event_queue::Reader;
 use crate::cluster::Backlogged;
 use crate::system;
 
-/// How many messages may wait to be read by one node.
+/// The maximum number of unread messages per node.
 pub const MAX_INBOX_MESSAGES: usize = 100_000;
 
 /// The messages for a node.

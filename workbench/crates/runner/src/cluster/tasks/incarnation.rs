@@ -66,7 +66,7 @@ impl Incarnation {
         Incarnation { deliver, host, ports, task }
     }
 
-    /// The handles that the inspector needs to record this node's state. `name` is the node's name.
+    /// The handles that an `Inspector` uses to record this node's state. `name` is the node's name.
     pub fn subject(&self, name: &str) -> Subject {
         let (host, has_run) = (self.host.clone(), self.ports.has_run.clone());
         Subject { name: name.into(), host, has_run, unread: VecDeque::new() }
@@ -84,7 +84,7 @@ impl Incarnation {
     /// Ends the node at once. From then on, it can't send or save anything, even from a destructor.
     pub fn kill(&self) {
         self.ports.kill();
-        // Pause first, or tasks that are ready would run once more before they are dropped.
+        // Pause first. Otherwise, ready tasks would run once more before they are dropped.
         self.host.pause();
         self.stop();
     }
@@ -95,7 +95,7 @@ impl Incarnation {
     }
 }
 
-/// A guard that reports the node's exit when it is dropped, even by a panic, unless the node was killed.
+/// Dropping this guard reports the node's exit, even during a panic. The exit of a killed node isn't reported.
 struct ExitGuard(Arc<Ports>);
 
 impl Drop for ExitGuard {

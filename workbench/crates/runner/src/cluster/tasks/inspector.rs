@@ -4,12 +4,12 @@
 //! visits only the nodes that have run since its last visit, and has two ways to learn a server's state:
 //!
 //! - It asks the server to *show* its state. That has no effect on the run.
-//! - It *probes* the server, by passing a client's read straight to the handler. That works for any server, but a read
-//!   may have side effects. So the workbench simulates the same seed a second time, and probes only in that second
-//!   simulation. It uses the replies only if both simulations sent the same messages.
+//! - It *probes* the server, by passing a client's read request straight to the handler. That works for any server, but
+//!   a read may have side effects. To protect the original run, the workbench probes only in a second simulation of the
+//!   same seed. It uses the replies only if both simulations sent the same messages.
 //!
-//! A server also shows its state just before it reads each message. This separates the effects of
-//! messages that arrive at the same instant.
+//! A server also shows its state just before it reads each message. If several messages arrive at the same instant, the
+//! record then shows the effect of each message separately.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -22,7 +22,7 @@ use world::record::states::{MessageCopy, StateKind, StateLog, UNKNOWN};
 
 use super::recorder::Recorder;
 
-/// The most bytes of state that servers may show in one run. Unchanged states count too.
+/// Recording stops once the servers have shown this many bytes of state in one run. Unchanged states count too.
 const MAX_SHOWN_BYTES: usize = 512 * 1024 * 1024;
 
 /// The cost of probing is measured in bytes. Each probe costs this much, plus the size of its request and reply.
@@ -32,10 +32,10 @@ const PROBE_OVERHEAD: usize = 50;
 /// total cost of probing reaches this many bytes.
 const CONFIRMED_BYTES: usize = 16 * 1024;
 
-/// A client name that no run uses.
+/// The sender of probes. No other client has this name.
 const PROBING_CLIENT: &str = "c1000000";
 
-/// Which node state a simulation records. This applies only if the simulation also records its messages.
+/// How a simulation records the nodes' state. If it doesn't record messages, it doesn't record state either.
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub enum Inspection {
@@ -141,7 +141,7 @@ impl Inspector {
 
     /// Records the state that a server shows. Returns the cost in bytes.
     fn show(&self, node: usize, subject: &Subject) -> usize {
-        // Suspend interception: if `show` read a simulated clock, the clock would advance and change the run.
+        // Let `show` see the real clock. Reading a simulated clock advances that clock, which would change the run.
         let Some(json) = intercept::suspended(|| subject.host.show()) else { return 0 };
         self.record(node, StateKind::Shown, &json);
         json.len()
@@ -159,8 +159,8 @@ impl Inspector {
             replies.map_or(UNKNOWN.to_owned(), |replies| format!("[{}]", replies.join(",")))
         };
         let replies = probe_all();
-        // If the replies have changed, probe again. A different result means that reads have side effects, so discard
-        // the recorded states.
+        // If the replies have changed since the last visit, repeat the probes. If the two results differ, then reads
+        // have side effects, so discard the recorded states.
         let is_new = self.record(node, StateKind::Replies, &replies);
         if is_new && self.spent < CONFIRMED_BYTES && probe_all() != replies {
             self.log.with(StateLog::discard);

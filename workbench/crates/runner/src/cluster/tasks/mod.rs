@@ -68,8 +68,8 @@ pub struct Tasks {
     spare_names: Vec<[String; 2]>,
 }
 
-// These impls are part of the released API, but the compiler can't infer them, because `Tasks` contains `dyn Fn` and
-// `dyn Storage`. `Tasks` is still unwind-safe, because a panic in the caller can't interrupt a node's own task.
+// The released API guarantees that `Tasks` is unwind-safe. The compiler can't infer that, because `Tasks` contains `dyn
+// Fn` and `dyn Storage`. The guarantee holds because a panic in the caller can't interrupt a node's task.
 impl UnwindSafe for Tasks {}
 impl RefUnwindSafe for Tasks {}
 
@@ -77,7 +77,7 @@ impl RefUnwindSafe for Tasks {}
 struct NodeTask {
     incarnation: Incarnation,
     restarts: u32,
-    /// Seeds each incarnation, and decides what a crash leaves on the disk.
+    /// Provides a new seed each time the node starts, and decides what a crash leaves on the disk.
     rng: StdRng,
     wiring: Wiring,
 }
@@ -162,7 +162,7 @@ impl Tasks {
         self.nodes[node].incarnation.set_paused(is_paused);
     }
 
-    /// Waits for the next thing that a node does.
+    /// Waits for the next event from any node.
     pub async fn next(&mut self) -> NodeEvent {
         poll_fn(|context| self.events.poll_pop(context)).await
     }
@@ -270,7 +270,7 @@ impl Tasks {
     pub fn stop(self) {
         for node in &self.nodes {
             node.incarnation.stop();
-            // Flush now, because the log may be read before the runtime drops the aborted task and closes the file.
+            // Flush explicitly. The file stays open until the runtime drops the task, and may be read before then.
             node.wiring.log.flush();
         }
     }

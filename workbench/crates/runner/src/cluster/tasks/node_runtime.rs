@@ -13,8 +13,8 @@ use tokio::time::{Instant, advance};
 
 use super::incarnation::NodeFuture;
 
-/// How often a node gets a turn while it has background tasks. Tokio doesn't expose the node's next timer deadline, so
-/// we have to poll.
+/// How often a node gets a turn while it has background tasks. We have to poll, because tokio doesn't tell us when the
+/// node's next timer is due.
 pub const TICK: Duration = Duration::from_millis(1);
 
 pub struct NodeRuntime {
@@ -28,8 +28,8 @@ pub struct NodeRuntime {
 impl NodeRuntime {
     /// Creates a runtime whose first task is `node`.
     pub fn new(host: Host, node: NodeFuture) -> io::Result<NodeRuntime> {
-        // When all tasks are waiting, tokio would advance the clock to the next timer. To prevent that,
-        // `on_thread_park` wakes `turn`, which then returns.
+        // When all tasks are waiting, tokio normally advances the clock to the next timer. We want the turn to end
+        // instead, so the `on_thread_park` callback notifies the `turn` method, which then returns.
         let all_waiting = Arc::new(Notify::new());
         let on_park = all_waiting.clone();
         let runtime = Builder::new_current_thread()
@@ -45,7 +45,7 @@ impl NodeRuntime {
         Ok(NodeRuntime { runtime: Some(runtime), node, started, all_waiting })
     }
 
-    /// Sets the clock to `age` after the node's start, calls `deliver`, and runs the tasks until all are waiting.
+    /// Sets the clock to the node's start time plus `age`, calls `deliver`, and runs the tasks until all are waiting.
     pub fn turn(&self, age: Duration, deliver: impl FnOnce()) {
         let Some(runtime) = &self.runtime else { return };
         runtime.block_on(async {
@@ -55,7 +55,7 @@ impl NodeRuntime {
         });
     }
 
-    /// Calls `work`, which sees this runtime's clock.
+    /// Calls `work` in this runtime's context, so that it reads this runtime's clock.
     #[cfg_attr(not(unix), expect(dead_code, reason = "only a node's process calls this"))]
     pub fn enter<T>(&self, work: impl FnOnce() -> T) -> T {
         let _entered = self.runtime.as_ref().map(Runtime::enter);

@@ -1,4 +1,4 @@
-//! Replaces `own_process` on a platform without processes.
+//! A stub for the `own_process` module on platforms without processes.
 
 use std::io::{self, ErrorKind};
 

@@ -1,4 +1,4 @@
-//! Runs a simulated node on its own tokio runtime, so that kills and pauses stop all of its tasks.
+//! Runs a simulated node on its own tokio runtime, so that killing or pausing the node stops all of its tasks.
 //!
 //! Normally, all nodes share the simulation's runtime, and `Host` wraps each task so that it can be paused. But a
 //! library may call `tokio::spawn` directly, and tokio has no hook that would tell us which node such a task belongs

@@ -28,11 +28,11 @@ const CANNOT_PAUSE: &str = "A simulated pause cannot stop a thread. It stops the
                             already starts one in a short trial before the run. Use node.spawn, or use `make run`, \
                             which pauses whole processes.";
 
-/// How many of a node's claims (log lines that the workbench checks) may be held back during a pause or a disk sync.
-/// Further claims are dropped.
+/// A node's claims (log lines that the workbench checks) are held back during a pause or a disk sync. If this many
+/// claims are already waiting, further claims are dropped.
 const MAX_HELD_CLAIMS: usize = 100_000;
 
-/// The queue, logs, disk and other handles that all incarnations of a node share.
+/// The handles that a node keeps across restarts, such as its event queue, logs and disk.
 #[derive(Clone)]
 pub struct Wiring {
     /// The node's index.
@@ -49,7 +49,7 @@ pub struct Wiring {
     pub thread: ThreadId,
     /// Whether each incarnation has its own tokio runtime.
     pub has_own_runtime: bool,
-    /// Whether to look for tasks from `tokio::spawn`, which slows down every poll.
+    /// Whether to detect tasks that the node starts with `tokio::spawn`. Detection slows down every poll.
     pub finds_stray_tasks: bool,
 }
 
@@ -64,12 +64,12 @@ impl Wiring {
     }
 }
 
-/// All of an incarnation's I/O goes through here, so that even a thread can't send or save after a kill.
+/// All of an incarnation's I/O goes through here. That lets a kill silence even the threads that the node has started.
 pub struct Ports {
     pub wiring: Wiring,
     /// The simulation's runtime.
     runtime: Handle,
-    /// How many tasks `common` and the disk have spawned for the node.
+    /// How many tasks have been spawned for the node by the `common` crate or by `DiskPort::save`.
     spawn_count: OnceLock<Arc<AtomicUsize>>,
     is_killed: AtomicBool,
     /// Whether the node has run since the inspector last recorded the server's state.
@@ -83,10 +83,10 @@ pub struct Ports {
 /// Messages and claims that are held back until a pause ends or a disk sync completes.
 #[derive(Default)]
 struct Held {
-    /// Each message is paired with the end time of the disk sync that it waits for.
+    /// Each message is paired with the time at which its disk sync ends. It can't be sent before then.
     messages: VecDeque<(Option<Instant>, Message)>,
-    /// Each claim is also paired with the end time of its sync. Claims have a separate queue, so that they don't count
-    /// towards the limit on held messages.
+    /// Like `messages`, but for claims. The queues are separate so that claims don't count towards the limit on held
+    /// messages.
     claims: VecDeque<(Option<Instant>, Claim)>,
     /// The end time of the current disk sync, if any. A real node would block until then.
     sync_end: Option<Instant>,
@@ -135,8 +135,8 @@ impl Ports {
                 self.log_stderr();
             }
             if self.wiring.finds_stray_tasks {
-                // A stray task is a task from `tokio::spawn`, which `spawn_count` doesn't include. No task can end
-                // during another task's poll, so `strays` changes during a poll only if that poll spawns a stray task.
+                // Count the stray tasks: tasks from `tokio::spawn`, which `spawn_count` doesn't include. Other tasks
+                // can't end during this poll, so a change in the count means that this poll spawned a stray task.
                 let counted =
                     self.spawn_count.get().map_or(0, |count| count.load(Ordering::Relaxed));
                 let strays = self.runtime.metrics().num_alive_tasks().wrapping_sub(counted);
@@ -152,7 +152,7 @@ impl Ports {
         self.wiring.has_own_runtime.then(|| self.runtime.enter())
     }
 
-    /// Prepares for any input or output. Earlier text on stderr is logged first, to keep the order.
+    /// Call this before any I/O. It logs pending stderr text first, so that events are recorded in the right order.
     fn start_io(&self) -> Option<EnterGuard<'_>> {
         self.log_stderr();
         self.enter()
@@ -168,7 +168,7 @@ impl Ports {
         });
     }
 
-    /// Call this when the node acts. A paused node shouldn't be able to act, so in that case the run gets no verdict.
+    /// Ends the run without a verdict if the node acts while paused, because the simulated pause has then failed.
     fn require_running(&self, held: &Held, action: &str) {
         let Wiring { node, unread, watchdog, log, .. } = &self.wiring;
         if held.is_paused && unread.lock().room() > 0 {
@@ -266,7 +266,7 @@ impl Ports {
         }
     }
 
-    /// Sends the held messages and claims whose sync has completed, unless the node is paused.
+    /// Sends the held messages and claims that no longer wait for a disk sync. Does nothing while the node is paused.
     fn release(&self) {
         let (mut held, now) = (self.held.lock(), Instant::now());
         if !held.is_paused {
@@ -288,7 +288,7 @@ impl Ports {
 pub struct DiskPort(pub Arc<Ports>);
 
 impl DiskPort {
-    /// The bytes on the disk. Unlike `read`, this does not count as a load by the node.
+    /// The bytes on the disk. Unlike `read`, this doesn't record that the node has loaded them.
     pub fn contents(&self) -> Option<Vec<u8>> {
         self.0.wiring.disk.lock().read()
     }

@@ -23,9 +23,9 @@ pub struct Program {
     /// The server's type, used to check whether state leaks between nodes or runs. `None` if the node is a closure,
     /// because closures are allowed to share state.
     pub(crate) server: Option<Arc<ServerType>>,
-    /// Whether this executable can be started again to run a single node. A test binary can't.
+    /// Whether this executable can start a copy of itself to run a single node. This is false in a test binary.
     is_main: bool,
-    /// Whether each incarnation of a node is a process.
+    /// Whether each incarnation of a node (from a start to the next kill) runs in a separate process.
     pub(crate) has_processes: bool,
     /// Whether each incarnation of a node has its own tokio runtime.
     pub(super) has_runtimes: bool,
@@ -34,7 +34,7 @@ pub struct Program {
     /// The server's [`Handler::describe`].
     pub(crate) describe: Option<Describe>,
     pub(super) uses: Uses,
-    /// Counts the turns that node processes have taken.
+    /// Counts how often the simulation has let a node's process run. See `counting_turns`.
     turns: Arc<AtomicU64>,
     pub(super) inspection: Inspection,
 }
@@ -82,8 +82,8 @@ impl Program {
         }
     }
 
-    /// Implements a `main` function. Normally, it calls `simulate`. The simulation may then start this executable
-    /// again, once per node. In such a child process, this method runs the node instead.
+    /// Call this from `main`. Normally, this method calls `simulate`. The simulation may start a copy of this
+    /// executable for each node. In such a child process, this method runs the node instead of calling `simulate`.
     pub fn main(self, simulate: fn(Program) -> ExitCode) -> ExitCode {
         if !own_process::is_a_node() {
             let status = simulate(Program { is_main: true, ..self });
@@ -109,8 +109,8 @@ impl Program {
         Program { finds_stray_tasks: true, uses: Uses::default(), ..self.clone() }
     }
 
-    /// A copy whose nodes each hold a clone of `mark` for as long as they can send messages. The reference count of
-    /// `mark` then shows whether any of those nodes is still alive.
+    /// A copy that reveals whether any of its nodes is still alive. Each node holds a clone of `mark` for as long as it
+    /// can send messages, so the caller can check the reference count.
     pub fn marked(&self, mark: Arc<()>) -> Program {
         let start = self.start.clone();
         let start = Arc::new(move |outbox: Outbox, seed| {

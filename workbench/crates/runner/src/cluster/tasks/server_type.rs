@@ -1,5 +1,5 @@
-//! What the workbench has learned about a server type, such as whether it has a *state leak*: state that passes between
-//! nodes or runs, for example through a static. All simulations of the same server type share this data.
+//! Caches facts about a server type, for all simulations of that type. One such fact is whether the server has a *state
+//! leak*: state that passes between nodes or runs, for example through a `static`.
 
 use std::any::{TypeId, type_name};
 use std::collections::BTreeMap;
@@ -17,11 +17,11 @@ pub struct ServerType {
     /// The operating system features that nodes of this type have used in any run.
     pub uses: Uses,
     own_static: OnceLock<Option<String>>,
-    /// Runs take the read lock. The test for state leaks takes the write lock, so that no run disturbs it.
+    /// Each run holds the read lock. The state leak test takes the write lock, so that no run disturbs the test.
     in_use: RwLock<()>,
-    /// The cached results of the state leak test, keyed by the workload's name and by whether nodes were processes.
+    /// The cached results of the state leak test. The key is (workload name, whether nodes ran as processes).
     findings: Mutex<BTreeMap<(&'static str, bool), Option<String>>>,
-    /// The cached results of the trial that looks for calls of `tokio::spawn`, keyed by the workload's name.
+    /// Whether the server called `tokio::spawn` in a trial run, keyed by the workload's name.
     stray_tasks: Mutex<BTreeMap<&'static str, bool>>,
 }
 
@@ -53,8 +53,8 @@ impl ServerType {
         *self.stray_tasks.lock().entry(workload).or_insert_with(trial)
     }
 
-    /// Runs the state leak test `examine` while no simulation of this server is running. Caches the result under
-    /// `kind`.
+    /// Waits until no run of this server is in progress, then calls `examine` to test for a state leak. Caches the
+    /// result, with `kind` as the key.
     pub fn examined(
         &self,
         kind: (&'static str, bool),

@@ -7,7 +7,7 @@ use rustc_demangle::demangle;
 
 use crate::cluster::processes::reaper::this_program;
 
-/// Harmless statics that each `tracing` macro call declares. They only cache whether that log statement is enabled.
+/// Each `tracing` macro call declares such a static. It is harmless: it only caches whether the log call is enabled.
 const CALLSITES: [&str; 2] = ["__CALLSITE", "CALLSITE"];
 
 /// The name of a mutable `static` or `thread_local!` in the crate `of_crate`. Returns `None` if the crate has no such
@@ -27,7 +27,7 @@ pub fn changeable_static(of_crate: &str) -> Option<String> {
     own.map(|path| name(&path).to_owned()).filter(|name| !CALLSITES.contains(&name.as_str())).min()
 }
 
-/// The variable's name in a symbol path: the first upper-case segment. A `thread_local!` has more segments after it.
+/// The variable's name: the first upper-case segment of `path`. For a `thread_local!`, more segments follow the name.
 fn name(path: &str) -> &str {
     let is_name = |part: &&str| part.chars().all(|c| matches!(c, 'A'..='Z' | '0'..='9' | '_'));
     path.split([':', '.']).filter(|part| !part.is_empty()).find(is_name).unwrap_or(path)

@@ -13,15 +13,15 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Adds a note to the history if there were clock faults but no node read its wall clock. The note keeps the report
-    /// from blaming a failure on the clock faults.
+    /// If no node read its wall clock, then any clock faults had no effect. This notes that in the history, so that the
+    /// report doesn't blame a failure on those faults.
     pub(super) fn record_unread_clocks(&mut self) {
         if system::with(|system| system.clocks.borrow().are_errors_unread()) == Some(true) {
             record_unread(&mut self.history);
         }
     }
 
-    /// Applies all clock steps that are planned up to `time`.
+    /// Applies all changes to the nodes' clocks that are planned up to `time`.
     pub fn set_clocks(&mut self, time: Time) {
         while let Some(step) = self.plan.take_clock_step(time) {
             system::with(|system| system.clocks.borrow_mut().set_error(step.node, step.error));

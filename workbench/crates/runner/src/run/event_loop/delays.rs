@@ -18,8 +18,8 @@ impl EventLoop<'_> {
         let (previous, moment) =
             (self.moment, self.clock.as_mut().map_or(now, |clock| clock.read(now)));
         self.moment = moment;
-        // The nodes' recorded activity has wall-clock timestamps. Convert each timestamp to run time, and clamp the
-        // result so that it isn't earlier than the previous reading of the clock.
+        // The nodes' activity was recorded in wall time. Convert each timestamp to run time, which excludes delays.
+        // Clamp the result, so that it isn't earlier than `previous`.
         self.cluster.convert_activity_times(|wall| moment - (now - wall).min(moment - previous));
     }
 

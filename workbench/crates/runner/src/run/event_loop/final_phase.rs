@@ -1,5 +1,5 @@
-//! The final phase: each worker executes the workload's final operations in order. When all workers have finished, the
-//! workload may ask for another round.
+//! The final phase of a run. Each worker (a client of one node) executes the workload's final operations, such as a
+//! last read, in order. When all workers have finished, the workload may ask for another round.
 
 use rand::rngs::StdRng;
 use world::record::final_reader;
@@ -52,8 +52,8 @@ impl EventLoop<'_> {
         self.final_phase.as_ref().is_none_or(|phase| phase.unfinished == 0)
     }
 
-    /// Executes an idle worker's final operations until one of them has to wait. Set `follows_previous` if this worker
-    /// has just completed an operation, so that its completion is the history's last event.
+    /// Executes an idle worker's final operations until one of them has to wait. Set `follows_previous` if the
+    /// history's last event is the completion of this worker's previous operation.
     pub(super) fn next_final_operations(&mut self, worker: usize, mut follows_previous: bool) {
         while let Some(phase) = &mut self.final_phase {
             let last = self.history.events().last().filter(|_| follows_previous);

@@ -1,5 +1,5 @@
-//! The liveness check, which tests whether a bare majority of the nodes can still make progress. It ends the faults,
-//! picks the majority, and isolates all other nodes. It then sends operations, called probes, to the majority. A
+//! The liveness check tests whether a bare majority of the nodes can still make progress. The check ends all faults,
+//! picks the majority, and isolates the other nodes. It then sends operations, called probes, to the majority. A
 //! variant of the check sends its probes to a single node, and doesn't isolate any nodes.
 
 use world::membership::Standing;

@@ -42,7 +42,7 @@ impl EventLoop<'_> {
 
     /// Delivers a message now, or schedules its delivery.
     fn route(&mut self, envelope: Envelope) {
-        // On a FIFO link, always use the queue, so that this message can't overtake one that is still queued.
+        // On a FIFO link, queue even a message that is already due, so that it can't overtake a queued message.
         let must_queue = self.plan.has_fifo_links && envelope.is_between_servers();
         if envelope.due <= self.moment && !must_queue {
             return self.arrive(envelope);
@@ -138,7 +138,7 @@ impl EventLoop<'_> {
             );
             return self.record_unexpected_reply(envelope, &reason);
         }
-        // Treat an ID that doesn't parse as 0. That matches no request, because request IDs start at 1.
+        // If the ID doesn't parse, use 0, which matches no request because request IDs start at 1.
         match self.clients.answer(client, in_reply_to.parse().unwrap_or(0)) {
             Answer::Late => {}
             Answer::Repeated => self.record_unexpected_reply(

@@ -4,8 +4,8 @@
 //! operation, the next fault, a message's arrival or a client's timeout. The *cluster* reports what nodes do: send a
 //! message, print an invalid line or exit.
 //!
-//! Each call of `advance` handles the scheduled events that are due. If none is due, it handles one event from a node.
-//! If there is no such event either, it waits. Scheduled events have priority, so that a partition starts on time.
+//! Each call of `advance` handles the scheduled events that are due. If none is due, it handles one event from a node,
+//! or waits if the nodes have no event either. Scheduled events have priority, so that a partition starts on time.
 //! Events that are due at the same time keep the order in which they were scheduled.
 //!
 //! Handling an event often schedules another. Here is one broadcast with a latency of 100 ms:
@@ -19,9 +19,9 @@
 //! 100 ms  queue    the message arrives    drop it, and record that in the journal
 //! ```
 //!
-//! A message without latency, such as a client's request, bypasses the queue. The loop only records the history (the
-//! operations) and the journal (the messages); the checkers run afterwards. The parent module decides which phase comes
-//! next, and calls `advance` until that phase is over.
+//! A message without latency, such as a client's request, bypasses the queue. The loop doesn't check correctness. It
+//! records the history (the operations) and the journal (the messages), and the checkers run afterwards. The parent
+//! module decides which phase comes next, and calls `advance` until that phase is over.
 //!
 //! This is the main loop of a discrete-event simulation. It reads only tokio's clock, so the same
 //! code drives processes in real time and tasks in virtual time. Jepsen's counterpart is
@@ -109,13 +109,12 @@ enum Scheduled {
     Operation(ScheduledOperation),
     /// Invoke this worker's next final operation.
     FinalOperation(usize, Request),
-    /// Start another round of final operations.
     FinalRound,
-    /// The nemesis acts.
+    /// The nemesis (the fault injector) starts or heals a partition.
     NemesisAction(Time, NemesisAction),
     /// Inject the node faults that are planned up to this time.
     NodeFaults(Time),
-    /// Apply the clock steps that are planned up to this time.
+    /// Apply the changes to the nodes' clocks that are planned up to this time.
     ClockSteps(Time),
     /// Start the holds that are planned up to this time. A hold delays the messages on one link.
     Holds(Time),
@@ -149,7 +148,7 @@ pub(crate) struct EventLoop<'a> {
     settings: &'a RunSettings,
     cluster: Cluster,
     nodes: Vec<NodeState>,
-    /// `None` if the members never change.
+    /// Requests membership changes. `None` if the cluster's members never change.
     operator: Option<Operator>,
     /// A node event that has been received but not yet handled.
     pending_event: Option<NodeEvent>,
@@ -173,10 +172,10 @@ pub(crate) struct EventLoop<'a> {
     propagation: Propagation,
     invalid_output: InvalidOutputLog,
     unexpected_replies: InvalidOutputLog,
-    /// The nodes that have already been reported for writing a line without a newline.
+    /// The nodes that wrote a line without a newline, and have already been reported for it.
     unfinished: BTreeSet<usize>,
     message_limits: MessageLimits,
-    /// The bytes of the messages that have been delivered between servers.
+    /// The total size of the message bodies delivered between servers.
     server_bytes: u64,
     watchdog: Watchdog,
     status: Status,
@@ -187,10 +186,10 @@ pub(crate) struct EventLoop<'a> {
     moment: Instant,
     /// Time zero: the start of the main phase. During set-up, it is the start of the run.
     origin: Instant,
-    /// How many nodes have yet to answer during set-up, or after a restart.
+    /// How many set-up requests still await a reply. This includes the `init` requests to restarted nodes.
     unready: usize,
-    /// When the current phase ended, or `None` if it hasn't. If an operation completes after the planned end, this
-    /// field is updated to the operation's completion time.
+    /// When the current phase ended, or `None` if it is still running. If an operation completes after the planned end,
+    /// this field is updated to the operation's completion time.
     phase_end: Option<Time>,
     /// Why the run cannot continue.
     failure: Option<Error>,
@@ -199,8 +198,8 @@ pub(crate) struct EventLoop<'a> {
 impl<'a> EventLoop<'a> {
     pub fn new(settings: &'a RunSettings, inputs: RunInputs<'a>) -> EventLoop<'a> {
         let RunInputs { seed, mut plan, cluster, journal, console, ctrl_c, watchdog } = inputs;
-        // The message limits grow with the number of operations. A scenario may list only a few operations, but nodes
-        // also send messages while they are idle. So never use a lower count than a normal run would.
+        // The message limits grow with the number of operations. A scenario (a scripted run) may have very few, but its
+        // nodes still send messages while idle. So count at least as many operations as in a random run.
         let operations = settings.operations.max(plan.written_operations() as u64);
         let plan_size = Some(plan.written_operations())
             .filter(|written| *written > 0)
@@ -279,12 +278,12 @@ impl<'a> EventLoop<'a> {
 
     /// Waits for the next event and handles it. Fails if the run cannot continue, or is interrupted.
     ///
-    /// Each call must use exactly two units of tokio's cooperative task budget. The event loop yields to the simulated
-    /// nodes when its budget is spent. Using more or fewer units would change when the nodes run, and so the same seed
-    /// would produce a different run.
+    /// Each call must use exactly two units of tokio's cooperative task budget. When that budget runs out, the event
+    /// loop yields to the simulated nodes. Changing the number of units would therefore change when the nodes run, and
+    /// existing seeds would produce different runs.
     pub async fn advance(&mut self) -> Result<(), Error> {
         self.watchdog.tick();
-        // Check for Ctrl-C here too, because a run that lags behind never reaches `wait`.
+        // `wait` checks for Ctrl-C too, but a run that is behind schedule never calls `wait`.
         if self.ctrl_c.is_pressed() {
             return Err(Error::Interrupted);
         }
@@ -336,11 +335,11 @@ impl<'a> EventLoop<'a> {
     }
 
     /// Handles the events that are due. Stops at the end of a phase, so that the caller can start the next phase. Also
-    /// stops after `LIMIT` events, because a run that lags behind always has more events due.
+    /// stops after `LIMIT` events, because a run that is behind schedule may never run out of due events.
     ///
-    /// Returns true if it stopped early because it injected a fault into real processes. Injection is slow, so the next
-    /// fault may already be due. The caller must then yield, so that the nodes' output and Ctrl-C are read before that
-    /// fault is injected.
+    /// Returns true if it stopped early because it injected a fault into real processes. The caller must then yield.
+    /// Injection is slow, so the next fault may already be due. Yielding lets us read the nodes' output and Ctrl-C
+    /// before that fault is injected.
     fn handle_due(&mut self) -> bool {
         const LIMIT: usize = 1000;
         for _ in 0..LIMIT {
@@ -367,8 +366,8 @@ impl<'a> EventLoop<'a> {
                 self.inject_node_faults(planned.time);
                 self.set_clocks(planned.time);
                 self.start_holds(planned.time);
-                // An operation after the end of the plan is a probe from a check, such as the liveness check. The plan
-                // is finished by then, so don't ask it for another operation.
+                // Once the plan has ended, don't ask it for another operation. Later operations come from a check, such
+                // as the liveness check.
                 self.may_plan = planned.time < self.plan.end();
                 match planned.assignment {
                     Assignment::Turn(worker) => self.workers.enqueue(worker, planned.request),

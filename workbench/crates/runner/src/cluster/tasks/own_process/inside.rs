@@ -1,4 +1,4 @@
-//! The code that runs inside a simulated node's own process. The parent process controls its clock.
+//! The code that runs inside a simulated node's own process. The parent process runs the simulation and sets the time.
 
 use std::io::{self, BufReader, BufWriter, Write};
 use std::os::fd::AsFd;
@@ -39,7 +39,7 @@ pub fn live(start: &StartNode) -> io::Result<()> {
         let Turn { age, clocks, arrived } = turns::read(&mut simulation)?;
         let arrived: Vec<_> = arrived.into_iter().map(unpacked).collect::<io::Result<_>>()?;
         set_clocks(clocks);
-        // Delivering can't fail: this inbox is empty, and the messages come from an inbox of the same capacity.
+        // `deliver` can't fail: our inbox is empty, and as large as the parent's inbox that held these messages.
         runtime.turn(age, || arrived.into_iter().for_each(|message| _ = deliver(message)));
         if is_shown
             && let Some(json) = runtime.enter(|| intercept::suspended(|| host.show()))
@@ -87,7 +87,7 @@ struct Port {
 }
 
 impl Port {
-    /// Sends an action, after any text that the node has written to stderr.
+    /// Sends any text that the node has written to stderr, and then sends `action`.
     fn send(&self, action: &NodeAction) -> io::Result<()> {
         let actions = &mut *self.actions.lock();
         system::take_stderr(|line| _ = turns::write(actions, &NodeAction::Logged(line.into())));
@@ -95,7 +95,7 @@ impl Port {
     }
 
     fn put(&self, output: Output) {
-        // Ignore the error: if the simulation is gone, the write at the end of the turn fails too, and ends the node.
+        // Ignore the error. If the simulation is gone, `live` will fail on its next write and end the node.
         let _ = self.send(&match output {
             Output::Message(message) => NodeAction::Sent(packed(message)),
             Output::Log(line) => NodeAction::Logged(line),

@@ -77,7 +77,7 @@ struct OwnProcess {
 impl OwnProcess {
     /// Starts the process in its own process group, so that Ctrl-C reaches only the simulation.
     fn start(watchdog: &Watchdog) -> io::Result<OwnProcess> {
-        // Each node needs two file descriptors, and a sweep runs one cluster per core, so the default limit is too low.
+        // The default limit on open files is too low: each node needs two, and we may simulate one cluster per core.
         static RAISE_LIMIT: Once = Once::new();
         RAISE_LIMIT.call_once(open_files::maximise_limit);
         let (ours, theirs) = UnixStream::pair()?;
@@ -160,7 +160,7 @@ impl OwnProcess {
     }
 }
 
-/// Merges the effects from a node's process into the simulation's own `SimulatedSystem`.
+/// Applies a node process's side effects, such as created files, to the simulation's `SimulatedSystem`.
 fn apply(SystemEffects { clocks, uses, created_files }: SystemEffects) {
     system::with(|system| {
         system.clocks.borrow_mut().catch_up_with(clocks);

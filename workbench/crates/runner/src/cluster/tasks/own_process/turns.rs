@@ -24,7 +24,7 @@ pub struct Startup {
     pub is_shown: bool,
 }
 
-/// Lets the process run until it is idle.
+/// A message that lets the process run until it is idle.
 #[derive(Serialize, Deserialize)]
 pub struct Turn {
     /// The virtual time since the process started.
