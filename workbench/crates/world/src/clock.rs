@@ -16,8 +16,8 @@ pub struct ClockError {
 }
 
 impl ClockError {
-    /// The error of a clock that is `offset_nanos` ahead, and gains `drift_ppm` microseconds per second. Both arguments
-    /// may be negative.
+    /// Creates the error of a clock that is `offset_nanos` ahead and gains `drift_ppm` microseconds per second. Both
+    /// arguments may be negative.
     pub fn new(offset_nanos: i64, drift_ppm: i64) -> ClockError {
         ClockError { offset_nanos, drift_ppm }
     }

@@ -112,9 +112,9 @@ impl Edn {
         }
     }
 
-    /// Converts to JSON. Keywords become strings without the colon, other non-string keys become
-    /// their EDN text, and tags are dropped. If [`Json`] can't hold one of the numbers, such as
-    /// 1e999, the whole value becomes its EDN text.
+    /// Converts to JSON. Keywords become strings without the colon, and tags are dropped. A map key such as `[1 2]`
+    /// becomes the string `"[1 2]"`. If the value contains a number that [`Json`] can't hold, such as 1e999, the result
+    /// is a single string with the value's EDN text.
     pub fn to_json(&self) -> Json {
         serde_json::to_value(self).unwrap_or_else(|_| self.to_string().into())
     }
@@ -233,7 +233,7 @@ impl From<usize> for Edn {
     }
 }
 
-/// Prints only the digits that an `f32` has, as Maelstrom does: `32.782383`.
+/// Keeps only the precision of an `f32`, as Maelstrom does: `32.782383` rather than `32.78238296508789`.
 impl From<f32> for Edn {
     fn from(value: f32) -> Edn {
         Edn::Float(value.to_string().parse().unwrap_or_else(|_| value.into()))

@@ -37,7 +37,7 @@ pub fn write_text(
     out.flush()
 }
 
-/// Writes a set as [`value`](crate::record::jepsen::value) would, but element by element, since it can be very large.
+/// Writes a set in the format of [`value`](crate::record::jepsen::value). A set can be huge, so this streams it.
 fn write_elements(elements: &ValueSet, out: &mut impl Write) -> io::Result<()> {
     let mut separator = "[";
     let mut element = |element: &dyn Display| {
@@ -55,8 +55,8 @@ fn write_elements(elements: &ValueSet, out: &mut impl Write) -> io::Result<()> {
 /// `process` is a number or `"nemesis"`, and `node` is the node that received the request. Fields that don't apply are
 /// omitted.
 ///
-/// A read may return values that no client had broadcast yet. Those values come at the end of the read's `value`, and
-/// the field `never-broadcast` says how many there are.
+/// A faulty node may answer a read with values that no client has broadcast yet. Those values come last in the event's
+/// `value` field, and the `never-broadcast` field says how many there are.
 pub fn write_json(history: &History, nodes: &NodeNames, out: &mut dyn Write) -> io::Result<()> {
     let out = &mut BufWriter::new(out);
     let mut receivers: Vec<Option<&str>> = vec![None; history.events().len()];

@@ -9,7 +9,8 @@ use world::network::Envelope;
 use crate::cluster::max_messages_at_once;
 
 /// Counts messages, and reports when there are too many, either in the whole run or at one instant. The limit per
-/// instant matters in virtual time, where an endless exchange of messages would stop the clock forever.
+/// instant matters in a simulation, where time advances only when all nodes are idle. An endless exchange of messages
+/// without latency would stop the clock forever.
 ///
 /// A correct node can send many messages too, but the number is bounded: at worst, it fetches every key from a
 /// key-value service for each client request. To allow for that, the limits grow with the number of requests and stored
@@ -25,7 +26,7 @@ pub struct MessageLimits {
     max_in_total: u64,
     moment: Option<Instant>,
     at_once: u64,
-    /// The latest estimate of how many messages the nodes have sent at this instant, including those still queued.
+    /// An estimate of the messages sent at this instant: `at_once`, plus the messages that are still queued.
     including_queued: u64,
     in_total: u64,
     /// How many bytes are in flight.
@@ -46,8 +47,7 @@ impl MessageLimits {
     const FETCH: u64 = 4;
     const MAX_BYTES_IN_FLIGHT: usize = 1024 * 1024 * 1024;
 
-    /// Creates the limits. For each operation, every node may send forty messages to every node. The limit for the
-    /// whole run is that total, plus a fixed allowance.
+    /// The limit for the whole run starts at a fixed allowance, plus forty messages per operation on each link.
     pub fn new(nodes: &NodeNames, workers: u64, operations: u64) -> MessageLimits {
         let pairs = (nodes.count() * nodes.count()) as u64;
         MessageLimits {
@@ -80,8 +80,8 @@ impl MessageLimits {
 
     /// Counts a sent message. Once a limit is exceeded, collects a few messages as examples, and then returns an error.
     ///
-    /// `queued` returns the number of messages that wait behind this one. They count towards the limit too. Otherwise,
-    /// a storm in which each message causes a hundred more would overshoot the limit a hundredfold.
+    /// `queued` returns the number of sent messages that are still waiting in a queue. They count towards the limit
+    /// too. Otherwise, if each message caused a hundred more, the storm would overshoot the limit a hundredfold.
     pub fn sent(&mut self, envelope: &Envelope, queued: impl FnOnce() -> usize) -> Option<Error> {
         if self.moment != Some(envelope.sent) {
             self.moment = Some(envelope.sent);

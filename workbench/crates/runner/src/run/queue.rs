@@ -40,7 +40,7 @@ impl<T> EventQueue<T> {
         self.timeouts.push_back(entry);
     }
 
-    /// Cancels timeouts, oldest first, for as long as `is_needless` returns true.
+    /// Cancels timeouts, oldest first. Stops at the first timeout that is still needed.
     pub fn cancel_timeouts_while(&mut self, is_needless: impl Fn(&T) -> bool) {
         while self.timeouts.front().is_some_and(|entry| is_needless(&entry.event)) {
             self.timeouts.pop_front();

@@ -1,4 +1,4 @@
-//! Turns signals into requests to end early.
+//! Turns signals such as Ctrl-C into requests to stop the run early.
 
 use std::future::pending;
 use std::process::Command;
@@ -42,8 +42,8 @@ impl CtrlC {
     }
 }
 
-/// Whether this process ignores `SIGHUP`. A child process inherits that setting, so we start a shell that sends itself
-/// `SIGHUP`, and check whether it survives.
+/// Whether this process ignores `SIGHUP`. A child process inherits that setting. So we start a shell that sends itself
+/// `SIGHUP`, and check whether the shell survives.
 fn ignores_hangup() -> bool {
     let child = Command::new("/bin/sh").args(["-c", "kill -HUP $$"]).status();
     child.is_ok_and(|status| status.success())

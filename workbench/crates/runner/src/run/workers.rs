@@ -8,7 +8,7 @@ use world::workload::{Client, Request, Session};
 use crate::run::client::Clients;
 use crate::run::settings::RunSettings;
 
-/// The workers of a run: worker i talks to node i modulo the number of nodes.
+/// The workers of a run. Initially, worker `i` talks to node `i % node_count`.
 #[derive(Default)]
 pub struct Workers {
     workers: Vec<Worker>,
@@ -87,7 +87,7 @@ impl Workers {
         Some((free % count, request))
     }
 
-    /// A free worker of `node`. If all are busy, adds a worker with a new client.
+    /// Returns a free worker that talks to `node`. If there is none, adds a worker with a new client.
     pub fn of_node<P>(
         &mut self,
         node: usize,
@@ -116,7 +116,7 @@ impl Workers {
         }
     }
 
-    /// Marks a free worker as busy. Returns the index of its node, and its process number in the history.
+    /// Marks a free worker as busy. Returns the worker's node and process number (its client's ID in the history).
     pub fn start(&mut self, worker: usize) -> (usize, u64) {
         let worker = &mut self.workers[worker];
         worker.busy = true;
@@ -130,9 +130,9 @@ impl Workers {
         (&mut *worker.client, worker.connection)
     }
 
-    /// Completes a worker's operation. If the outcome is unknown, the operation may still take effect later. As in
-    /// Jepsen, the history calls each client a *process*, and a process can have only one open operation. So after an
-    /// unknown outcome, the worker gets a new client with a new process number.
+    /// Completes a worker's operation. An operation with an unknown outcome stays open, because it may still take
+    /// effect. But in Jepsen's histories, a client (called a *process*) can have only one open operation. So in that
+    /// case the worker gets a new client with a new process number.
     pub fn finish<P>(
         &mut self,
         worker: usize,

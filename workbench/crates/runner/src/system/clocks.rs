@@ -15,7 +15,7 @@ const EPOCH: Duration = Duration::from_secs(1_893_456_000);
 /// What the monotonic clock shows when a simulation starts.
 const UPTIME: Duration = Duration::from_secs(1);
 
-/// The least difference between two readings of the wall clock.
+/// The minimum difference between two readings of the wall clock.
 const WALL_TICK: Duration = Duration::from_micros(1);
 
 /// The clocks of all nodes.
@@ -26,8 +26,8 @@ pub struct Clocks {
     /// How many times the monotonic clock has been read. Each reading advances that clock by a nanosecond. The count is
     /// never reset, because a reset could make a sleep seem shorter than it was.
     ///
-    /// A blocking wait such as `recv_timeout` polls the clock until its deadline. At one nanosecond per reading, that
-    /// takes very long, so the workbench usually reports the node as blocked.
+    /// A nanosecond is deliberately tiny. A blocking call such as `recv_timeout` polls the clock until its deadline, so
+    /// it takes very long to return. The workbench then usually reports that the node is blocking the thread.
     monotonic_readings: u64,
     /// The last wall clock reading, measured from `EPOCH` and without any clock skew. It may be ahead of `elapsed`.
     last_wall: Duration,
@@ -82,15 +82,15 @@ impl Clocks {
         ClockState { elapsed, last_wall, offset_nanos: self.offset_nanos(node) }
     }
 
-    /// In a node's separate process, sets the clocks to the `state` that the simulation sent. Within that process, the
-    /// node's index is always 0.
+    /// Call this in a node that runs in a separate process. Sets that process's clocks to the `state` that the
+    /// simulation sent. The process has only one node, so the node's index is 0.
     pub fn resume_from(&mut self, state: ClockState) {
         (self.elapsed, self.last_wall) = (state.elapsed, state.last_wall);
         self.set_error(0, ClockError::new(state.offset_nanos, 0));
     }
 
-    /// Advances the simulation's wall clock to the last reading that a node made in its separate process, so that the
-    /// next reading on any node is later.
+    /// Call this with the `state` that a node's separate process sent back. Advances the wall clock to that node's last
+    /// reading, so that the next reading on any node is later.
     pub fn catch_up_with(&mut self, state: ClockState) {
         self.last_wall = self.last_wall.max(state.last_wall);
     }

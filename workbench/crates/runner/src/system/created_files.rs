@@ -1,7 +1,7 @@
 //! Removes the files that simulated nodes create in the working directory, which is usually a repository.
 //!
-//! Only paths that did not exist before a node wrote to them are removed. Files with absolute paths
-//! are kept, because the node's author chose that location deliberately.
+//! A file is removed only if a node created it with a relative path. Files with absolute paths are kept, because the
+//! node's author chose that location deliberately.
 
 use std::collections::BTreeSet;
 use std::fs;

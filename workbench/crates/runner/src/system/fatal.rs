@@ -1,9 +1,9 @@
 //! If a simulated node aborts or exits, the whole program ends. This module tells the user what happened.
 //!
-//! Rust reports a stack overflow or a failed allocation on stderr, and aborts without a panic. But a node's stderr is
-//! redirected to its log, and an abort prevents that log from being written. So this module keeps the end of the stderr
-//! text, and prints it when the program ends. The code may run in a signal handler or without free memory, so it
-//! neither allocates nor takes a lock.
+//! On a stack overflow or a failed allocation, Rust prints a message to stderr and aborts without a panic. That message
+//! would be lost: a node's stderr is redirected to its log, which isn't written after an abort. So this module keeps
+//! the last stderr output, and prints it when the program ends. The code may run in a signal handler or without free
+//! memory, so it neither allocates nor takes a lock.
 
 use std::fmt::Arguments;
 use std::io::Write;
@@ -24,7 +24,7 @@ pub struct DiscardedStderr {
     bytes: [u8; KEPT_BYTES],
     length: usize,
     is_cut: bool,
-    /// Whether a backtrace has started. A backtrace is dropped, so that the error message stays in the buffer.
+    /// Whether a backtrace has started. Backtraces aren't kept, as they would push the error message out of the buffer.
     is_in_backtrace: bool,
 }
 

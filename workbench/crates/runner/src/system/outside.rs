@@ -1,5 +1,5 @@
-//! Lets a task run code outside the simulation's runtime. Tokio forbids running one runtime inside another, so a node
-//! that has its own runtime can run only while the simulation's runtime is stopped.
+//! Lets a task run code outside the simulation's runtime. This is needed for nodes that have their own runtime. Tokio
+//! forbids running one runtime inside another, so such a node can run only while the simulation's runtime is stopped.
 
 use std::cell::RefCell;
 use std::future::poll_fn;

@@ -2,7 +2,7 @@
 
 use std::cell::{Cell, RefCell};
 
-/// How much to allocate in advance. A node may write to stderr from a signal handler, or after memory has run out.
+/// Allocated in advance, because we can't allocate if a node writes from a signal handler or has run out of memory.
 const RESERVED_BYTES: usize = 4 * 1024;
 
 /// The most that a node may write between two calls of [`take_stderr`]. The rest is dropped.

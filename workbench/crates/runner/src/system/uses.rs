@@ -9,8 +9,8 @@ use std::sync::atomic::{AtomicU16, Ordering};
 pub enum Use {
     /// The node read the wall clock.
     WallClock,
-    /// A task from `tokio::spawn` read the wall clock during clock faults. Such a task belongs to
-    /// no node, so it saw the true time.
+    /// A task from `tokio::spawn` read the wall clock during clock faults. The simulator can't tell which node such a
+    /// task belongs to, so the task saw the true time.
     WallClockInStrayTask,
     /// The node started a thread.
     Thread,
@@ -20,7 +20,7 @@ pub enum Use {
     File,
     /// The node read the process ID.
     ProcessId,
-    /// A task from `tokio::spawn` wrote to stderr. Such a task belongs to no node, so the text reached no log.
+    /// A task from `tokio::spawn` wrote to stderr. The task's node is unknown, so the text isn't in any node's log.
     Stderr,
     /// The node ran in a separate process.
     OwnProcess,
@@ -44,7 +44,7 @@ impl Uses {
         self.bits() & (1 << used as u16) != 0
     }
 
-    /// The set as a number, to send it to another process.
+    /// The set as a number, which can be sent to another process.
     pub fn bits(&self) -> u16 {
         self.0.load(Ordering::Relaxed)
     }

@@ -8,7 +8,6 @@ use world::names::NodeNames;
 
 use crate::cluster::watchdog::Watchdog;
 
-/// Runs a simulation to its end on the caller's thread.
 pub(super) fn run(
     _nodes: &NodeNames,
     simulation: impl FnOnce(Watchdog) -> io::Result<()>,

@@ -7,14 +7,14 @@ use super::thread_time::is_hardly_any;
 /// How long a simulation may loop or sleep without progress. Time spent waiting for a processor doesn't count.
 pub const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Some systems don't report whether an idle thread is asleep or waiting for a processor. On those systems, idle time
-/// is divided by this number before it counts towards `PATIENCE`, so that a busy machine isn't mistaken for a stall.
+/// Some systems don't report whether an idle thread is asleep or waiting for a processor. There, a busy machine could
+/// be mistaken for a stall. So idle time is divided by this number before it counts towards `PATIENCE`.
 const UNSURE: u32 = 10;
 
 /// One sample of a simulation's progress.
 #[derive(Debug, Clone, Copy)]
 pub struct Look {
-    /// The number of event loop iterations, plus the number of times that a node's process was allowed to run.
+    /// A progress counter. It counts iterations of the event loop, and turns taken by nodes in separate processes.
     pub rounds: u64,
     /// The thread's CPU time.
     pub worked: Duration,
@@ -63,13 +63,13 @@ impl StallDetector {
 mod tests {
     use super::*;
 
-    /// The number of samples until a stall is detected, up to 100. `look` gets the sample's number.
+    /// How many samples it takes to detect a stall, or `None` if 100 aren't enough. `look(n)` returns the nth sample.
     fn stalls_after(look: impl Fn(u64) -> Look) -> Option<u64> {
         let mut detector = StallDetector::default();
         (1..=100).find(|&number| detector.finds_a_stall(look(number)))
     }
 
-    /// Samples of a thread that completes one iteration and uses `millis` of CPU time between samples.
+    /// Describes a working thread. Between two samples, it completes one iteration and uses `millis` of CPU time.
     fn works(millis: u64) -> impl Fn(u64) -> Look {
         move |number| Look {
             rounds: number,

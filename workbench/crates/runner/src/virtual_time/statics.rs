@@ -1,7 +1,7 @@
 //! Decides whether each simulated node needs its own process. A process is far slower than a task.
 //!
-//! Tasks share every `static`, and a simulated kill doesn't clear statics. So a server that keeps state in a static
-//! could pass when its nodes are tasks, but fail in a run with real processes.
+//! Nodes that run as tasks share every `static`, and a simulated kill doesn't clear statics. So a server that keeps
+//! state in a static could pass in a simulation, but fail with real processes.
 
 use world::error::Error;
 use world::plan::Plan;
@@ -53,8 +53,8 @@ pub fn hosting(program: &Program, settings: &RunSettings, plan: &Plan) -> Result
     Ok(Hosting { program, note })
 }
 
-/// Why the nodes need separate processes, if they do. A static may be harmless, like a logger or a lookup table. So a
-/// run without kills uses processes only if the test in `state_leak` also shows that state leaks into replies.
+/// Returns why the nodes need separate processes, if they do. In a run without kills, a static isn't reason enough,
+/// because it may be harmless, like a logger. The test in `state_leak` must also find leaked state in a reply.
 fn why_processes(program: &Program, settings: &RunSettings, plan: &Plan) -> Option<String> {
     match (program.server.as_ref()?.own_static(), plan.has_kills()) {
         (Some(name), true) => Some(format!("A kill has to clear the static {name}.")),

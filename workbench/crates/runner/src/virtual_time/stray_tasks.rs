@@ -1,9 +1,9 @@
 //! Decides whether each simulated node needs its own tokio runtime, which is slower than sharing one.
 //!
-//! A *stray task* is a task from `tokio::spawn`. On the shared runtime, it belongs to no node, so it would survive a
-//! kill, keep running during a pause, and read the true time under clock faults. Before a run with such faults, a short
-//! trial therefore looks for stray tasks. The trial doesn't depend on the run's flags or seed, so the decision is the
-//! same for a single run and for a sweep over many seeds.
+//! A *stray task* is a task from `tokio::spawn`. On the shared runtime, the simulator can't tell which node owns it. So
+//! the task would survive a kill, keep running during a pause, and ignore clock faults. Before a run with such faults,
+//! a short trial run looks for stray tasks. The trial uses fixed flags and a fixed seed, so a seed gets the same
+//! decision whether it runs alone or in a sweep over many seeds.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -11,8 +11,7 @@ use rustix::time::{ClockId, clock_gettime};
 /// A thread counts as blocked if it uses less than this fraction of the CPU time available to it.
 const LEAST_SHARE: f64 = 0.05;
 
-/// Whether a thread used so little CPU time that it must have been blocked. `worked` is the CPU time that it used, and
-/// `could_work` is the time that was available to it.
+/// Whether a thread that used `worked` of CPU time, out of an available `could_work`, must have been blocked.
 pub fn is_hardly_any(worked: Duration, could_work: Duration) -> bool {
     worked < could_work.mul_f64(LEAST_SHARE)
 }
@@ -25,8 +24,8 @@ pub fn tells_sleep_from_waiting() -> bool {
 /// How often [`time_stopped`] must be called while a simulation runs.
 pub const HEARTBEAT: Duration = Duration::from_millis(50);
 
-/// How long this process has been suspended in total, for example by Ctrl-Z. A gap of more than four heartbeats between
-/// two calls counts as a suspension.
+/// How long this process has been suspended in total, for example by Ctrl-Z. If more than four `HEARTBEAT`s pass
+/// between two calls of this function, we assume that the process was suspended.
 pub fn time_stopped() -> Duration {
     static LAST_CALL_AND_SUM: Mutex<(Duration, Duration)> =
         Mutex::new((Duration::ZERO, Duration::ZERO));
@@ -80,7 +79,7 @@ fn read(clock: ClockId) -> Duration {
     Duration::new(time.tv_sec.unsigned_abs(), time.tv_nsec as u32)
 }
 
-/// A thread's files in Linux's `/proc`, which other threads can read. Other systems have none.
+/// A thread's files in Linux's `/proc`. They let one thread inspect another. Other systems have no such files.
 #[derive(Debug)]
 pub struct ThreadFiles {
     folder: Option<PathBuf>,

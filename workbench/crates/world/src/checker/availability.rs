@@ -1,7 +1,7 @@
 //! Checks the fraction of operations that succeeded (Maelstrom's `availability`).
 //!
-//! With `--excuse-outages`, an operation that fails while its node is down or paused, or just afterwards, is *excused*:
-//! it isn't counted at all.
+//! With `--excuse-outages`, some failed operations are *excused*, which means that they aren't counted at all. An
+//! operation is excused if its node was down or paused, or had only just come back.
 
 use std::fmt;
 use std::str::FromStr;

@@ -1,4 +1,4 @@
-//! Malformed replies (Jepsen's `unhandled-exceptions`).
+//! Finds malformed replies and groups them. Jepsen calls this check `unhandled-exceptions`.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

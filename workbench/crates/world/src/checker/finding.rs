@@ -12,20 +12,19 @@ impl Finding {
     pub const INCOMPLETE: Finding = Finding("incomplete");
     /// Reads that returned a duplicate, a value of the wrong type, or a value that no client sent.
     pub const ODD_READS: Finding = Finding("odd-reads");
-    /// Two claims (facts that nodes log for the workbench to compare) that give the same key different values.
+    /// Nodes logged conflicting claims: two different values for a key that must have only one value.
     pub const CONFLICTING_CLAIMS: Finding = Finding("conflicting-claims");
-    /// Targets that were not met.
+    /// The run exceeded a limit on its cost, such as `--max-msgs-per-op`.
     pub const MISSED_TARGETS: Finding = Finding("missed-targets");
     /// Some kind of operation, such as `cas`, never succeeded.
     pub const NEVER_OK: Finding = Finding("never-ok");
-    /// After the faults ended, the nodes that the liveness check tested did not answer in time (`--liveness`).
+    /// After the faults ended, the cluster did not answer requests in time (`--liveness`).
     pub const NO_PROGRESS: Finding = Finding("no-progress");
     /// After the faults ended, the cluster did not acknowledge a membership change in time.
     pub const STALLED_RECONFIGURATION: Finding = Finding("stalled-reconfiguration");
-    /// Too much time passed without a successful operation, although only a minority of the nodes had faulty links
-    /// (`--max-downtime`).
+    /// The cluster was unavailable for too long, although a majority stayed connected (`--max-downtime`).
     pub const DOWNTIME: Finding = Finding("downtime");
-    /// A disk held too many bytes in addition to the clients' data (`--max-disk-overhead`).
+    /// A node used too much disk space beyond the size of the clients' data (`--max-disk-overhead`).
     pub const DISK_OVERHEAD: Finding = Finding("disk-overhead");
     /// Reads caused nodes to write to their disks (`--write-free-reads`).
     pub const WRITES_ON_READ: Finding = Finding("writes-on-read");

@@ -8,7 +8,7 @@ use crate::record::journal::{MessageCounts, TrafficByKind};
 pub struct NetResults {
     /// The messages, by kind of sender and receiver.
     pub traffic: TrafficByKind,
-    /// Operations invoked, excluding `init` and `topology` (although their messages count).
+    /// The number of operations invoked. `init` and `topology` aren't operations, but `traffic` includes them.
     pub operations: usize,
 }
 

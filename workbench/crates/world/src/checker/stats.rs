@@ -55,8 +55,8 @@ pub struct StatsResults {
 }
 
 impl StatsResults {
-    /// Sets `unreachable`. With `--excuse-outages`, also changes the verdict from invalid to unknown if the operations
-    /// in `never_ok` had no chance to succeed, that is, if every attempt failed during an outage.
+    /// Sets `unreachable`. With `--excuse-outages`, this can also change the verdict from invalid to unknown. That
+    /// happens if the operations in `never_ok` had no chance, because every attempt failed during an outage.
     pub fn with_unreachable(mut self, unreachable: Unreachable) -> StatsResults {
         let had_no_chance = |f: &&str| unreachable.by_f.get(f) == Some(&self.by_f[f].count());
         if unreachable.is_excused
@@ -109,7 +109,7 @@ pub fn check(history: &History, must_succeed: impl Fn(&str) -> bool) -> StatsRes
     StatsResults { verdict, never_ok, total, by_f, failures, unreachable: Unreachable::default() }
 }
 
-/// Merges two texts: `key 1 is gone` and `key 2 is gone` give `key … is gone`. Empty if they share no prefix or suffix.
+/// Merges two texts: `key 1 is gone` and `key 2 is gone` give `key … is gone`. Unrelated texts give an empty string.
 fn common_words(one: &str, other: &str) -> String {
     let [one, other] = [one, other].map(|text| text.split(' ').collect::<Vec<_>>());
     let is_same = |(one, other): &(&&str, &&str)| one == other;

@@ -15,24 +15,24 @@ use crate::record::steady_state::Measurement;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Args, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", default)]
 pub struct Targets {
-    /// The maximum number of messages between servers per operation (not in Maelstrom)
+    /// Allow at most this many messages between servers per operation (not in Maelstrom)
     #[arg(long, value_name = "NUMBER", value_parser = limit)]
     pub max_msgs_per_op: Option<f64>,
 
-    /// The maximum number of operations that fail or time out; client crashes don't count (not in Maelstrom)
+    /// Allow at most this many operations to fail or time out; client crashes don't count (not in Maelstrom)
     #[arg(long, value_name = "N", value_parser = whole(0..=u64::MAX))]
     pub max_failures: Option<u64>,
 
-    /// Excuse operations that fail while their node is down or paused, or in the following second (not in Maelstrom)
+    /// Ignore operations that fail while their node is down or paused, or up to a second later (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true")]
     pub excuse_outages: bool,
 
-    /// The maximum median stable latency, in milliseconds (not in Maelstrom)
+    /// Limit the median stable latency: the milliseconds until a value appears in every read (not in Maelstrom)
     #[arg(long, value_name = "MS", value_parser = whole(0..=u64::MAX))]
     pub max_median_latency: Option<u64>,
 
-    /// The maximum stable latency of any value, in milliseconds (not in Maelstrom)
+    /// Limit the stable latency of the slowest value, in milliseconds (not in Maelstrom)
     #[arg(long, value_name = "MS", value_parser = whole(0..=u64::MAX))]
     pub max_latency: Option<u64>,
 }
@@ -48,12 +48,12 @@ pub const MESSAGES: &str = "server-msgs-per-op";
 /// The name of the target that limits the bytes sent between servers.
 pub const BYTES: &str = "server-bytes-per-op";
 
-/// The name of the target for the *hottest key*, which is the key that receives the most bytes. The target limits that
-/// key to a percentage of all bytes written to the services.
+/// The name of the target for the *hottest key*: the key that receives the most bytes. That key may receive at most a
+/// given percentage of all bytes written to the key-value services.
 pub(crate) const HOT_KEY: &str = "hot-key-share";
 
-/// The hottest key's share is judged only if at least this many operations succeeded, not counting final operations. In
-/// a smaller run, all operations might use the same key by chance.
+/// The hottest key's share is checked only if at least this many operations succeeded before the final phase. In a
+/// smaller run, all operations might use the same key by chance.
 const MIN_OPERATIONS_FOR_SHARE: usize = 40;
 
 /// The name of the target for operations that failed.
@@ -69,8 +69,8 @@ pub struct Target {
     pub unit: &'static str,
     /// The highest value that is allowed.
     pub limit: f64,
-    /// The measurement, or `None` if there was nothing to measure. For example, a latency can be measured only if some
-    /// value eventually appeared in all reads.
+    /// The measurement, or `None` if there was nothing to measure. For example, there is no stable latency if every
+    /// value was lost.
     pub measured: Option<f64>,
 }
 
@@ -132,7 +132,7 @@ pub(crate) fn check_bytes(history: &History) -> Option<Target> {
     Some(Target { name: BYTES, unit: "", limit: limit as f64, measured })
 }
 
-/// The target for the hottest key, if the run had such a target and enough operations to judge it.
+/// Checks the hottest key's share against its limit. `None` if the run had no such limit, or too few operations.
 pub(crate) fn check_hot_key(history: &History) -> Option<Target> {
     let (_, hottest) = HottestKey::find(history)?;
     let successes =

@@ -17,7 +17,7 @@ pub const RECOVERY_GRACE: Duration = Duration::from_secs(1);
 pub struct Unreachable {
     /// The number of such operations, by operation name.
     pub by_f: BTreeMap<&'static str, usize>,
-    /// Whether the checks that require success ignore these operations (`--excuse-outages`).
+    /// Whether these failures are excused, so that the checks don't count them (`--excuse-outages`).
     pub is_excused: bool,
 }
 

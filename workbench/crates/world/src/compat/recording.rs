@@ -1,9 +1,9 @@
-//! The fields that a recording had in earlier versions.
+//! The fields that `Recording` had in earlier versions.
 
 use crate::record::partitions::PartitionSpan;
 use crate::record::propagation::Propagation;
 
-/// A recording dereferences to this struct, so that old code such as `recording.cuts` still compiles.
+/// `Recording` dereferences to this struct, so that old code such as `recording.cuts` still compiles.
 #[derive(Debug)]
 pub struct EarlierFields {
     /// The old name of `partitions`.

@@ -21,8 +21,7 @@ const MAX_KEYS: usize = 8;
 /// JavaScript represents every integer with up to this many digits exactly.
 const MAX_DIGITS: usize = 15;
 
-/// Shortens a JSON value. A value is returned unchanged if it is short, and the replay's JavaScript can read all its
-/// numbers without rounding.
+/// Shortens a JSON value. A short value is returned unchanged, unless it has a number that JavaScript would round.
 ///
 /// Otherwise, a flat array keeps only its first elements, each of them abridged. Any other value, including an array of
 /// arrays, becomes a truncated string.
@@ -43,13 +42,13 @@ pub(crate) fn is_exact(json: &str) -> bool {
     json.split(|c: char| !c.is_ascii_digit()).all(|run| run.len() <= MAX_DIGITS)
 }
 
-/// Formats a JSON array of the first `max` elements, with a note if there are more.
+/// Formats a JSON array of the first `max` elements. Appends `"… 7 more"` if seven elements were omitted.
 pub(crate) fn array(elements: impl ExactSizeIterator<Item = String>, max: usize) -> String {
     let omitted = more(elements.len().saturating_sub(max));
     format!("[{}]", elements.take(max).chain(omitted).collect::<Vec<_>>().join(","))
 }
 
-/// Formats a JSON object with these fields, and a note if `omitted` is not zero.
+/// Formats a JSON object with these fields. If `omitted` is not zero, adds a field `…` with that count.
 pub(crate) fn object<'a>(fields: impl Iterator<Item = &'a str>, omitted: usize) -> String {
     let more = more(omitted).map(|more| format!("\"…\":{more}"));
     let mut fields: Vec<&str> = fields.collect();
@@ -70,7 +69,7 @@ fn more(omitted: usize) -> Option<String> {
     (omitted > 0).then(|| format!("\"… {omitted} more\""))
 }
 
-/// A table of keys and JSON values that shows only the most recently changed keys.
+/// A map from keys to JSON values. Its JSON form shows only the most recently changed keys.
 #[derive(Debug, Default)]
 pub struct KeyTable {
     values: BTreeMap<String, String>,

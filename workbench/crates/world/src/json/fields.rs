@@ -30,7 +30,7 @@ impl<'a> Fields<'a> {
         Fields::of_plain(object.get()).map_or_else(|| Fields::read(object.get()), Ok)
     }
 
-    /// The fast path of `of`. Returns `None` if there are spaces between fields, or escapes in their names.
+    /// The fast path of `Fields::of`. Returns `None` if there are spaces between fields, or escapes in their names.
     fn of_plain(object: &'a str) -> Option<Fields<'a>> {
         let mut found = Fields::preallocated();
         let mut rest = object.strip_prefix('{').filter(|rest| rest.starts_with('"'))?;
@@ -113,7 +113,7 @@ pub fn is_whole_number(text: &str) -> bool {
     digits.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// Describes a parse error in terms of JSON rather than Rust types, with its column.
+/// Describes a parse error in terms of JSON rather than Rust types. Includes the error's column.
 pub fn in_words(error: &serde_json::Error) -> String {
     let words = value_in_words(error);
     // An error about the whole value has no position.

@@ -122,7 +122,6 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Ends the run because of a node.
     pub(super) fn fail(&mut self, node: usize, mut what: String) {
         self.failure = self.failure.take().or_else(|| self.watchdog.take_cannot_simulate());
         if self.failure.is_some() {

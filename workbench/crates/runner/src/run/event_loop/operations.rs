@@ -15,7 +15,7 @@ pub(super) struct OpenOperation {
     worker: usize,
     id: OperationId,
     request: Request,
-    /// The node's restart time. Set only if this operation's latest request was sent between that restart and `init`.
+    /// If the latest request was sent to a restarted node before `init`, this is the time of the restart.
     before_init: Option<Time>,
 }
 
@@ -36,7 +36,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Assigns queued operations to free workers. Then schedules the plan's next operation, unless too many are queued.
+    /// Assigns queued operations to free workers, and then schedules the plan's next operation.
     pub(super) fn invoke_next(&mut self) {
         while let Some((worker, request)) = self.workers.take_turn() {
             self.follow_members(worker);

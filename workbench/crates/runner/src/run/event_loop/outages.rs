@@ -33,10 +33,10 @@ pub(super) struct NodeState {
     pub init_due: Option<Instant>,
     /// The client that sent `init` after the latest restart.
     init_client: Option<u64>,
-    /// Whether this incarnation has answered `init`.
+    /// Whether the node has answered `init` since it last started.
     pub has_answered_init: bool,
-    /// The node's first unexpected reply, which may explain why a set-up request times out. Cleared when the node is
-    /// killed or answers a set-up request.
+    /// The node's first unexpected reply. It may explain why `init` or `topology` times out. Cleared when the node
+    /// answers either request, or is killed.
     pub unexpected_reply: Option<String>,
     /// The node's first invalid line of output. Cleared together with `unexpected_reply`.
     pub invalid_line: Option<String>,
@@ -44,8 +44,8 @@ pub(super) struct NodeState {
     pub resumed: Option<Instant>,
     /// The node's latest restart. Tracked only for real processes.
     pub restart: Option<Restart>,
-    /// Whether this incarnation has sent any message to a peer, not counting replies. Tracked only in workloads with a
-    /// topology.
+    /// Whether the node has sent a message to a peer since it last started. Replies don't count. Tracked only in
+    /// workloads with a topology.
     pub has_contacted_peer: bool,
     /// Messages that arrived during a pause, and have not been delivered yet.
     waiting: VecDeque<Envelope>,
@@ -136,7 +136,7 @@ impl EventLoop<'_> {
         self.show_status();
     }
 
-    /// Applies a fault without advancing the run's clock. Returns the damage to each node's disk.
+    /// Applies a fault. The run's clock stands still meanwhile. Returns the damage to each node's disk.
     fn apply(&mut self, verb: Verb, nodes: &[usize]) -> Vec<Option<&'static str>> {
         let mut damage = vec![None; nodes.len()];
         match verb {
@@ -187,8 +187,8 @@ impl EventLoop<'_> {
         (init_due.is_some() || init_client.is_some()) && !has_answered_init
     }
 
-    /// Whether a pause may be delaying the reply to this client's `init`: the node is paused, or it resumed less than
-    /// `SET_UP_LIMIT` ago. If so, the caller extends the timeout.
+    /// Whether a pause may be delaying the reply to the `init` that `client` sent. If so, the caller extends the
+    /// timeout. A pause counts until `SET_UP_LIMIT` after the node has resumed.
     pub(super) fn is_init_held_up(&self, client: u64) -> bool {
         self.unready > 0
             && self.nodes.iter().any(|node| {

@@ -1,4 +1,4 @@
-//! Partitions: applies the actions of the nemesis (Jepsen's term for the fault injector) to the network.
+//! Starts and heals network partitions, as planned by the nemesis (Jepsen's term for the fault injector).
 
 use serde_json::json;
 use world::plan::nemesis::NemesisAction;

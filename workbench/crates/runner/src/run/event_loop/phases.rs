@@ -34,8 +34,8 @@ pub fn init(nodes: &NodeNames, node: usize) -> Json {
 }
 
 impl EventLoop<'_> {
-    /// Sends a node a set-up request from a new client, and returns that client. The reply must
-    /// have the type `expected`.
+    /// Sends a set-up request (`init` or `topology`) to `node` from a new client, and returns that client's number. The
+    /// reply must have the type `expected`.
     pub fn set_up(&mut self, node: usize, body: Json, expected: &'static str) -> u64 {
         self.unready += 1;
         let client = self.clients.open(node);
@@ -124,8 +124,8 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Records the hottest key: the key in the services that has received the most bytes so far. Does nothing unless
-    /// the plan sets `max_key_share`.
+    /// Records which key has received the most bytes so far, across all key-value services. Does nothing unless the
+    /// plan sets `max_key_share`.
     pub fn record_hottest_key(&mut self) {
         if let Some(limit) = self.plan.max_key_share
             && let Some(hottest) = HottestKey::of(&self.services, limit)
@@ -166,7 +166,7 @@ impl EventLoop<'_> {
         self.failure.take().map_or(Ok(()), Err)
     }
 
-    /// Reports scenario faults that had no effect, because the message that they target was never sent.
+    /// Warns if the scenario has a fault for the nth message on a link, but that link had fewer than n messages.
     fn report_faults_left(&self) {
         for MessagePlace { src, dest, nth } in self.network.faults_left() {
             let sent = counted(self.network.sent(src, dest), "message");
@@ -198,8 +198,8 @@ impl EventLoop<'_> {
             }
         }
         self.cluster.stop().await;
-        // Claims are facts that nodes log for the workbench to compare. Compare them only after the nodes have stopped,
-        // because until then some of a process's log lines may be unread.
+        // Nodes can log facts, called claims, and the workbench checks that the claims agree. Check only after the
+        // nodes have stopped, because until then we may not have read all their log lines.
         let conflict = claims.lock().conflict(&self.settings.nodes, self.origin);
         let envelope =
             |due| if let Scheduled::Arrival(envelope) = due { Some(envelope) } else { None };

@@ -26,7 +26,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 /// The time allowed for finishing a pending change once the faults have ended. `--liveness` may allow more.
 const MIN_TIME_TO_FINISH: Duration = Duration::from_secs(10);
 
-/// The state of the operator who changes the members.
+/// Plays the role of a human operator who changes the cluster's membership.
 pub(super) struct Operator {
     pub membership: Membership,
     initial_members: Vec<usize>,
@@ -39,7 +39,7 @@ pub(super) struct Operator {
 struct PendingChange {
     members: Vec<usize>,
     grace_period: Duration,
-    /// The node to ask next. If it is neither a member nor joining, it is skipped.
+    /// The node to ask next. Nodes that are neither members nor joining are skipped.
     next_node: usize,
     attempts: Vec<ChangeAttempt>,
 }
@@ -85,12 +85,12 @@ impl EventLoop<'_> {
         request
     }
 
-    /// The node to contact for a request planned for `node`. Spares and destroyed nodes are replaced by a member.
+    /// Returns `node` if clients may contact it. If it is destroyed or still an unused spare, returns a member instead.
     pub(super) fn contact_for(&self, node: usize) -> usize {
         self.operator.as_ref().map_or(node, |operator| operator.membership.contact_for(node))
     }
 
-    /// Reconnects a free worker if a membership change has given it a different node to contact.
+    /// Moves an idle worker to another node if a membership change requires that (see `contact_for`).
     pub(super) fn follow_members(&mut self, worker: usize) {
         if self.operator.is_some() {
             let node = self.contact_for(worker % self.nodes.len());
@@ -111,7 +111,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Starts a change, replacing any pending change. Does nothing if all nodes in `step` have already been removed.
+    /// Starts a change, which replaces any pending change. Does nothing if `step` lists only nodes that were removed.
     pub(super) fn request_change(&mut self, step: &Reconfiguration) {
         let Some(operator) = &mut self.operator else { return };
         let members = operator.membership.request(&step.members);
@@ -192,8 +192,9 @@ impl EventLoop<'_> {
     /// Gives a pending change time to finish without faults, and then destroys all removed nodes. `end` is the end of
     /// the main phase. Returns the time at which the wait ended, or `None` if the change stalled.
     ///
-    /// All nodes stay connected while we wait. Joint consensus would need only a majority of the old members and a
-    /// majority of the new members, but other algorithms use intermediate configurations, which may need other nodes.
+    /// All nodes stay connected while we wait. For joint consensus, it would be enough to connect a majority of the old
+    /// members and a majority of the new members. But other algorithms pass through intermediate configurations, whose
+    /// majorities may need other nodes.
     pub async fn finish_reconfigurations(&mut self, mut end: Time) -> Result<Option<Time>, Error> {
         if self.has_pending_change() {
             let limit =

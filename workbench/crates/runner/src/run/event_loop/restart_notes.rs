@@ -1,8 +1,8 @@
 //! Notes that tell the user how restarts work. They are shown when a node seems to have mishandled a restart.
 //!
-//! If the node crashes, a note is added to the error. Two other notes are printed, each at most once per run. One is
-//! for a process that mishandles a message that came before `init`, and the other is for a process that is slow to
-//! answer `init`. Simulated nodes never need these two notes, because `common` handles `init` for them.
+//! If the node crashes, a note is added to the error. A note is also printed if a real process mishandles a message
+//! that came before `init`, or is slow to answer `init`. Each of these two notes appears at most once per run.
+//! Simulated nodes never need them, because the `common` crate handles `init`.
 
 use serde_json::value::RawValue;
 use world::checker::RECOVERY_GRACE;
@@ -52,7 +52,7 @@ impl EventLoop<'_> {
         }
     }
 
-    /// A paragraph about a failed node's last restart, if the restart may explain the failure.
+    /// If a node's latest restart may explain why the node failed, returns a paragraph about that restart.
     pub(super) fn note_on_failure(&self, node: usize) -> Option<String> {
         let name = &self.settings.nodes[node];
         let (restarted, kill) = outages(&self.history)
@@ -81,16 +81,16 @@ impl EventLoop<'_> {
         state.init_due.and(state.restart).map(|restart| restart.at)
     }
 
-    /// Returns the node's restart time if the node may still be handling a message that arrived before `init`. We
-    /// assume that the node handles such a message within `RECOVERY_GRACE` of answering `init`.
+    /// If the node may still be handling a message that arrived before `init`, returns the time of the restart. We
+    /// assume that the node has finished with such a message at most `RECOVERY_GRACE` after it answers `init`.
     pub(super) fn reacts_to_early_message_since(&self, node: usize) -> Option<Time> {
         let Restart { at, has_early_message, answered } = self.nodes[node].restart?;
         let is_recent = answered.is_none_or(|answered| self.now() < answered + RECOVERY_GRACE);
         (has_early_message && is_recent).then_some(at)
     }
 
-    /// Prints the note about messages that arrive before `init`, unless it has been printed already. `what` says what
-    /// happened to the node after its restart at time `restarted`.
+    /// Prints the note about messages that arrive before `init`, at most once per run. The note starts with "n1 was
+    /// restarted at {restarted}, and {what}".
     pub(super) fn note_early_message(&mut self, node: usize, restarted: Time, what: &str) {
         if !std::mem::replace(&mut self.restart_notes.early_message, true) {
             let rule = "A restarted node can receive other messages before init. \

@@ -1,5 +1,5 @@
-//! Checks that run once the liveness check has passed. They measure disk usage and downtime, and test whether reads
-//! cause disk writes.
+//! The steady-state checks measure disk usage and downtime, and test whether reads cause disk writes. They run only if
+//! the cluster has passed the liveness check, that is, if it has made progress after the faults ended.
 
 use std::time::Duration;
 
@@ -19,8 +19,8 @@ use crate::cluster::disk_usage::DiskUsage;
 /// How long the cluster is left idle before its disks are examined.
 const QUIET: Duration = Duration::from_secs(1);
 
-/// The time between two samples of a disk's size. The smaller sample is used, because a disk briefly holds two copies
-/// of a file while a process replaces that file.
+/// Each disk's size is sampled twice, this far apart. The smaller sample is used, because a disk briefly holds two
+/// copies of a file while the node replaces that file.
 const BETWEEN_SAMPLES: Duration = Duration::from_millis(30);
 
 /// How many reads `--write-free-reads` sends.
