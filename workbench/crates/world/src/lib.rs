@@ -32,9 +32,9 @@ use unicode_ident as _;
 #[doc(hidden)]
 pub use compat::{arrange, fields, json_file, json_key};
 
-// These two files are copied from `common`. With a dependency instead, every change to `common` would rebuild this
-// crate, which is the slowest one to compile with optimisation. We can't include the originals by path either, because
-// a package can't include files from outside its folder. `.ci/packages` checks that the copies match the originals.
+// These two files are copied from the crate `common`. A dependency on `common` would rebuild this crate whenever
+// `common` changes, and this crate has the slowest optimised build. `#[path]` can't point to the originals either,
+// because a package can't include files outside its folder. `.ci/packages` checks that the copies stay identical.
 #[path = "../from-common/error_code.rs"]
 mod error_code;
 #[path = "../from-common/excerpt.rs"]

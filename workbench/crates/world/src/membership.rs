@@ -12,7 +12,7 @@
 //! after a grace period   destroyed  member   member   destroyed  member
 //! ```
 //!
-//! A removed node never returns, because a node that has lost its disk must not use its old name again.
+//! A removed node never returns. Destroying a node erases its disk, so it can't safely rejoin under its old name.
 
 use std::time::Duration;
 
@@ -26,7 +26,7 @@ pub struct Reconfiguration {
     pub at: Time,
     /// The new members, in ascending order.
     pub members: Vec<usize>,
-    /// The node that gets the first attempt.
+    /// The node to which the request is sent first.
     pub node: usize,
     /// How long the removed nodes keep running after the acknowledgement.
     pub grace_period: Duration,
@@ -76,8 +76,8 @@ impl Membership {
         (0..self.0.len()).filter(|node| standings.contains(&self.0[*node])).collect()
     }
 
-    /// The node that a client contacts when its request was planned for `node`. A spare or destroyed node is replaced
-    /// by a member. A removed node is still contacted, which models a client with an outdated list of servers.
+    /// Redirects a client request from `node` to a member if `node` is a spare or destroyed. Otherwise, returns `node`.
+    /// Removed nodes still get requests, which models a client with an outdated list of servers.
     pub fn contact_for(&self, node: usize) -> usize {
         if !matches!(self.0[node], Standing::Spare | Standing::Destroyed) {
             return node;

@@ -175,7 +175,7 @@ struct NodeFlags {
     #[arg(long, value_name = "N", value_parser = count)]
     node_count: Option<usize>,
 
-    /// The names of the nodes, separated by commas; instead of --node-count
+    /// The names of the nodes, separated by commas. Use this flag or --node-count, not both
     #[arg(short = 'n', long, visible_alias = "node", value_name = "NAMES", value_delimiter = ',')]
     nodes: Vec<String>,
 }

@@ -100,9 +100,9 @@ fn lines_before(text: &str, part: &str) -> usize {
     text[..start].matches('\n').count()
 }
 
-/// Removes the whitespace from an object that an editor has reformatted. We recognise such an object by the whitespace
-/// around its first field name or colon. The workbench never writes whitespace there. So an unedited object is returned
-/// unchanged, and any message body in it stays exactly as the node sent it.
+/// Removes the whitespace from an object, but only if an editor has reformatted it. In an unedited object, a message
+/// body must stay exactly as the node sent it. To detect reformatting, we look for whitespace around the first field
+/// name or colon, because the workbench never writes whitespace there.
 fn compact(object: &str) -> Cow<'_, str> {
     let is_space = |character: char| character.is_ascii_whitespace();
     let spaced =
@@ -232,7 +232,7 @@ mod tests {
         for text in [
             format!("[{first},\n{second},\n{third}]\n"),
             format!("[{first},{second},{third}]"),
-            // The closing bracket is on its own line, so the trailing comma is tolerated.
+            // This trailing comma is tolerated, because the fast path strips the comma at the end of each line.
             format!("[{first},\n{second},\n{third},\n]\n"),
             format!("\u{feff}\r\n[\r\n{first},\r\n{second}\r\n,{third}\r\n]\r\n\r\n"),
             format!("[{first},\n{{\n  \"a\": 2\n}},\n{{ \"a\" : 3 }}]"),

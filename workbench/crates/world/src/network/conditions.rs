@@ -16,7 +16,7 @@ pub enum Distribution {
     Uniform,
     /// Mostly short, sometimes very long.
     Exponential,
-    /// One message in ten takes ten times the mean, the others no time (not in Maelstrom).
+    /// One message in ten takes ten times the mean, and the others arrive at once (not in Maelstrom).
     Spiky,
 }
 

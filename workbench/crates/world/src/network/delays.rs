@@ -20,7 +20,7 @@ pub struct Departure {
     pub rank: u32,
 }
 
-/// A message whose latency is random, or set by a scenario.
+/// The latency of one message, either sampled at random or set by a scenario.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Delay {
     /// The message's position on its link.

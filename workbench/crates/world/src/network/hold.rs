@@ -2,9 +2,9 @@
 
 use crate::time::Time;
 
-/// A period in which one node's messages to another are held back. Messages sent after `at` arrive no earlier than
-/// `until`, unless `sent_before` exempts them. Unlike a partition, a hold loses no messages, so the receiver gets
-/// messages that are long out of date.
+/// A period in which one node's messages to another are held back. By default, all messages sent between `at` and
+/// `until` arrive no earlier than `until`. Unlike a partition, a hold loses no messages, so the receiver gets messages
+/// that are long out of date.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Hold {
@@ -16,8 +16,7 @@ pub struct Hold {
     pub from: usize,
     /// The receiver.
     pub to: usize,
-    /// If this is set, messages that are sent at or after this time aren't held, so they can overtake the held
-    /// messages.
+    /// If set, only messages sent before this time are held. Later messages can overtake the held messages.
     pub sent_before: Option<Time>,
 }
 
@@ -37,8 +36,8 @@ impl Hold {
         self.sent_before.map_or(self.until, |time| time.min(self.until))
     }
 
-    /// Applies the function `time` to each of the hold's times. Returns `None` if the new cutoff isn't after the new
-    /// start, because such a hold would apply to no message.
+    /// Applies the function `time` to each of the hold's times. Returns `None` if that leaves no time between `at` and
+    /// the cutoff, because such a hold would delay nothing.
     pub fn retimed(self, time: impl Fn(Time) -> Time) -> Option<Hold> {
         let hold = Hold { at: time(self.at), until: time(self.until), ..self };
         let hold = hold.only_sent_before(time(self.cutoff()));

@@ -17,8 +17,8 @@
 //! but partitions only separate nodes from other nodes.
 //!
 //! A [hold](hold::Hold) delays the messages that are sent on a link during some period, and then releases them
-//! together. They arrive in the order of sending, unless a partition drops them on arrival. The period can end before
-//! the release. In that case, messages that are sent after the period can overtake the held messages.
+//! together. They arrive in the order of sending, unless a partition drops them on arrival. If the release comes some
+//! time after the end of that period, newer messages can overtake the held messages.
 //!
 //! Random faults are sampled per link (see `link`). A scenario can also specify a fault for a single message, such as
 //! the third message from n0 to n1.
@@ -126,8 +126,7 @@ impl Network {
         self.planned_delays = Some(planned.collect_compact());
     }
 
-    /// From `end` on, the network's conditions add no latency. A latency that is planned for a single message still
-    /// applies.
+    /// Turns off the network's usual latency at the time `end`. Latencies planned for individual messages still apply.
     pub fn end_latency_at(&mut self, end: Instant) {
         self.latency_end = Some(end);
     }
@@ -143,15 +142,15 @@ impl Network {
         self.holds.entry(link).or_default().push(ActiveHold { cutoff, release });
     }
 
-    /// The earliest arrival that the link's holds allow for a message that is sent `now`.
+    /// When a message that is sent `now` will be released from the link's holds. Returns `now` if it isn't held.
     fn release_time(&mut self, link: (Endpoint, Endpoint), now: Instant) -> Instant {
         let Some(holds) = self.holds.get_mut(&link) else { return now };
         holds.retain(|hold| now < hold.cutoff);
         holds.iter().map(|hold| hold.release).fold(now, Instant::max)
     }
 
-    /// Numbers a message, and decides when it is due and whether it is lost. If the message is duplicated, also returns
-    /// the second copy. As in Maelstrom, a message from or to a client is due at once, and is never lost.
+    /// Gives a message its ID, and decides when it is due and whether it is lost. If it is duplicated, also returns the
+    /// second copy. As in Maelstrom, a message from or to a client is due at once, and is never lost.
     pub fn send(
         &mut self,
         src: Endpoint,
@@ -222,8 +221,8 @@ impl Network {
         self.faults.places()
     }
 
-    /// How many messages `src` has sent to `dest`. The count can be too low, because the network counts messages only
-    /// while it needs to: for random conditions, for remaining planned faults, or to track latencies.
+    /// How many messages `src` has sent to `dest`. The count can be too low. The network counts messages only if its
+    /// conditions are random, some planned faults remain, or latencies are being tracked.
     pub fn sent(&self, src: Endpoint, dest: Endpoint) -> u64 {
         self.links.get(&(src, dest)).map_or(0, |link| link.sent)
     }

@@ -7,14 +7,14 @@
 //! ```text
 //! 0.21 s  partition n1 | n0 n2   n1 is cut off with a minority,
 //! 0.21 s  request to n1          and gets a request that it cannot complete
-//! 0.48 s  partition n0 | n1 n2   the next partition replaces the last: the network never heals
+//! 0.48 s  partition n0 | n1 n2   this partition replaces the first, so the network never heals
 //! 0.48 s  request to n0
 //! 0.55 s  kill n2                a restart takes 1 ms, so the node only loses its memory
 //! ```
 //!
-//! Each node that is cut off gets a request at once. Further requests go to random nodes at the run's rate. If all of a
-//! node's clients are busy, a new client sends the request. The plan is a scenario, so it is stored, reproduced and
-//! shrunk like any other scenario.
+//! When the chosen node is cut off, it gets a request at once. Further requests go to random nodes at the run's request
+//! rate. If all of a node's clients are busy, a new client sends the request. The plan is an ordinary `Scenario` (a
+//! list of timed steps), so a failing run can be saved, reproduced and shrunk.
 
 use std::time::Duration;
 
@@ -43,8 +43,8 @@ enum Strike {
     Outage(OutageKind),
 }
 
-/// Generates the churn plan for `seed`. `gap` is the mean time between faults, and `outages` lists the kinds of node
-/// fault to inject. If `draw` has a nemesis interval, partitions occur too, twice as often as each kind of outage.
+/// Generates the churn plan for `seed`. `gap` is the mean time between faults. `outages` selects kills, pauses or both.
+/// If `draw.nemesis_interval` is set, the plan also has partitions, which are twice as likely as each kind of outage.
 pub fn churn(
     draw: &Draw,
     gap: Duration,

@@ -11,7 +11,7 @@ use crate::clock::{ClockError, ClockStep};
 use crate::random;
 use crate::time::Time;
 
-/// Returns one step per node, at time zero, that gives the node's clock a random offset and no drift.
+/// Gives each node's clock a random offset and no drift. Returns one step per node, all at time zero.
 pub(super) fn skew(nodes: usize, max_millis: u64, seed: u64) -> VecDeque<ClockStep> {
     let (mut rng, max) = (random::generator(seed, "clock skew"), max_millis as i64);
     let step = |node| {
@@ -22,7 +22,7 @@ pub(super) fn skew(nodes: usize, max_millis: u64, seed: u64) -> VecDeque<ClockSt
 }
 
 /// An endless sequence of random clock steps, in time order. Every clock starts out wrong. Then, at random intervals,
-/// one clock gets a new error and jumps forwards or backwards, as when NTP or an administrator sets it.
+/// one clock gets a new offset and drift. It jumps forwards or backwards, as when NTP or an administrator sets it.
 #[derive(Debug)]
 pub struct ClockNemesis {
     rng: StdRng,
@@ -36,7 +36,7 @@ pub struct ClockNemesis {
 }
 
 impl ClockNemesis {
-    /// A nemesis for a cluster of `nodes` nodes, which acts every `interval` on average.
+    /// Creates a nemesis (a fault injector) for `nodes` nodes. It sets a clock once per `interval` on average.
     pub fn new(nodes: usize, interval: Duration, seed: u64) -> ClockNemesis {
         let mut rng = random::generator(seed, "clock nemesis");
         let max_offset_millis = [100, 1_000, 10_000][rng.random_range(0..3)];

@@ -4,7 +4,7 @@
 //! harm. If it is the leader, its heartbeats may stop the followers from electing a new leader, even though it can't
 //! commit anything. If it is a follower, it may keep starting elections, and so depose one leader after another.
 //!
-//! The check has three periods, each as long as the time limit that `--liveness` sets:
+//! The check has three periods of equal length. `--liveness` sets that length, which is 5 s in this example:
 //!
 //! ```text
 //!  0 s  the network heals          any election from the earlier faults has time to finish
@@ -36,7 +36,7 @@ pub struct DowntimeCheck {
     majority: Vec<usize>,
     minority: Vec<usize>,
     links: MinorityLinks,
-    /// In a partial partition, the only node of the majority that stays connected to the minority.
+    /// The only majority node that stays connected to the minority. Used only if `links` is `Partial`.
     bridge: usize,
     period: Duration,
     max_millis: u64,
@@ -106,9 +106,9 @@ impl DowntimeCheck {
 
     /// Schedules the check's requests (probes), given that the minority's links failed at the time `failed`.
     ///
-    /// Probes go to each possible leader in turn. While the majority recovers, one probe is sent per `PROBE_INTERVAL`,
-    /// because some servers elect a leader only when a request arrives. During the measurement, all possible leaders
-    /// are probed within each interval, because some servers accept requests only at the leader.
+    /// The probes rotate through the nodes that could be the leader. While the majority recovers, one probe is sent per
+    /// `PROBE_INTERVAL`, because some servers elect a leader only when a request arrives. During the measurement, every
+    /// one of these nodes is probed in each interval, because some servers accept requests only at the leader.
     pub fn probes(
         &self,
         failed: Time,
@@ -135,8 +135,8 @@ impl DowntimeCheck {
         times.enumerate().filter_map(schedule).collect()
     }
 
-    /// The nodes that are connected to a quorum. Usually these are just the majority's nodes. But in a partial
-    /// partition of three nodes, the minority's only node counts too, because it forms a quorum with the bridge.
+    /// The nodes that are connected to a quorum. Usually these are just the majority's nodes. The exception is a
+    /// three-node cluster with `Partial` links, where the minority's only node forms a quorum with `bridge`.
     fn possible_leaders(&self) -> Vec<usize> {
         let has_quorum = self.links == MinorityLinks::Partial && self.majority.len() == 2;
         self.majority.iter().chain(self.minority.iter().filter(|_| has_quorum)).copied().collect()

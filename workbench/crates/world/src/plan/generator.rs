@@ -27,7 +27,7 @@ pub struct ScheduledOperation {
 pub enum Assignment {
     /// The worker with this index or, if that worker is busy, the next free worker.
     Turn(usize),
-    /// Any free worker of the node with this index. If all are busy, a new worker is added.
+    /// Any free worker that talks to the node with this index. If all of them are busy, a new worker is added.
     Node(usize),
 }
 

@@ -26,7 +26,7 @@ pub const PROBE_INTERVAL: Duration = Duration::from_millis(200);
 
 const SOLO_PROBES: u32 = 20;
 
-/// In a check of one node, how many probes each other node gets afterwards. Three probes cover every kind of operation.
+/// After one node is probed alone, every other node gets this many probes: enough for each kind of operation.
 const PEER_PROBES: usize = 3;
 
 pub(super) fn probed_node(nodes: usize, seed: u64) -> usize {
@@ -100,8 +100,8 @@ impl LivenessCheck {
         (self.majority.len() < nodes.count()).then(|| Partition::blocking(number, nodes, pairs))
     }
 
-    /// The probes of a check that starts at `start`. Each probed node gets every kind of operation in turn. When a
-    /// majority is checked, all of its nodes are probed, so the leader gets requests even if no node forwards them.
+    /// The probes of a check that starts at `start`. Each probed node gets every kind of operation in turn. Every node
+    /// of the majority is probed, so the leader gets requests even if the other nodes don't forward them.
     pub fn probes(
         &self,
         start: Time,

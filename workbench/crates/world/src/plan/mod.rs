@@ -1,5 +1,5 @@
 //! The plan of a run: when each operation and each fault happens. A plan is generated from the seed, or read from a
-//! scenario. It doesn't depend on replies, so a real run and a simulated run can follow the same plan.
+//! scenario file. It doesn't depend on replies, so a real run and a simulated run can follow the same plan.
 
 pub mod churn;
 pub mod clock_faults;
@@ -49,7 +49,7 @@ pub struct Draw {
     pub workers: usize,
     /// Operations per second, on average.
     pub rate: f64,
-    /// How long the main phase lasts.
+    /// How long the main phase lasts. The nodes' recovery and the final operations come after this phase.
     pub time_limit: Duration,
     /// The mean duration of a partition, and of the gap between partitions. `None` means no partitions.
     pub nemesis_interval: Option<Duration>,
@@ -60,17 +60,17 @@ pub struct Draw {
 pub struct Plan {
     /// The workload, if it is not built in.
     pub custom_workload: Option<&'static dyn CustomWorkload>,
-    /// Latencies that the shrinker sets for individual messages. If `Some`, the run also records latencies.
+    /// Latencies for individual messages, set while a failing run is shrunk. If `Some`, the run also records latencies.
     pub delays: Option<Vec<Delay>>,
     /// The liveness check that follows the main phase (`--liveness`).
     pub liveness: Option<LivenessCheck>,
-    /// How many bytes a disk may hold beyond twice the data's size, after the liveness check (`--max-disk-overhead`).
+    /// After the liveness check, a disk may hold twice the clients' data plus this many bytes (`--max-disk-overhead`).
     pub max_disk_overhead: Option<u64>,
-    /// Whether reads must succeed without disk writes after the liveness check (`--write-free-reads`).
+    /// Whether to test, after the liveness check, that reads need no disk writes (`--write-free-reads`).
     pub requires_write_free_reads: bool,
     /// The downtime check, which runs after all other checks (`--max-downtime`).
     pub downtime: Option<DowntimeCheck>,
-    /// Whether a node fails if it calls a service (`--no-services`).
+    /// Whether nodes are forbidden to call services such as `lin-kv` (`--no-services`).
     pub forbids_services: bool,
     /// Whether a node can be killed between two consecutive saves to its disk (`--separate-saves`).
     pub has_separate_saves: bool,
@@ -78,7 +78,7 @@ pub struct Plan {
     pub has_fifo_links: bool,
     /// The share of operations that is made read-only (`--read-fraction`).
     pub read_fraction: Option<f64>,
-    /// How many bytes servers may receive from each other per operation (`--max-bytes-per-op`).
+    /// The limit on traffic between servers, in bytes received per operation (`--max-bytes-per-op`).
     pub max_bytes_per_op: Option<u64>,
     /// One key may receive at most this percentage of all bytes written to the services (`--max-key-share`).
     pub max_key_share: Option<u64>,
@@ -88,7 +88,7 @@ pub struct Plan {
     pub has_one_final_reader: bool,
     /// Whether the clients of `lin-kv` only read and write (`--no-cas`).
     pub is_without_cas: bool,
-    /// Whether it is a violation for a `lin-kv` read to report a written key as missing (`--consensus`).
+    /// Whether a `lin-kv` read must find a key once that key has been written (`--consensus`).
     pub requires_keys: bool,
     /// How many nodes start as members of the cluster (`--initial-members`). The other nodes are spares.
     pub initial_members: Option<usize>,

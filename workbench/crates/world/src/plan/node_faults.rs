@@ -12,8 +12,8 @@ use crate::random;
 use crate::record::outages::{OutageKind, Verb};
 use crate::time::Time;
 
-/// A kill, start, pause or resume of some nodes. Nodes in the wrong state are skipped: for example, starting a node
-/// that is already running does nothing.
+/// A step that kills, starts, pauses or resumes some nodes. Nodes in the wrong state are skipped: for example, starting
+/// a node that is already running does nothing.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodeFault {
     /// What happens to the nodes.
@@ -22,9 +22,9 @@ pub struct NodeFault {
     pub nodes: Vec<usize>,
 }
 
-/// Generates node faults by Jepsen's rules. Each kind of outage has its own series of faults. The kill series
-/// alternates between killing some nodes and starting all nodes, and the pause series does the same with pausing and
-/// resuming. Each step takes the next fault from a random series. By default, the first step is due at once.
+/// A nemesis (a fault injector) that follows Jepsen's rules. It has up to two series of faults. One series alternates
+/// between killing some nodes and starting all nodes. The other alternates between pausing and resuming. Each step
+/// picks a series at random, and takes its next fault. By default, the first step is due at once.
 #[derive(Debug)]
 pub struct NodeNemesis {
     rng: StdRng,

@@ -1,8 +1,8 @@
-//! Generates random reconfigurations. They depend only on the seed.
+//! Generates random reconfigurations (changes to the cluster's members). They depend only on the seed.
 //!
 //! Each reconfiguration adds some spare nodes and drops some members. The spares soon run out, so a run has only a few
-//! reconfigurations, and a random fault would rarely interrupt one. To make that more likely, each reconfiguration
-//! starts a few round trips before a fault, if the times of the faults are known.
+//! reconfigurations. A random fault would rarely interrupt any of them. So if the times of the faults are known, each
+//! reconfiguration is timed to start a few round trips before a fault.
 
 use std::time::Duration;
 
@@ -19,8 +19,8 @@ use crate::time::Time;
 /// How many members the cluster may have beyond its initial size.
 const MAX_GROWTH: usize = 2;
 
-/// How long removed nodes keep running before they are destroyed. Zero exposes a change that was acknowledged too
-/// early. The longer period exposes removed nodes that still form a majority among themselves.
+/// How long removed nodes keep running before they are destroyed. Zero exposes servers that acknowledge a change too
+/// early. Three seconds gives the removed nodes time to do harm, by acting as a majority of the old cluster.
 const GRACE_PERIODS: [Duration; 2] = [Duration::ZERO, Duration::from_secs(3)];
 
 /// A reconfiguration starts at most this many network latencies before a fault.

@@ -101,8 +101,8 @@ impl Partition {
         receivers.flat_map(|receiver| self.blocked(receiver).map(move |sender| (sender, receiver)))
     }
 
-    /// The sides, smallest first. Returns `None` unless the nodes split into groups that are fully
-    /// connected inside and cut off from each other.
+    /// The sides, smallest first. A side is a fully connected group of nodes that is cut off from all other nodes.
+    /// Returns `None` if the nodes don't divide into sides, as in a ring.
     pub fn sides(&self) -> Option<Vec<Vec<usize>>> {
         let sides = sides(&self.senders)?;
         Some(sides.iter().map(|side| side.ones().collect()).collect())
@@ -118,8 +118,7 @@ impl Partition {
         self.senders.len()
     }
 
-    /// Maps each node to the nodes that cannot reach it. Jepsen calls this map a grudge. A node that every other node
-    /// can reach is omitted.
+    /// Maps each node to the nodes that cannot reach it. Empty lists are omitted. Jepsen calls this map a grudge.
     pub fn blocked_by_name(&self) -> BTreeMap<String, Vec<String>> {
         let name = |node: usize| self.nodes[node].to_owned();
         let blocked = |node: usize| self.blocked(node).map(name).collect::<Vec<_>>();

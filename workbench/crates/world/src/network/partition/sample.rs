@@ -70,8 +70,8 @@ fn exact_ring(nodes: &NodeNames, ring: &[usize]) -> (Vec<FixedBitSet>, String) {
     (senders, words)
 }
 
-/// Adds links one at a time. Each new link joins the node with the fewest links to its least connected non-neighbour.
-/// Stops when every node can receive messages from a majority.
+/// Adds links until every node can receive messages from a majority. Each step picks the node with the fewest links,
+/// and gives it a new neighbour. That neighbour also has as few links as possible.
 fn linked_majorities(order: &[usize], rng: &mut StdRng) -> (Vec<FixedBitSet>, String) {
     let nodes = order.len();
     let majority = nodes / 2 + 1;
@@ -202,7 +202,7 @@ mod tests {
         }
     }
 
-    /// If a node needs an odd number of neighbours, the extra neighbour comes before the node in the ring.
+    /// In a ring of three, a node needs only one neighbour for a majority. That neighbour is its predecessor.
     #[test]
     fn a_node_in_a_ring_is_reached_by_its_nearest_neighbours() {
         for (nodes, before, after) in [(3, 1, 0), (4, 1, 1), (5, 1, 1)] {

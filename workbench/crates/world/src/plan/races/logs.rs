@@ -66,8 +66,8 @@ pub fn slow_link(plan: &mut Planner) {
 }
 
 /// Restarts all nodes, so that Left and Right start elections at about the same time. Middle keeps restarting, so it
-/// may vote for both if it doesn't save its vote. Left could spoil the race by winning and appending to Middle's log
-/// before Right asks for a vote. To prevent that, half of the rounds hold Middle's vote for Left.
+/// may vote for both if it doesn't save its vote. The bug stays hidden if Left wins and appends to Middle's log before
+/// Right asks for a vote. To prevent that, Middle's replies to Left are held in half of the rounds.
 pub fn restarted_voter(plan: &mut Planner) {
     plan.start_round();
     plan.restart(&[Left, Middle, Right]);
@@ -146,7 +146,7 @@ pub fn needless_snapshot(plan: &mut Planner) {
 /// Sends a write to each group, and holds the copies that followers forward to the leader. The followers retry, and the
 /// held copies arrive only after many other writes. This race has a single round, which lasts for the whole run.
 pub fn late_duplicate(plan: &mut Planner) {
-    // Long enough for any server to retry a forwarded request, since a retry must come before the client's timeout.
+    // We assume that servers retry a forwarded request within this time, since they must beat the client's timeout.
     const RETRY_TIME: Duration = Duration::from_millis(2_500);
     const WRITES: usize = 128;
 
@@ -194,10 +194,10 @@ pub fn interrupted_saves(plan: &mut Planner) {
 
 /// Makes a leader in Left send requests in one term, and receive the replies in a later term. Left loses its majority
 /// and steps down. Only Left can win the next election, because it has the latest write. Left's last requests from the
-/// old term reach Middle after that election, so Middle's rejections carry Left's *new* term.
+/// old term reach Middle after that election. Middle rejects them, and its replies carry the *new* term.
 ///
-/// The reads make Left send requests to Middle in the old term. If requests have sequence numbers, the reads also
-/// drive those numbers up.
+/// The client reads in this round trigger those old requests. The reads also give them high sequence numbers, if Left
+/// numbers its requests. Left may then mistake Middle's replies for answers to its newest requests.
 pub fn reelection(plan: &mut Planner) {
     plan.start_round_with(plan.node(Right));
     for _ in 0..16 {
@@ -227,8 +227,8 @@ pub fn reelection(plan: &mut Planner) {
 fn read_from_deposed_leader(plan: &mut Planner) {
     const REPLIES: usize = 8;
 
-    // Make Middle send the replies that are held below. A read usually makes the leader send a heartbeat, which Middle
-    // answers. Even if reads trigger no heartbeats, the loop lasts long enough for a few periodic heartbeats.
+    // First, get Middle to send some replies, which we can hold. A read usually makes the leader send a heartbeat, and
+    // Middle answers it. Even if reads trigger no heartbeats, the loop lasts long enough for a few periodic ones.
     let mut periods = vec![];
     for _ in 0..REPLIES {
         let start = plan.now();

@@ -4,7 +4,7 @@
 //! race knows nothing about the protocol, and never looks at a reply. It doesn't know the servers' timeouts either, so
 //! it runs many rounds in the hope that some have the right timing.
 //!
-//! A round divides the cluster into three groups, so that a race works for any cluster of three or more nodes.
+//! The roles are three groups of nodes, not three single nodes. So a race works for any cluster of three or more.
 
 mod logs;
 mod planner;
@@ -29,7 +29,8 @@ pub const MIN_NODES: usize = 3;
 pub enum Race {
     /// One node handles several writes at once. Finds timestamps that are not unique.
     ConcurrentWrites,
-    /// Two nodes that can't reach each other compete for a third, which restarts. Finds unsaved Paxos promises.
+    /// Two nodes that can't reach each other compete for a third node's vote. The third node restarts. Finds Paxos
+    /// promises that are not saved.
     Duel,
     /// A node restarts between two writes that reach different majorities. Finds ballots that are used twice.
     RestartedWriter,
@@ -41,24 +42,24 @@ pub enum Race {
     Handover,
     /// A node is cut off, and later gets the replies that were in flight. Finds leaders that trust outdated replies.
     LateReplies,
-    /// Two nodes compete for a third, whose replies to one of them are late. Finds votes that count in a later term.
+    /// Two nodes compete for a third node's vote, and one link is slow. Finds late votes that count in a later term.
     SlowLink,
-    /// Two nodes start an election at about the same time, and their voter keeps restarting. Finds unsaved votes.
+    /// Two nodes start elections at about the same time, while a third node keeps restarting. Finds unsaved votes.
     RestartedVoter,
-    /// A minority is cut off, and gets reads while the majority writes. Finds reads served without asking a majority.
+    /// A minority is cut off, and gets reads while the majority writes. Finds reads that don't consult a majority.
     StaleLeader,
     /// A node's acknowledgements are so late that it seems to need a snapshot. Finds nodes that discard later log
     /// entries when they install a snapshot.
     NeedlessSnapshot,
-    /// A leader is elected again before its old requests arrive, and is then cut off. Finds leaders that confirm a read
-    /// with replies to older requests, such as requests from an earlier term.
+    /// A leader is re-elected while its old requests are still in flight, and is then cut off. Finds leaders that
+    /// confirm a read with outdated replies, such as replies to requests from an earlier term.
     Reelection,
-    /// A request arrives long after its retry and many other requests. Finds deduplication that forgets old requests.
+    /// A delayed request arrives long after its own retry. Finds deduplication that forgets old requests.
     LateDuplicate,
-    /// All nodes restart during a burst of writes. Finds changes that must be atomic, but are split into two saves.
+    /// All nodes restart during a burst of writes. Finds updates that should be atomic but are saved in two steps.
     InterruptedSaves,
-    /// Messages are slow while `--max-downtime` is checked. A needless election then exceeds that limit, even in a
-    /// server whose election timeouts are short.
+    /// Messages are slow during the `--max-downtime` check, so an election exceeds the allowed downtime. Finds
+    /// needless elections, even in servers with short election timeouts.
     SlowElection,
 }
 

@@ -27,10 +27,10 @@ const TICK: Duration = Duration::from_millis(1);
 /// How long a restarted node may take to receive its `init` message.
 const STARTUP: Duration = Duration::from_millis(20);
 
-/// An operation may take this many network latencies: two round trips, one more for forwarding, and a margin.
+/// An operation may take this many one-way latencies: four for two round trips, two for forwarding, and two spare.
 const LATENCIES_PER_OPERATION: u32 = 8;
 
-/// The first value of a round whose writes count down.
+/// In some rounds, the written values count down from this value.
 const HIGHEST_VALUE: i64 = 99;
 
 /// A part of the cluster. `Left` and `Right` are each the largest possible minority, and `Middle` is the rest. So
@@ -192,7 +192,7 @@ impl Planner {
         self.push(Action::Heal);
     }
 
-    /// Holds the messages that one group has sent to another since `start`, and releases them now.
+    /// Holds back the messages that one group has sent to another since `start`, and releases them now.
     pub fn hold_since(&mut self, start: Time, from: Group, to: Group) {
         self.hold(start..self.now, from, to, self.now);
     }
@@ -237,7 +237,7 @@ impl Planner {
         value
     }
 
-    /// Sends a compare-and-set from `from` to a new value. In a workload without compare-and-set, sends a write.
+    /// Sends a compare-and-set that replaces `from` with a new value. Sends a write instead if `has_cas` is false.
     pub fn update(&mut self, group: Group, from: i64) {
         if !self.setting.has_cas {
             self.write(group);

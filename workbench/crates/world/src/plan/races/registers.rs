@@ -7,8 +7,8 @@ use rand::seq::SliceRandom;
 use super::planner::Group::{Left, Middle, Right};
 use super::planner::Planner;
 
-/// Sends writes so close together that replicas get them in different orders. Then reads from three different
-/// majorities, because a read may repair the replicas that it reaches, and so hide their disagreement.
+/// Sends writes so close together that replicas get them in different orders. Then reads three times, each time with a
+/// different group cut off. A read that reached all replicas could repair them, and so hide their disagreement.
 pub fn concurrent_writes(plan: &mut Planner) {
     plan.start_round();
     for _ in 0..plan.rng.random_range(2..=3) {
@@ -27,8 +27,8 @@ pub fn concurrent_writes(plan: &mut Planner) {
     plan.heal();
 }
 
-/// Left and Right can't reach each other, and both update the key through Middle. Middle restarts at about the time
-/// when both updates are between their first and second round trips.
+/// Left and Right can't reach each other, and both update the key through Middle. Middle restarts when both updates
+/// have probably finished their first round trip, but not their second.
 pub fn duel(plan: &mut Planner) {
     plan.start_round();
     let initial = plan.write(Middle);
@@ -66,7 +66,7 @@ pub fn restarted_writer(plan: &mut Planner) {
     plan.heal();
 }
 
-/// Writes, restarts all nodes, and reads. The requests are far apart, so that even slow servers elect a leader in time.
+/// Sends writes, restarts all nodes, and sends reads. Requests are far apart, so slow servers can elect a leader first.
 pub fn blackout(plan: &mut Planner) {
     plan.start_round();
     for group in [Left, Middle, Right] {

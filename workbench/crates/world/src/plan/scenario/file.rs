@@ -96,7 +96,7 @@ impl ScenarioFile {
         self.scenario_of(&*setting.workload, setting)
     }
 
-    /// Like [`Self::scenario`], but `workload` replaces the setting's workload.
+    /// Like [`Self::scenario`], but uses `workload` instead of `setting.workload`.
     pub fn scenario_of(
         &self,
         workload: &dyn Workload,
@@ -105,7 +105,7 @@ impl ScenarioFile {
         self.read_with(|file| read::read(file, setting, workload))
     }
 
-    /// The number of entries in the file's `steps` list. One entry may affect several links or clocks.
+    /// The number of entries in the file's `steps` list. An entry counts once, even if it names many links or clocks.
     pub fn written_steps(&self) -> usize {
         let count = |file: &DeTable| Some(file.get("steps")?.get_ref().as_array()?.len());
         self.read_with(|file| Ok(count(file))).ok().flatten().unwrap_or(0)

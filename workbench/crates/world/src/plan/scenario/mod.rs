@@ -1,4 +1,4 @@
-//! Scenarios: runs that are spelled out step by step, by a person or by the shrinker.
+//! Scenarios: runs that are spelled out step by step. You can write one by hand, or get one by shrinking a failing run.
 //!
 //! A scenario is a TOML file. It starts with the run's flags, followed by the steps:
 //!

@@ -120,7 +120,7 @@ impl TimedStep {
         )
     }
 
-    /// Maps the step's times through the function `time`. Returns `None` if the step is a hold and becomes empty.
+    /// Maps the step's times through the function `time`. Returns `None` for a hold that would then delay nothing.
     pub fn retimed(self, time: impl Fn(Time) -> Time) -> Option<TimedStep> {
         let at = time(self.at());
         match self {
@@ -133,9 +133,9 @@ impl TimedStep {
         }
     }
 
-    /// Adapts the step to the cluster `nodes`. `index` maps each old node index to its new index, or to `None` if the
-    /// node was removed. Returns `None` if the step can't happen without the removed nodes. A partition step is kept
-    /// even if it no longer cuts any link, because it still ends the previous partition.
+    /// Adapts the step to a smaller cluster, `nodes`. `index` maps each old node index to its new index, or to `None`
+    /// if the node was removed. Returns `None` if the step needs a removed node. A partition step is kept even if it no
+    /// longer cuts any link, because it still ends the previous partition.
     pub fn renumbered(
         mut self,
         nodes: &NodeNames,
