@@ -1,5 +1,5 @@
 //! Random numbers. A run has one seed, and derives a separate generator from it for each purpose.
-//! That way, sampling one more latency does not change the run's partitions.
+//! That way, the purposes are independent: sampling an extra latency doesn't change which partitions occur.
 
 use rand::SeedableRng;
 use rand::rngs::StdRng;

@@ -1,4 +1,4 @@
-//! Times within a run, measured in nanoseconds since the main phase started.
+//! Times within a run. They count from the start of the main phase, which begins once the cluster is set up.
 
 use std::fmt;
 use std::ops::{Add, Sub};

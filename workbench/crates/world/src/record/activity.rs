@@ -9,9 +9,9 @@
 //! 0.110 s  n0    1            LoadedTorn("[1")
 //! ```
 //!
-//! Activity is recorded only in runs that write a journal. Simulated runs over many seeds don't write a journal, so
-//! recording doesn't slow them down. The activity stays in memory, and is not saved with a stored run. For a node that
-//! is a real process, only its stderr is visible. To record something new, add a variant to [`ActivityKind`].
+//! Activity is recorded only in runs that write a journal. Sweeps over many seeds write no journal, so they avoid this
+//! overhead. The activity stays in memory, and is not saved with a stored run. If a node is a real process, the
+//! workbench sees its stderr but not its disk. To record something new, add a variant to [`ActivityKind`].
 
 use std::borrow::Cow;
 
@@ -22,7 +22,7 @@ use crate::excerpt::excerpt;
 use crate::text::cut;
 use crate::time::Time;
 
-/// The line that the workbench adds to a node's log when the node loads a torn write.
+/// The workbench adds this line to a node's log when the node loads a partly written value (a torn write).
 pub const TORN_LOAD: &str =
     "--- load() found a torn write: a kill tore a write that was not synced ---";
 
@@ -39,8 +39,8 @@ pub struct Activity<T = Time> {
     pub node: usize,
     /// How many times the node had been restarted.
     pub incarnation: usize,
-    /// The ID of the last message delivered to this incarnation. If several messages arrive at the same instant, this
-    /// ID places the entry among them.
+    /// The ID of the last message delivered to this incarnation. Several messages can arrive at the same instant, so
+    /// `time` alone doesn't show which messages came before this entry.
     pub last_message: Option<u64>,
     /// What the node did.
     pub kind: ActivityKind,
@@ -62,7 +62,7 @@ pub enum ActivityKind {
     Wrote(String),
     /// The node logged this line.
     Logged(String),
-    /// The node made a *claim*: it reported an invariant (see `claims`). The time is when the claim left the node.
+    /// The node logged a *claim* that a key has a value (see `claims`). The entry's time is when the line was emitted.
     Claimed {
         /// The claim's key.
         key: String,
@@ -71,7 +71,7 @@ pub enum ActivityKind {
     },
     /// The activity log has reached its size limit, so all later activity of all nodes is omitted.
     Truncated,
-    /// Disk activity is missing, because the nodes are real processes. In such a run, this is the first entry.
+    /// The nodes are real processes, so their disk activity can't be recorded. This is the first entry of such a run.
     DiskUnobserved,
 }
 
@@ -86,7 +86,7 @@ pub fn observes_disks(activity: &[Activity]) -> bool {
     activity.first().is_none_or(|first| first.kind != ActivityKind::DiskUnobserved)
 }
 
-/// Removes the escape sequences that set colours from the text of a log. Other control characters remain.
+/// Removes ANSI colour codes from the text of a log. Other control characters remain.
 pub fn without_colours(text: &[u8]) -> Cow<'_, [u8]> {
     const ESCAPE: u8 = 0x1b;
     if !text.contains(&ESCAPE) {
@@ -108,8 +108,8 @@ pub fn without_colours(text: &[u8]) -> Cow<'_, [u8]> {
     Cow::Owned(plain)
 }
 
-/// How much text the next activity entry may keep. Early entries keep more text than later ones, so that a short run
-/// can be shown in full detail while a long run's memory stays bounded.
+/// How much text the next activity entry may keep. Early entries keep more text, so that a short run can be shown in
+/// full detail. Later entries keep only an excerpt, to save memory in long runs.
 #[derive(Debug, Clone, Copy)]
 pub struct Detail {
     is_high: bool,
@@ -152,7 +152,7 @@ struct Position {
 }
 
 impl ActivityLog {
-    /// Stops a node that logs in a loop from exhausting memory.
+    /// Without this limit, a node that logs in a loop could exhaust memory.
     const MAX_ENTRIES: usize = 50_000;
 
     /// Creates an empty log for a cluster of `nodes` nodes.
@@ -199,8 +199,8 @@ impl ActivityLog {
         self.entries.push(Activity { time: Instant::now(), node, incarnation, last_message, kind });
     }
 
-    /// Applies `convert` to the times of the entries added since the last call. Entries are stamped with tokio's clock,
-    /// so a run that uses another clock must convert their times.
+    /// Applies `convert` to the time of each entry that was added since the last call. Entries get their times from
+    /// tokio's clock, so call this if the run uses a different clock.
     pub fn convert_times(&mut self, convert: impl Fn(Instant) -> Instant) {
         self.entries[self.converted..]
             .iter_mut()

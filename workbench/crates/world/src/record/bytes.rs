@@ -1,5 +1,5 @@
-//! Records how many bytes servers received from each other. If the run has a limit (`--max-bytes-per-op`), the
-//! history's last event stores the count and the limit, so that a stored run can be checked again.
+//! Records how many bytes servers received from each other, if `--max-bytes-per-op` sets a limit. The count and the
+//! limit become the last event in the history, so that a stored run can be checked again.
 
 use serde_json::json;
 

@@ -1,14 +1,14 @@
 //! Claims: invariants that nodes report. All claims about the same key must have the same value.
 //!
-//! A claim is a line in a node's log, so a node in any language can make claims. The node still runs under Maelstrom,
-//! which ignores such lines:
+//! A claim is a line in a node's log, so a node in any language can make claims. Maelstrom ignores these lines, so the
+//! node stays compatible with Maelstrom. A claim looks like this:
 //!
 //! ```text
 //! claim: {"key":"leader of term 3","value":"n0"}
 //! ```
 //!
 //! During the run, a [`ClaimLog`] compares each claim with the first claim about the same key. Only
-//! the first [`Conflict`] is kept, because later conflicts are usually its consequences.
+//! the first [`Conflict`] is kept, because later conflicts usually follow from the first.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -90,7 +90,7 @@ pub struct Conflict {
 pub struct ClaimedValue {
     /// The node that made the claim.
     pub node: String,
-    /// When the claim left the node. A claim that waits for a disk sync leaves only after the sync.
+    /// When the node emitted the claim. `Node::claim` delays a claim until the node's earlier saves are durable.
     pub time: Time,
     /// The value that the node claimed.
     pub value: JsonValue,

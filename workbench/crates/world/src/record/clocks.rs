@@ -11,7 +11,7 @@ use crate::time::Time;
 /// The name of a clock change in histories and scenarios.
 pub const CLOCK: &str = "clock";
 
-/// If no node read its clock during a run, the history ends with an extra clock event that has this value.
+/// Marks a run in which no node read its clock. The history then ends with an extra `clock` event with this value.
 const UNREAD: &str = "never read";
 
 /// A change to a node's wall clock.
@@ -23,13 +23,13 @@ pub struct ClockChange {
     after: ClockError,
 }
 
-/// Records that a node's clock has this error from now on.
+/// Records that from `time` on, a node's clock is wrong by `error` (an offset and a drift).
 pub fn record(history: &mut History, time: Time, node: &str, error: ClockError) {
     let value = json!({"node": node, "offset": error.offset(), "drift": error.drift()});
     history.nemesis(time, CLOCK, Value::Json(value));
 }
 
-/// Records at the end of a run that no node read its wall clock, which means that the clock changes had no effect.
+/// Records that the clock changes had no effect, because no node read its wall clock. Call this at the end of a run.
 pub fn record_unread(history: &mut History) {
     let end = history.events().last().map_or(Time::ZERO, |event| event.time);
     history.nemesis(end, CLOCK, Value::Json(json!(UNREAD)));

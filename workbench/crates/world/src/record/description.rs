@@ -17,7 +17,7 @@ use crate::json::fields::Fields;
 /// Describes a message, given its body as JSON text. Returns `None` if the body needs no description.
 pub type Describe = fn(&str) -> Option<Json>;
 
-/// Describes `body` for display. Copies `type`, `msg_id` and `in_reply_to` from `body` if the description omits them.
+/// Calls `describe` on `body`. If the result omits `type`, `msg_id` or `in_reply_to`, copies that field from `body`.
 pub(super) fn describe(describe: Describe, body: &RawValue) -> Option<Json> {
     let panicked = |_| Some(json!({"error": "describe panicked", "body": body}));
     let mut described = match catch_unwind(|| describe(body.get())).unwrap_or_else(panicked)? {

@@ -1,5 +1,5 @@
-//! Records which node gets the final reads if only one node does (`--one-final-reader`). The recorded event tells the
-//! checker not to expect final reads at the other nodes.
+//! With `--one-final-reader`, the reads at the end of a run go to a single node. This module records that node in the
+//! history, so that the checker doesn't expect final reads at the other nodes.
 
 use serde_json::json;
 

@@ -14,10 +14,10 @@ use crate::record::states::NodeTrack;
 use crate::record::value_set::ValueSet;
 use crate::time::Time;
 
-/// The source of an event: a client's process, or the nemesis.
+/// The source of an event: a client's process, or the nemesis, which injects faults.
 ///
-/// A process runs one operation at a time. An operation that ended in [`Kind::Info`] may still take effect, so its
-/// process can't start another. As in Jepsen, the client continues under a new process number.
+/// As in Jepsen, a process is a logical thread that runs one operation at a time. An operation with an unknown outcome
+/// ([`Kind::Info`]) may still be running, so its process stays busy forever. The client continues as a new process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Process {
     /// A client's process, by number.
@@ -67,8 +67,8 @@ pub enum Value {
     None,
     /// A JSON value, such as a text to echo, a value to broadcast, an ID or a partition.
     Json(Json),
-    /// A node's value as raw text. Used when parsing the value as [`Json`] would alter it, as with `1E2` or an integer
-    /// of more than 64 bits.
+    /// A value from a node, kept as raw text because parsing it as [`Json`] would alter it. Examples are `1E2` and
+    /// integers of more than 64 bits.
     Text(JsonValue),
     /// The values that a read returned.
     Set(ValueSet),
@@ -188,7 +188,7 @@ pub struct Event {
     pub index: usize,
     /// When it happened.
     pub time: Time,
-    /// Whether the operation starts, or how it ended.
+    /// Whether this event starts or ends the operation, and with which outcome.
     pub kind: Kind,
     /// The client process that executed the operation, or the nemesis.
     pub process: Process,
@@ -252,8 +252,8 @@ impl History {
         History { activity, ..self }
     }
 
-    /// What the nodes logged and did with their disks, in order. `None` if the run didn't log its messages to a
-    /// journal, or if the history was loaded from a stored run.
+    /// The nodes' log lines and disk accesses, in order. Only runs that write a message journal record this activity.
+    /// `None` for other runs, and for a history that was loaded from a stored run.
     pub fn activity(&self) -> Option<&[Activity]> {
         self.activity.as_deref()
     }
@@ -273,7 +273,7 @@ impl History {
         History { conflict: conflict.map(Box::new), ..self }
     }
 
-    /// The first two claims that gave the same key different values, if any did.
+    /// The first conflict between the nodes' claims, if any. Two claims conflict if they give one key different values.
     pub fn conflict(&self) -> Option<&Conflict> {
         self.conflict.as_deref()
     }
@@ -337,7 +337,7 @@ impl History {
         self.end(operation, time, kind, value, failure);
     }
 
-    /// Records that a planned client crash ended the operation. The outcome is `Info`, and the event has no `Failure`.
+    /// Records that the operation ended because its client was made to crash. The outcome is `Info`, with no `Failure`.
     pub fn crash(&mut self, operation: OperationId, time: Time) {
         self.end(operation, time, Kind::Info, Value::None, None);
     }
@@ -378,7 +378,7 @@ impl History {
     }
 
     fn push(&mut self, event: Event) {
-        // In a real-time run, a late timer can produce an event with an earlier time. Keep the history monotonic.
+        // In a real-time run, a timer can fire late, so its event may predate the last event. Keep times monotonic.
         let time = self.events.last().map_or(event.time, |last| event.time.max(last.time));
         self.events.push(Event { time, ..event });
     }

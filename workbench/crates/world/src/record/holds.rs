@@ -18,7 +18,7 @@ pub(crate) struct HeldLink {
     pub until: Time,
     pub from: String,
     pub to: String,
-    /// When the link stopped holding new messages, if that was before the release.
+    /// If set, only messages that were sent before this time were held. It is always earlier than `until`.
     pub sent_before: Option<Time>,
 }
 

@@ -9,14 +9,14 @@ use crate::text::cut;
 
 const MAX_KEY_CHARS: usize = 60;
 
-/// The key to which the most bytes were written. Counts the value sizes of successful writes before the final phase.
+/// The key to which the most bytes were written. Only successful writes before the run's final phase are counted.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct HottestKey {
     pub(crate) service: String,
     /// The key as JSON, truncated.
     pub(crate) key: String,
-    /// How many times this key was written. `bytes` is the total size of those writes.
+    /// How many times this key was written. `bytes` is the total size of the written values.
     pub(crate) writes: u64,
     pub(crate) bytes: u64,
     /// How many keys were written. `all_bytes` is the total size of the writes to all keys.

@@ -23,8 +23,8 @@ pub fn operation(event: &Event, value: Edn) -> Edn {
     Edn::Tagged("jepsen.history.Op", Box::new(fields))
 }
 
-/// An event's value in EDN. As in Jepsen, single-word strings in a nemesis event become keywords, and a partition lists
-/// each node's blocked senders as a set: `[:isolated {"n1" #{"n2"}}]`.
+/// An event's value in EDN. Faults (nemesis events) use keywords and sets, as in Jepsen. For example, the partition
+/// `["isolated", {"n1": ["n2"]}]` becomes `[:isolated {"n1" #{"n2"}}]`.
 pub fn value(event: &Event) -> Edn {
     match &event.value {
         Value::None => Edn::Nil,

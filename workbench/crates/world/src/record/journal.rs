@@ -66,12 +66,12 @@ pub struct TrafficByKind {
     pub servers: MessageCounts,
 }
 
-/// Counts the messages of a run, and writes a [`JournalLine`] for each. Once the main phase has started, a line is
-/// written as soon as the message's fate is known, so a long run needs no more memory than a short one.
+/// Counts the messages of a run, and writes a [`JournalLine`] for each. Only the messages that set up the cluster are
+/// buffered. In the main phase, each line is written as soon as its message's fate is known, so memory use stays flat.
 pub struct Journal {
     /// The output and the nodes' names, or `None` if messages are only counted.
     out: Option<(Box<dyn Write + Send>, NodeNames)>,
-    /// When the main phase started. The journal's times are relative to it, so earlier messages wait in `held`.
+    /// When the main phase started. All times are relative to `origin`, so messages wait in `held` until it is known.
     origin: Option<Instant>,
     held: Vec<(Envelope, Fate<Instant>)>,
     held_bytes: usize,
@@ -82,9 +82,9 @@ pub struct Journal {
 }
 
 /// A line of the journal: a JSON object with these fields in this order. The optional fields give the message's fate:
-/// `delivered`, `dropped` (with `partition`), `lost` or `missed`. All of them are absent if the message was still in
-/// flight when the run ended. The second copy of a message (`--duplicate`) has a separate line. Times are nanoseconds
-/// since the main phase started.
+/// `delivered`, `dropped` (with `partition`), `lost` or `missed`. These fields are all absent if the message was still
+/// in flight when the run ended. If the network duplicates a message (`--duplicate`), each copy has a separate line.
+/// Times are nanoseconds since the main phase started.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct JournalLine<'a> {
     /// Messages are numbered in the order of sending.
@@ -112,7 +112,7 @@ pub struct JournalLine<'a> {
     /// If its receiver was down, the time at which it was due.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub missed: Option<Time>,
-    /// Whether this is the second copy (`--duplicate`).
+    /// Whether this is the extra copy of a message that the network duplicated (`--duplicate`).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub duplicate: bool,
     /// The body, exactly as its sender wrote it.
@@ -127,7 +127,7 @@ pub fn read_journal(
     mut journal: impl BufRead,
     mut take: impl FnMut(JournalLine),
 ) -> io::Result<()> {
-    /// This inner function is not generic, so it is compiled here, with optimisations, and not in the caller's crate.
+    /// Generic code is compiled in the caller's crate, which may be unoptimised. This non-generic function avoids that.
     fn read(journal: &mut dyn BufRead, take: &mut dyn FnMut(JournalLine)) -> io::Result<()> {
         read_lines(journal, |text| serde_json::from_str(text).map(&mut *take))
     }

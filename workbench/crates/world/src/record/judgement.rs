@@ -1,5 +1,5 @@
-//! The result of a custom workload's checker. The checker is the user's code, so its result is stored with the run.
-//! That way, a program without the checker can still open the run.
+//! The result of a custom workload's checker. The checker is the user's code, so other programs can't run it again.
+//! Its result is stored with the run, so that those programs can still open the run.
 
 use serde::{Deserialize, Serialize};
 

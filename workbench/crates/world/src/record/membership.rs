@@ -26,8 +26,8 @@ pub enum MembershipEvent {
     Requested { version: u64, members: Vec<String> },
     /// `node` acknowledges the latest request.
     Acknowledged { version: u64, node: String, removed: Vec<String> },
-    /// The faults ended at `since`, but the latest request is still unacknowledged. `outcomes` counts the attempts
-    /// after `since`, by outcome.
+    /// The faults ended at `since`, but the latest request is still unacknowledged. The workbench has kept retrying the
+    /// request since then, and `outcomes` counts how those attempts ended.
     Stalled { since: Time, outcomes: BTreeMap<String, u64> },
 }
 
@@ -58,7 +58,7 @@ pub fn membership_events(history: &History) -> Vec<(Time, MembershipEvent)> {
 pub struct MembershipChange {
     /// When the request was first sent.
     pub from: Time,
-    /// When the request was acknowledged or replaced. `None` if neither happened.
+    /// When the request was acknowledged, or replaced by a newer request. `None` if neither happened.
     pub until: Option<Time>,
     /// The requested members.
     pub members: Vec<String>,

@@ -25,9 +25,9 @@ pub struct Message<Body = Box<RawValue>> {
     pub sent: Time,
     /// What became of it.
     pub fate: Fate,
-    /// Whether this is the second copy (`--duplicate`).
+    /// Whether this is the extra copy of a message that the network duplicated (`--duplicate`).
     pub duplicate: bool,
-    /// The body, exactly as its sender wrote it. If the server described the message, this is the description instead.
+    /// The body as its sender wrote it. If the server provides a readable description, that replaces the body.
     pub body: Body,
 }
 
@@ -35,8 +35,8 @@ pub struct Message<Body = Box<RawValue>> {
 pub type MessageRef<'a> = Message<&'a RawValue>;
 
 /// Calls `take` with each message of a journal, in the order in which the messages were delivered or dropped. Skips
-/// messages with an unknown sender or receiver. If the server has [described](super::description) a message, the
-/// description replaces the body.
+/// messages with an unknown sender or receiver. A server may provide a readable [description](super::description) of
+/// an opaque message, such as encoded bytes. The description then replaces the body.
 ///
 /// Fails if `journal` cannot be read, or is not a journal.
 pub fn read_messages(
@@ -47,7 +47,7 @@ pub fn read_messages(
     read_with_sizes(nodes, journal, &mut |message, _| take(message))
 }
 
-/// Like [`read_messages`], but also passes the size of each body as it was sent, in bytes.
+/// Like [`read_messages`], but also passes the size in bytes of each original body (not of its description).
 pub(crate) fn read_with_sizes(
     nodes: &NodeNames,
     journal: &mut dyn BufRead,

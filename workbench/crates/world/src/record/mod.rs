@@ -1,4 +1,4 @@
-//! The record of a run: operations, messages, faults, and the nodes' activity, state and claims (logged invariants).
+//! The record of a run: its operations, messages and faults, and what each node logged, stored and reported.
 
 pub mod activity;
 pub mod bytes;

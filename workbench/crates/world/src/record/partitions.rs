@@ -31,7 +31,7 @@ pub struct PartitionRecord {
     pub from: Time,
     /// When it was healed or replaced by the next partition. `None` if the run ended first.
     pub until: Option<Time>,
-    /// Maps each node to the nodes that could not reach it. A node that every other node could reach is omitted.
+    /// Maps each receiver to the senders that could not reach it. Only receivers with a blocked sender are listed.
     pub blocked: BTreeMap<String, Vec<String>>,
 }
 

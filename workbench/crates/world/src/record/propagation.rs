@@ -109,8 +109,8 @@ impl Propagation {
         self.values.get(value)?.complete
     }
 
-    /// The longest time that any value took to reach all nodes, measured from `heal` or from the
-    /// value's broadcast, whichever is later. `None` if a node is still missing a value.
+    /// The longest time that any value took to reach all nodes after the network healed at `heal`. If a value was
+    /// broadcast after `heal`, its time is measured from the broadcast. `None` if a node is still missing a value.
     pub fn converged_after(&self, heal: Time) -> Option<Duration> {
         self.values.iter().all(|reach| reach.complete.is_some()).then(|| self.slowest_after(heal))
     }
@@ -121,8 +121,8 @@ impl Propagation {
         self.values.iter().filter_map(took).max().unwrap_or_default()
     }
 
-    /// Counts the distinct values in the messages that `partition` dropped. Returns that count, and how many of those
-    /// values still reached every node before the time `healed`. If `healed` is `None`, there is no deadline.
+    /// Returns `(dropped, recovered)`. `dropped` counts the distinct values in the messages that `partition` dropped.
+    /// `recovered` counts how many of these values reached every node anyway (before the time `healed`, if given).
     pub fn dropped_by(&self, partition: usize, healed: Option<Time>) -> (usize, usize) {
         let Some(dropped) = self.dropped.get(partition) else { return (0, 0) };
         let is_delivered_before_heal = |&value: &usize| {

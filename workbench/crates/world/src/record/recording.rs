@@ -24,13 +24,13 @@ pub struct Recording {
     pub partitions: Vec<PartitionSpan>,
     /// The messages that the network lost or duplicated.
     pub faults: MessageFaults,
-    /// The latencies of individual messages, if the plan tracks them.
+    /// The latencies of individual messages. Empty unless the run was set up to record them (`Plan::delays`).
     pub delays: Vec<Delay>,
     /// How broadcast values spread over the nodes.
     pub propagation: Propagation,
     /// Lines on the nodes' stdout that are not valid messages.
     pub invalid_output: InvalidOutput,
-    /// Replies that match no request. A reply that arrives after its request has timed out is not included.
+    /// Replies that match no request. Late replies to timed-out requests don't count as unexpected.
     pub unexpected_replies: InvalidOutput,
     /// Copies of some fields under their old names, for compatibility with earlier releases. Created on first use.
     pub earlier: OnceLock<EarlierFields>,

@@ -1,4 +1,4 @@
-//! Abridges the state that a server reports through `show`, so that a replay can draw it.
+//! Abridges the state that a server's `show` method returns, so that the state fits into the run's visual replay.
 
 use serde_json::value::RawValue;
 

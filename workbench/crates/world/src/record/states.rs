@@ -8,12 +8,12 @@
 //! 0.102 s  null
 //! ```
 //!
-//! The save had also scheduled a change to `"synced":true` for 0.105 s. The kill cancelled that change, because setting
-//! a value discards all changes that are scheduled for the same time or later. `null` means empty or unknown.
+//! `null` means empty or unknown. The save had also added a future change to the track: `"synced":true` at 0.105 s.
+//! Setting a value discards all changes at that time or later, so the kill at 0.102 s discarded the future change.
 //!
 //! A node can read many messages in one instant, and a replay shows the node's state after each message. So each change
-//! also records the last message that the node had read. If the node reads a message between two changes in the same
-//! instant, both changes are kept. Otherwise, the second replaces the first.
+//! also records the last message that the node had read. If two changes have the same time and the same last message,
+//! the second change replaces the first.
 //!
 //! Like [activity](super::activity), state is recorded only in runs that write a journal of their messages.
 
@@ -65,7 +65,7 @@ impl<T: Ord> Track<T> {
         &self.changes
     }
 
-    /// Discards every value that is older than the value that is current at `time`.
+    /// Discards old values. Keeps only the value at `time`, and all later changes.
     pub fn forget_before(&mut self, time: T) {
         let past = self.changes.partition_point(|(since, _)| *since <= time);
         self.changes.drain(..past.saturating_sub(1));
@@ -77,17 +77,17 @@ impl<T: Ord> Track<T> {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum StateKind {
-    /// The object that the server returns from `show`.
+    /// The object that the server's `show` method returns.
     Shown,
     /// The node's disk: an excerpt as `text`, and the flags `synced` and `torn`.
     Disk,
     /// An array of the node's replies to probes (requests that sample its state). Recorded only if the run uses probes.
     Replies,
-    /// The node's log. Each change is a new line. `null` means that later lines are omitted.
+    /// The node's log. Each change in the track is one logged line. `null` means that later lines are omitted.
     Logged,
 }
 
-/// Identifies a message, and tells the two copies of a duplicated message apart.
+/// Identifies a message. If the network duplicated the message, this also says which of the two copies is meant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct MessageCopy {
@@ -115,8 +115,8 @@ pub struct NodeTrack {
     pub kind: StateKind,
     /// The values.
     pub changes: Track,
-    /// For each change, the message that the node read just before it, if that was in the same instant. The list is
-    /// empty if the workbench couldn't observe the node's reads. The track then has at most one value per instant.
+    /// For each change, the last message that the node had read in the same instant, if any. This list is empty if the
+    /// workbench couldn't observe when the node read messages. The track then has at most one value per instant.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub after: Vec<Option<MessageCopy>>,
 }
@@ -149,7 +149,7 @@ impl StateLog {
     const MAX_LINES: usize = 2_000;
     const MAX_LINE_CHARS: usize = 500;
 
-    /// Records that a node reads a message now, so that the node's next changes are ordered after that message.
+    /// Records that a node is reading `message` now. The node's next state changes are ordered after that message.
     pub fn note_read(&mut self, node: usize, message: MessageCopy) {
         let before = self.position(node, Instant::now());
         let position = ReadPosition { count: before.count + 1, last: Some(message), ..before };

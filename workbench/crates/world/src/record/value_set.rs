@@ -7,8 +7,8 @@ use serde_json::value::RawValue;
 use crate::json::tokens::number_and_comma;
 use crate::json::value::JsonValue;
 
-/// A set of values. Clients send ("issue") the values 0, 1, 2, …. The set stores these issued values as bits, so a read
-/// of ten thousand values takes 1.2 KB. Any other value that a node returned is stored separately.
+/// A set of values. Clients send consecutive integers from 0, which are called *issued* values. The set stores them as
+/// bits, so a read of ten thousand values takes 1.2 KB. Any other value that a node returned is stored separately.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct ValueSet {
     issued: FixedBitSet,
@@ -29,7 +29,7 @@ impl ValueSet {
         values_read
     }
 
-    /// Creates a set from the `issued` values and the `others`, which no client issued.
+    /// Creates a set from two lists: values that clients `issued`, and any `others`.
     pub fn of(issued: impl IntoIterator<Item = usize>, others: Vec<JsonValue>) -> ValueSet {
         let mut values_read = ValueSet { others, ..ValueSet::none(0) };
         issued.into_iter().for_each(|value| values_read.insert(value));
@@ -82,7 +82,7 @@ impl ValueSet {
         self.issued.contains(value)
     }
 
-    /// The extra copies of issued values that the read returned more than once, in the read's order.
+    /// The repetitions of issued values, in the read's order. For a read of `[2, 1, 2, 2]`, this is `[2, 2]`.
     pub fn repeated(&self) -> &[usize] {
         &self.repeated
     }

@@ -7,12 +7,12 @@ use crate::json::tokens::{number_and_comma, token_length};
 /// The non-negative whole numbers in `body`, each as often as it occurs.
 ///
 /// The workbench doesn't understand the nodes' protocol, so it guesses: a message carries the value V if the number V
-/// appears anywhere in its body. A field name such as `"7"` counts too, because JSON keys must be strings. The fields
-/// `msg_id` and `in_reply_to` are ignored, and so are messages of type `error`. This rule misses values that are packed
-/// into strings, and can mistake sequence numbers or timestamps for values.
+/// appears anywhere in its body. A field name such as `"7"` counts too, because that is how JSON writes a numeric key.
+/// The fields `msg_id` and `in_reply_to` are ignored, and so are messages of type `error`. The guess misses values that
+/// are packed into strings, and can mistake sequence numbers or timestamps for values.
 ///
-/// A `RawValue` is valid JSON, so it needs no full parse: a string followed by a colon is a field name, and a token
-/// that starts with a digit is a number. Escapes in field names are not decoded.
+/// A `RawValue` is known to be valid JSON, so a simple scan is enough. A string followed by a colon is a field name,
+/// and a token that starts with a digit is a number. Escapes in field names are not decoded.
 pub fn values_in(body: &RawValue) -> Vec<usize> {
     let mut found = vec![];
     find_values(body, &mut found);

@@ -63,7 +63,7 @@ impl KeyRequest {
         self
     }
 
-    /// Applies the request to a key whose current value is `held`. Returns the reply, and the new value if it differs.
+    /// Applies the request to a key whose value is `held`. Returns the reply, and the new value if the value changes.
     pub fn apply(&self, held: Option<&JsonValue>) -> (Reply, Option<&JsonValue>) {
         let change = |value| Some(value).filter(|&value| held != Some(value));
         match (&self.operation, held) {
@@ -167,7 +167,7 @@ mod tests {
         assert_eq!(read, r#"{"type":"read_ok","value":5}"#, "a cas that fails changes nothing");
     }
 
-    /// With `create_if_not_exists`, a missing key is set to `to`, whatever `from` is. Existing keys behave as usual.
+    /// With `create_if_not_exists`, a `cas` of a missing key ignores `from` and succeeds. Other keys behave as usual.
     #[test]
     fn create_if_not_exists_is_on_unless_false_or_null() {
         let cas = |flag: &str| {
@@ -262,7 +262,7 @@ mod tests {
         assert_eq!(text(&cas("4", "6"), Some(json!([5]))), "the value is [5], and not 4");
     }
 
-    /// `seq-kv` relies on this property, because it may use an old state only for a request that changes nothing.
+    /// `seq-kv` relies on this property: it answers from a stale state only if `apply` reports no change.
     #[test]
     fn a_write_or_cas_to_an_equal_value_changes_nothing() {
         let held = JsonValue::of(&json!({"a": 1.0, "b": 2}));

@@ -25,7 +25,7 @@ impl KeyWrites {
             Reply::CasOk => request.text("to"),
             Reply::ReadOk { .. } | Reply::TsOk { .. } | Reply::Error { .. } => return,
         };
-        // A missing key or value is null, as it is for the services.
+        // Treat a missing key or value as null, as the services do.
         let key = JsonValue::of(&request.get("key"));
         let writes = self.0.entry((service, key)).or_default();
         writes.count += 1;

@@ -1,7 +1,7 @@
 //! `lww-kv`: nominally an eventually consistent store in which the last write wins.
 //!
-//! As in Maelstrom, each request goes to one of two replicas at random, and the replicas never synchronise. So a read
-//! sees a write with probability 1/2, no matter how much later it comes. A `cas` ignores `create_if_not_exists`.
+//! As in Maelstrom, each request goes to one of two replicas at random, and the replicas never synchronise. So even
+//! long after a write, only half of all reads see that write. A `cas` ignores `create_if_not_exists`.
 
 use rand::RngExt;
 use rand::rngs::StdRng;

@@ -1,9 +1,9 @@
 //! `seq-kv`: a sequentially consistent store. It deliberately returns stale reads, to expose nodes that can't cope.
 //!
-//! The store keeps its recent states, numbered from 0 (empty). For each request, it picks a random state between the
-//! last state that the sender saw and the newest. If the request changes nothing in the picked state, the reply comes
-//! from that state. Otherwise, the request is applied to the newest state instead, which creates a new state. So no
-//! sender sees time go backwards, and a sender that writes a new value catches up with the newest state.
+//! The store keeps its recent states, numbered from 0 (empty). For each request, it picks one of them at random, but
+//! never goes back before the last state that the sender saw. If the request changes nothing in the picked state, the
+//! reply comes from that state. Otherwise, the store applies the request to the newest state, and adds the result as a
+//! new state. So a sender can catch up by writing a new value.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -16,8 +16,8 @@ use crate::json::fields::Fields;
 use crate::json::value::JsonValue;
 use crate::random;
 
-/// How many states are kept. If the last state that a sender saw has been discarded, the sender skips ahead. Maelstrom
-/// differs: its state numbers wrap around, so that sender may see older values. No correct node relies on that.
+/// How many states are kept. A sender that falls further behind skips ahead to a kept state. In Maelstrom, such a
+/// sender may instead go back in time, because state numbers wrap around. No correct node relies on that behaviour.
 const STATES: u64 = 32;
 
 #[derive(Debug)]
@@ -67,7 +67,7 @@ impl SeqKv {
         let oldest = self.oldest();
         let values = self.values.entry(key).or_default();
         values.push_back((self.newest, value));
-        // Drop the values that were replaced in or before the oldest kept state, because no request can read them.
+        // Drop the values that no kept state contains, because requests can no longer read them.
         while values.get(1).is_some_and(|(since, _)| *since <= oldest) {
             values.pop_front();
         }
@@ -172,7 +172,7 @@ mod tests {
         }
     }
 
-    /// On average, each read halves the lag.
+    /// On average, each read halves the number of states by which the reader is behind.
     #[test]
     fn reads_alone_catch_up() {
         let mut reads = 0;
@@ -245,8 +245,8 @@ mod tests {
 
     #[test]
     fn a_reapplied_request_adds_a_state_even_without_a_change() {
-        // n1 writes 2, which the newest state already holds. If the store picks an older state, the write counts as a
-        // change, so the store applies it to the newest state.
+        // n1 writes 2, which the newest state already holds. If the store picks an older state, the write looks like a
+        // change. The store then reapplies the write to the newest state, where it changes nothing.
         let mut newest = BTreeSet::new();
         for seed in 0..100 {
             let mut store = written(seed, 2);

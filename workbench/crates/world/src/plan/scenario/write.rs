@@ -1,4 +1,4 @@
-//! Writes a scenario as a person would, with one step per line.
+//! Writes a scenario (a script of operations and faults) as readable TOML, with one step per line.
 
 use std::fmt::Write;
 
@@ -14,12 +14,12 @@ use crate::network::partition::{Partition, describe_links};
 use crate::plan::generator::Assignment;
 use crate::time::Time;
 
-/// Renders a scenario file that starts with `flags`. Each flag is a pair of a name, without the leading dashes, and a
-/// value. A switch has the value `true`.
+/// Renders a scenario file that starts with the command-line `flags`. For example, `--rate 5` is passed as
+/// `("rate", "5")`. A flag that takes no argument has the value `"true"`.
 pub fn render(flags: &[(String, String)], scenario: &Scenario, nodes: &NodeNames) -> String {
     let mut file = String::new();
     for (name, value) in flags {
-        // Numbers need no quotes. Every JSON number is valid TOML, so use the JSON parser, which rejects `007`.
+        // Leave JSON numbers unquoted, because they are valid TOML too. `007` is not a JSON number, so it gets quotes.
         let is_bare = value == "true" || value.parse::<Number>().is_ok();
         let value = if is_bare { value.clone() } else { quoted(value) };
         file += &format!("{name} = {value}\n");

@@ -9,7 +9,7 @@ use serde_json::{Value as Json, json};
 use crate::compact::CollectCompact;
 use crate::names::NodeNames;
 
-/// The shape of the neighbourhood that the `topology` message describes (`--topology`).
+/// Decides which neighbours each node is given in the `topology` message (`--topology`).
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Topology {

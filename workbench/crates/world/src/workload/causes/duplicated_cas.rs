@@ -1,4 +1,4 @@
-//! Finds a `cas` that took effect although its node was told that it had failed.
+//! Finds a `cas` (compare-and-swap) that took effect, although the node that sent it received an error.
 //!
 //! If the network duplicates a `cas`, the service applies one copy and rejects the other. Both replies have the same
 //! `in_reply_to`, so the node believes whichever arrives first:

@@ -1,4 +1,4 @@
-//! Finds causes of violations that can occur in more than one workload.
+//! Finds out why a run failed its checks. The causes in this module can occur in more than one workload.
 
 pub mod duplicated_cas;
 pub mod rounding;

@@ -1,11 +1,11 @@
 //! Recognises integers that were rounded by a conversion to a 64-bit float.
 //!
-//! Above 2^53, a float can't represent every integer. JavaScript, and Go with `float64`, silently round such integers,
-//! so distinct IDs or offsets become equal. A rounded integer can be recognised by its digits:
+//! Above 2^53, a float can't represent every integer. JavaScript's numbers and Go's `float64` silently round these
+//! large integers, so distinct IDs or offsets become equal. A rounded integer can be recognised by its digits:
 //!
 //! ```text
 //! 1790000000123456789    the integer
-//! 1790000000123456800    the shortest digits of the nearest float, as JavaScript and Go print it
+//! 1790000000123456800    the nearest float, printed with the fewest significant digits, as JavaScript and Go do
 //! 1790000000123456768    the exact value of that float, as `int(float(x))` gives it in Python
 //! ```
 
@@ -23,9 +23,9 @@ pub fn look_rounded<'a>(values: impl IntoIterator<Item = &'a JsonValue>) -> bool
     let is_shortest =
         |&(text, float): &(&str, f64)| text.contains(['.', 'e', 'E']) || text == float.to_string();
     let is_exact = |&(text, float): &(&str, f64)| text == format!("{float:.0}");
-    // An integer can equal a float exactly without having been rounded. For example, an ID made by shifting a timestamp
-    // left ends in zero bits, so it fits a float without loss. In that case the float's last mantissa bit is 0 too. So
-    // treat exact matches as rounded only if at least one float has that bit set.
+    // `is_exact` alone doesn't prove rounding. For example, an ID such as `timestamp << 22` ends in many zero bits, so
+    // it can fit a float exactly. Such a float's last mantissa bit is 0, whereas rounding sets that bit half of the
+    // time. So also require that at least one float has the bit set.
     let uses_last_bit = |(_, float): &(&str, f64)| float.to_bits() % 2 == 1;
     !large.is_empty()
         && (large.iter().all(is_shortest)
@@ -37,7 +37,7 @@ pub fn is_large(value: &JsonValue) -> bool {
     !large_numbers(value).is_empty()
 }
 
-/// Whether a number above 2^53 came back with different digits that represent the same float.
+/// Whether a number above 2^53 was rounded: its digits differ in `sent` and `returned`, but both give the same float.
 pub fn was_rounded(sent: &JsonValue, returned: &JsonValue) -> bool {
     let mut pairs = large_numbers(sent).into_iter().zip(large_numbers(returned));
     pairs.any(|(sent, returned)| sent.0 != returned.0 && sent.1 == returned.1)

@@ -13,7 +13,7 @@ use crate::record::message::{MessageRef, read_messages};
 use crate::service::Service;
 use crate::time::Time;
 
-/// The key-value services that have a single replica, so that all nodes share their state.
+/// The key-value services that have a single replica. All nodes read and write the same copy of the data.
 const WITH_ONE_STATE: [Service; 2] = [Service::SeqKv, Service::LinKv];
 
 /// A request to a service, and its outcome.
@@ -63,8 +63,8 @@ pub fn read(
     between_nodes: &mut dyn FnMut(MessageRef),
 ) -> io::Result<Vec<ServiceRequest>> {
     let mut requests: Vec<ServiceRequest> = vec![];
-    // The index and body of each unanswered request, keyed by node, service, `msg_id` and arrival time. Each entry is a
-    // queue, because a request and its duplicate may arrive at the same time.
+    // Maps (node, service, `msg_id`, arrival time) to an unanswered request's index and body. Each entry is a queue,
+    // because a request and its duplicate may arrive at the same time.
     let mut open: BTreeMap<_, VecDeque<_>> = BTreeMap::new();
     let mut replies = BTreeSet::new();
     read_messages(nodes, journal, &mut |message| match (message.src, message.dest) {

@@ -1,5 +1,5 @@
-//! Reports conflicting claims, in every workload. A claim is a node's statement that a key, such as "leader of term 3",
-//! has a certain value. Two claims of different values for the same key make the run invalid.
+//! Reports conflicting claims, in every workload. A node can claim that a key, such as "leader of term 3", has a
+//! certain value. If two claims give the same key different values, the run is invalid.
 
 use std::io::{self, BufRead};
 

@@ -1,4 +1,4 @@
-//! Breaks down the messages of a run that exceeds its target for messages per operation.
+//! Explains why a run sent more messages per operation than its target allows, by sorting the messages into categories.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,7 +31,7 @@ pub struct Costs {
     known: u64,
     /// Messages that carried values to a service.
     to_services: u64,
-    /// Messages that carried none of the clients' values.
+    /// Messages that carried no value. A *value* is a number that a client submitted, as in a broadcast.
     without_value: u64,
     undelivered: u64,
     by_type: BTreeMap<String, u64>,
@@ -80,7 +80,7 @@ pub fn explain(
 }
 
 impl CostCounter {
-    /// Counts a message. Call this in order of arrival, so that `received` shows what the receiver already had.
+    /// Counts a message. Pass messages in order of arrival, because a value is new only the first time a node gets it.
     fn count(&mut self, message: MessageRef) {
         let mut carried = match message.src {
             Endpoint::Client(_) => {
