@@ -13,7 +13,7 @@ use crate::json::fields::{Fields, is_whole_number, raw, string, value_in_words};
 use crate::json::value::{JsonValue, plain_string};
 use crate::record::history::{Failure, Kind, Value};
 
-/// The client that executes one process's operations. It is replaced after an operation with an unknown outcome.
+/// Executes the operations of one process in the history. If an operation's outcome is unknown, the client is replaced.
 pub trait Client {
     /// Called just before a planned request is invoked, so that the client can adapt it based on earlier replies.
     fn prepare(&mut self, _request: &mut Request) {}
@@ -40,7 +40,7 @@ pub trait Client {
 pub enum ClientStep {
     /// Send this body to the node, with a `msg_id` added, and wait for the reply.
     Send(Json),
-    /// The operation succeeded with this result. If it is [`Value::None`], the history repeats the argument.
+    /// The operation succeeded with this result. For [`Value::None`], the history records the request's value instead.
     Done(Value),
     /// The client crashes: the outcome is unknown.
     Crash,
@@ -86,7 +86,7 @@ impl MalformedReply {
         Failure::Malformed { text: self.to_string(), kind: self.kind, body: excerpt(written) }
     }
 
-    /// The error's text is `kind`, which says what was expected, followed by `found`, which says what was received.
+    /// Creates an error whose text is `kind` (what was expected) followed by `found` (what was received).
     pub fn new(kind: impl Into<String>, found: impl Into<String>) -> MalformedReply {
         MalformedReply { kind: kind.into(), found: found.into() }
     }
@@ -98,8 +98,8 @@ impl fmt::Display for MalformedReply {
     }
 }
 
-/// Returns the next step of `client` after `reply`, by Maelstrom's rules. The client decides what an error reply means.
-/// A malformed reply ends the operation as `info` (outcome unknown). `written` is the reply's original text.
+/// Passes `reply` to `client` and returns the client's next step. The client decides what an error reply means. As in
+/// Maelstrom, a malformed reply ends the operation as `info` (outcome unknown). `written` is the reply's original text.
 pub fn after_reply(
     client: &mut dyn Client,
     request: &Request,
@@ -170,7 +170,7 @@ pub(super) fn read(name: &str, value: &str) -> Result<Value, MalformedReply> {
     read.map_err(|error| unreadable(name, &error))
 }
 
-/// The error for a field that may hold any JSON value, but whose text could not be parsed.
+/// The error for a reply whose field `name` could not be parsed as a JSON value.
 pub(super) fn unreadable(name: &str, error: &serde_json::Error) -> MalformedReply {
     MalformedReply::new(
         format!("\"{name}\" cannot be read"),
@@ -196,8 +196,8 @@ pub(super) fn read_as<'a, T: Deserialize<'a>>(
     })
 }
 
-/// Checks a node's reply to a setup message. The reply must have the type `kind`. As in Maelstrom, an `init_ok` only
-/// needs the right type, whereas a `topology_ok` is validated like any other reply.
+/// Checks that a node's reply to `init` or `topology` has the type `kind`. As in Maelstrom, an `init_ok` may have extra
+/// fields, but a `topology_ok` may not.
 pub fn is_ready(kind: &str, reply: Fields) -> Result<(), MalformedReply> {
     if kind == "init_ok" && reply.is("type", kind) {
         return Ok(());

@@ -1,4 +1,4 @@
-//! Infers a node's contents from its replies to clients: a set, a sum, or the values of keys.
+//! Infers what data a node holds from its replies to clients. The data is a set, a sum, or the values of keys.
 
 use std::collections::BTreeSet;
 
@@ -21,8 +21,8 @@ const MAX_READ_KEYS: usize = 32;
 
 const KEY_DOES_NOT_EXIST: &str = "20";
 
-/// Requests that together read all the data in a node. Empty if the workload has no suitable reads,
-/// or if `history` has too many keys.
+/// Requests that together read all of a node's data. Empty if the workload has no suitable reads, or if `history` uses
+/// too many keys.
 pub fn read_requests(workload: WorkloadKind, history: &History) -> Vec<Json> {
     use WorkloadKind::*;
     let arguments = history.pairs().filter_map(|(_, invoked, _)| match &invoked.value {
@@ -91,7 +91,7 @@ impl Contents {
     fn learn_transaction(&mut self, reply: &Fields) -> Option<()> {
         let txn = reply.text("txn").filter(|_| reply.is("type", "txn_ok"))?;
         let operations: Vec<(&str, &RawValue, &RawValue)> = serde_json::from_str(txn).ok()?;
-        // An append does not reveal the rest of its list.
+        // Skip appends: an append shows only the new element, not the key's whole list.
         let mut revealing = operations.iter().filter(|(f, ..)| *f != "append").peekable();
         revealing.peek()?;
         for (_, key, value) in revealing {

@@ -1,8 +1,8 @@
 //! The interface for *custom workloads*, which users define, and the code that reports their results.
 //!
-//! Adding a variant to [`WorkloadKind`] for custom workloads would break existing programs. Instead, the run's plan
-//! stores the workload, and the history stores the checker's [`Judgement`]. Any field of type `WorkloadKind` is set to
-//! [`PLACEHOLDER`].
+//! [`WorkloadKind`] has no variant for custom workloads, because adding a variant would break existing programs. So in
+//! a custom run, every field of that type holds [`PLACEHOLDER`]. The real workload is stored in the run's plan, and the
+//! result of its checker (a [`Judgement`]) is stored in the history.
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
@@ -26,7 +26,7 @@ use crate::record::partitions::PartitionRecord;
 use crate::text::{counted, cut};
 use crate::time::Time;
 
-/// The built-in workload that stands in for a custom one. It has no topology, values, logs or flags.
+/// The built-in workload that stands in for a custom workload. `echo` is suitable because it needs no special handling.
 pub const PLACEHOLDER: WorkloadKind = WorkloadKind::Echo;
 
 const MAX_MESSAGE_CHARS: usize = 600;
@@ -52,7 +52,8 @@ pub fn in_words(value: &Value) -> String {
     kind.into_iter().chain(others).collect::<Vec<_>>().join(" ")
 }
 
-/// The events in which a node understood a request but rejected it. Only the user's checker can judge such errors.
+/// The indices of the events in which a node understood a request but rejected it. Only the user's checker can tell
+/// whether such a rejection is correct.
 pub(super) fn definite_errors(history: &History) -> BTreeSet<usize> {
     let is_answer = |event: &&Event| {
         let code = event.failure.as_ref().and_then(|failure| failure.code());

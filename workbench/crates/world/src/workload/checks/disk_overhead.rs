@@ -1,9 +1,8 @@
-//! Checks `--max-disk-overhead`: disk usage may grow with the size of the clients' data, but not
-//! with the number of operations.
+//! Checks `--max-disk-overhead`: disk usage may grow with the clients' data, but not with the number of operations.
 //!
 //! Disks are measured after the faults, while the cluster is idle. Measuring earlier would be unfair: during a
-//! partition, even a correct leader collects log entries that it can't compact. The data is measured as compact JSON. A
-//! snapshot may use a larger encoding, so only bytes beyond twice the data's size count as overhead:
+//! partition, even a correct leader collects log entries that it can't compact. The clients' data is measured as
+//! compact JSON. A node may use a larger encoding, so only bytes beyond twice that size count as overhead:
 //!
 //! ```text
 //! data {"0":[1,2,3],"1":[1]}   21 bytes
@@ -26,7 +25,7 @@ use crate::text::{ID, counted, cut, listed};
 use crate::time::Time;
 use crate::workload::explanation::{Explanation, Focus, FocusMessages, Paragraph, Reason};
 
-/// The result of the check: the largest disk in the connected majority, and the limit on its overhead, in bytes.
+/// The result of the check, for the node with the largest disk in the connected majority. All sizes are in bytes.
 #[derive(Debug, Clone, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct DiskOverhead {

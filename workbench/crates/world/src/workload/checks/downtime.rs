@@ -1,6 +1,6 @@
-//! The downtime check: while a minority has faulty links, operations must succeed without a long gap.
+//! The downtime check: operations must keep succeeding while a minority of the nodes has faulty network links.
 //!
-//! A liveness check is too weak here, because a cluster whose leader is deposed every second still completes some
+//! Requiring an occasional success would be too weak: a cluster that loses its leader every second still completes some
 //! operations. Counting failures doesn't work either, because retries hide them. So this check measures the longest gap
 //! between two successes. Unlike latency, that gap doesn't depend on how long each operation takes.
 
@@ -24,8 +24,8 @@ use crate::text::{ID, counted, joined, listed};
 use crate::time::Time;
 use crate::workload::explanation::{Explanation, Focus, FocusMessages, Paragraph, Reason};
 
-/// The search for a gap's cause starts this long before the gap. A gap starts at the last success, but its cause can be
-/// earlier, because replies that are already in flight still succeed.
+/// How far before a gap to look for its cause. A gap starts at the last success, but the cluster may have stopped
+/// working earlier: replies that were already in flight still reach their clients.
 const LEAD_TIME: Duration = Duration::from_millis(100);
 
 /// The longest gap between successes.

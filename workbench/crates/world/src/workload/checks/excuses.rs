@@ -1,9 +1,8 @@
-//! Decides which failures in a scenario could also have happened to a correct server.
+//! Decides which failures in a *scenario* (a short, scripted run) could also have happened to a correct server.
 //!
-//! Maelstrom requires that each kind of operation succeeds at least once. That rule is fair for hundreds of random
-//! operations, but not for a scenario, which is a short script. A scenario's only `cas` may be meant to fail, and its
-//! only read may go to a node that is down. Such failures are *excused*: in a scenario, the rule covers only operations
-//! that a correct server would complete.
+//! Maelstrom requires each kind of operation to succeed at least once. That rule is fair for hundreds of random
+//! operations, but not for a scenario. For example, a scenario may have a single `cas` that is meant to fail, or a
+//! single read that goes to a crashed node. Such failures are *excused*: they don't count against the rule.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -19,14 +18,14 @@ use crate::workload::custom::definite_errors;
 /// How long a correct cluster may need to recover from a fault, or to elect its first leader.
 const RECOVERY: Duration = Duration::from_secs(5);
 
-/// The names of the operations that failed at least once without an excuse.
+/// The names of the operations that had at least one unexcused failure.
 pub fn unexcused(input: &Input) -> BTreeSet<&'static str> {
     let Input { workload, nodes, history, traffic, .. } = input;
     let is_custom = history.judgement().is_some();
     let correct =
         if is_custom { definite_errors(history) } else { workload.correct_errors(history) };
     let (outages, partitions) = (outages(history), partitions(history));
-    // A node that sends nothing to other servers can't be waiting for them.
+    // If the servers never send each other messages, a fault at one node can't make another node fail.
     let depends_on_others = traffic.servers.sent > 0;
     let is_disturbed = |node: &str, from: Time, to: Time| {
         let mut overlapping = outages.iter().filter(|outage| outage.meets(from, to));
@@ -42,9 +41,9 @@ pub fn unexcused(input: &Input) -> BTreeSet<&'static str> {
             first_success[operation.node] = first_success[operation.node].min(ok.index);
         }
     }
-    // A new cluster may need `RECOVERY` to elect its first leader. That excuses a failure only if the nodes seem to
-    // depend on each other, which any message between servers shows. Before the first election timeout there are no
-    // such messages, so an "unavailable" reply counts as evidence too.
+    // A new cluster may reject requests until it has elected a leader, which can take as long as `RECOVERY`. This
+    // excuse needs evidence that the nodes depend on each other. Any message between servers is evidence. So is an
+    // "unavailable" reply, because servers send no messages before their first election timeout.
     let may_have_no_leader = |failure: &Failure, from: Time| {
         let is_waiting = failure.code() == Some(ErrorCode::TemporarilyUnavailable);
         (is_custom || workload.may_elect_leader())

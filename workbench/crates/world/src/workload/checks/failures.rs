@@ -1,5 +1,4 @@
-//! Explains a run with too many failed requests: shows the first failure and what its node did at the time. Skips
-//! *excused* failures (failures at unreachable nodes, if the verdict ignores them), which can far outnumber the others.
+//! Explains a run with too many failed requests, by showing the first failure and what the node did at the time.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead};
@@ -24,7 +23,7 @@ const MAX_CHARS: usize = 100;
 
 const MAX_OUTAGES: usize = 3;
 
-/// The first request whose failure is not excused.
+/// The first failed request that counts against the run.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct FailedRequest {
@@ -40,14 +39,15 @@ pub struct FailedRequest {
     /// The outages that may have kept the node from answering.
     #[serde(skip)]
     outages: Vec<Outage>,
-    /// A request and reply that kept repeating, for example because the node was polling a lock or losing every race.
+    /// An exchange that the node kept repeating, for example because it was polling a lock.
     #[serde(skip_serializing_if = "Option::is_none")]
     repeated: Option<String>,
-    /// How many more requests failed without an excuse.
+    /// How many later failures also count against the run.
     others: usize,
 }
 
-/// Finds the first request that failed without an excuse, if there is one.
+/// Finds the first failed request, if any. If `excuses_outages` is true, skips the requests to nodes that were down or
+/// paused. Those failures don't count against the run, and they can far outnumber the failures that do.
 pub fn explain(
     excuses_outages: bool,
     nodes: &NodeNames,
@@ -81,7 +81,7 @@ pub fn explain(
         }
     })?;
 
-    // Another node's outage matters only if `node` sent a message, and so may have been waiting for a reply.
+    // Another node's outage matters only if `node` may have been waiting for a reply, that is, if it sent a message.
     let mut outages = outages(history);
     outages.retain(|outage| match outage.node == node {
         true => outage.meets(invoked, failed),

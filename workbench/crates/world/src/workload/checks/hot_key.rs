@@ -1,5 +1,4 @@
-//! Explains a run that exceeds `--max-key-share`: a single key receives too large a share of the bytes that are written
-//! to the services.
+//! Explains a run that exceeds `--max-key-share`: one key receives too many of the bytes written to the services.
 //!
 //! The limit is a share rather than a number of bytes, because a share doesn't depend on how a server encodes its data.
 //! A server that stores its whole database under one key scores 100% in any encoding. The share is computed from bytes,

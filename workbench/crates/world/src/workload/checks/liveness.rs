@@ -1,8 +1,8 @@
-//! The liveness check: once the faults have ended, a bare majority must answer in time.
+//! The liveness check: once the faults have ended, a bare majority of the nodes must answer requests in time.
 //!
-//! A cluster that rejects every request passes the safety checks. But the workbench can't require operations to succeed
-//! during the faults, because no protocol can guarantee that. So it ends the faults, and then sends the majority a
-//! request (a *probe*) every 0.2 s. Each kind of operation must succeed at least once within the time limit:
+//! The safety checks alone would accept a cluster that rejects every request. But no protocol can guarantee progress
+//! during faults. So the workbench ends the faults first. Then, every 0.2 s, it sends the majority a request (a
+//! *probe*). Each kind of operation must succeed at least once within the time limit:
 //!
 //! ```text
 //! 4.0 s  the faults end, and only n0 and n2 can communicate
@@ -49,9 +49,9 @@ pub fn has_passed_liveness_check(history: &History) -> bool {
 #[derive(Debug)]
 pub struct Liveness {
     start: LivenessStart,
-    /// For each kind of operation, the time from the start of the check to its first success.
+    /// How long each kind of operation took to succeed for the first time, measured from the start of the check.
     successes: BTreeMap<&'static str, Option<Duration>>,
-    /// The results of a check that probed one node alone. If present, they override `successes`.
+    /// Set if the check targeted a single node instead of a majority. These results then override `successes`.
     one_node: Option<OneNode>,
 }
 
@@ -245,7 +245,7 @@ struct NodeActivity {
     /// How many messages of each type the node sent to services.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     calls: BTreeMap<String, u64>,
-    /// How many messages the node sent to nodes that are not members, by type and receiver.
+    /// How many messages the node sent to nodes outside the cluster's current membership, by type and receiver.
     #[serde(rename = "sent-to-others", skip_serializing_if = "BTreeMap::is_empty")]
     sent_to_others: BTreeMap<String, u64>,
     #[serde(skip)]
@@ -265,7 +265,7 @@ impl Reason for NoProgress {
 
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let NoProgress { from, limit_seconds, missing, majority, isolated, last_change } = self;
-        // If the nodes only call services, quorums have nothing to do with the failure.
+        // If the nodes talk only to services, they need no quorum, so don't mention a majority.
         let uses_only_services = majority.values().all(|node| node.sent.is_empty())
             && majority.values().any(|node| !node.calls.is_empty());
         let who = if uses_only_services { "nodes" } else { "majority" };

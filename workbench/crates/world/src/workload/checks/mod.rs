@@ -28,8 +28,8 @@ use crate::edn::Edn;
 use crate::names::NodeNames;
 use crate::record::history::History;
 
-/// What a disk check reports if every node's disk is empty. The check then proves nothing, because a real process may
-/// keep its files outside the disk that the workbench measures.
+/// What a check of the disks reports if they are all empty. Empty disks prove nothing, because a node that runs as a
+/// real process may write its files somewhere that the workbench doesn't measure.
 const EMPTY_DISKS: &str = "not checked, because the nodes' disks are empty";
 
 /// Builds the `results.edn` entry for a check that compares a number with a limit.
@@ -71,14 +71,14 @@ pub trait Check: fmt::Debug + Send + Sync + 'static {
     ) -> io::Result<Explanation>;
 }
 
-/// How a check's problem ranks against the workload's findings.
+/// Whether a failed check is reported before or after the problems that the workload's checker found.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Priority {
     /// Makes the run invalid, and is always reported first.
     RootCause,
     /// Makes the run invalid, and is reported first unless the workload found a violation.
     AfterSafety,
-    /// Doesn't change the verdict, and is explained only if there is nothing else to explain.
+    /// Doesn't change the verdict. The problem is explained only if the run has no other problem to explain.
     Warning,
 }
 

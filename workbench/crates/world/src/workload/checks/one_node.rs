@@ -1,8 +1,8 @@
 //! A liveness check that sends test requests (*probes*) to a single node of a healthy cluster. That node must answer.
 //!
-//! If all of the node's probes fail, the node is either stuck, or a correct follower that doesn't forward requests to
-//! the leader. To find out which, the check then probes the other nodes. If two of them complete every probe, one of
-//! the two must be a follower. That shows that followers do serve requests, so the original node is stuck.
+//! A node that fails every probe may be stuck. But it may also be a correct follower, in a design where only the leader
+//! serves requests. To find out, the check probes the other nodes. If two of them complete every probe, at least one of
+//! the two is a follower. So followers do serve requests, and the original node is stuck.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -39,7 +39,7 @@ pub(super) struct OneNode {
 
 impl OneNode {
     /// Evaluates the probes. Returns `None` unless the check targeted a single node. In such a check, `start.majority`
-    /// lists all nodes in order, so it maps a node's index to its name.
+    /// holds the names of all nodes, so it can be indexed by `operation.node`.
     pub fn of(start: &LivenessStart, history: &History) -> Option<OneNode> {
         let node = start.solo.clone()?;
         let (mut outcomes, mut first_success, mut has_peer_succeeded) =

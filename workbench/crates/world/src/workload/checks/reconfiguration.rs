@@ -1,7 +1,8 @@
-//! Checks that, once the faults have ended, the cluster acknowledges the last request to change its members.
+//! Checks that the cluster acknowledges the last requested membership change once the faults have ended.
 //!
-//! Without this check, a cluster could pass by never changing its members. A cluster could also acknowledge a change
-//! without making it. Other checks catch that, because the workbench destroys the removed nodes.
+//! Without this check, a cluster could pass by never changing its members. This check doesn't verify that an
+//! acknowledged change really happened. Other checks do that indirectly: the workbench destroys the removed nodes, so a
+//! cluster that still needs those nodes fails.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead};
@@ -27,7 +28,7 @@ pub struct Reconfigurations {
     stall: Option<Stall>,
 }
 
-/// A request that was not acknowledged in time.
+/// A membership change that was requested, but not acknowledged in time.
 #[derive(Debug, Clone, Serialize)]
 #[serde(rename_all = "kebab-case")]
 struct Stall {
@@ -45,7 +46,7 @@ struct Stall {
     involved: Vec<String>,
 }
 
-/// The last acknowledged change. It can explain a stuck cluster, which may have acknowledged the change too early.
+/// The last acknowledged change. If a cluster is stuck, it may have acknowledged this change before completing it.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct LastChange {
     requested: Time,
@@ -72,7 +73,7 @@ impl LastChange {
 }
 
 impl Reconfigurations {
-    /// Returns `None` if the run has fixed members.
+    /// Returns `None` if the cluster's membership is fixed in this run.
     pub fn check(history: &History) -> Option<Reconfigurations> {
         let members = MembershipHistory::of(history)?;
         let stall = match (membership_events(history).pop(), members.changes.last()) {

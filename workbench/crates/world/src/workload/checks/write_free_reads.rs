@@ -1,8 +1,8 @@
 //! Checks `--write-free-reads`: a read must not make nodes write to their disks.
 //!
-//! Disk writes per operation would be a poor measure: elections raise that ratio, and batching lowers it. So the check
-//! sends one read at a time to an idle cluster. If reads go through a durable log, every read then causes a write. To
-//! allow for elections and periodic saves, up to half of the reads may coincide with a write.
+//! The number of disk writes per operation would be a poor measure: elections raise it, and batching lowers it. So the
+//! check sends one read at a time to an idle cluster. If reads go through a durable log, every read then causes a
+//! write. Elections and periodic saves also cause writes, so up to half of the reads may coincide with a write.
 
 use std::io::{self, BufRead};
 

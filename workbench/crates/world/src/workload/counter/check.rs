@@ -1,4 +1,4 @@
-//! The counter checker: every final read must return the sum of what was added.
+//! The counter checker: every *final read* (a read at the end of the run) must return the sum of what was added.
 //!
 //! An acknowledged add must be counted. Any other add is *in doubt*: after a timeout or an error,
 //! it may or may not have taken effect. So a final read is acceptable if it equals the sum of the
@@ -13,15 +13,14 @@
 //! final reads: 6 at n0 and 8 at n1 are acceptable; 7 at n2 makes the history invalid
 //! ```
 //!
-//! Each add in doubt can double the number of acceptable sums, so the checker stores the sums as ranges. Deltas are
-//! small, so the ranges soon merge. If there are ever more than `MAX_RANGES` ranges, neighbouring ranges are joined
-//! across their gaps. The checker may then accept a wrong sum, but it never rejects a correct one.
+//! Each add in doubt can double the number of acceptable sums, so the checker stores the sums as ranges. The amounts
+//! are small, so the ranges soon merge. If there are more than `MAX_RANGES` ranges, the checker fills the gaps between
+//! neighbouring ranges. It may then accept a wrong sum, but it never rejects a correct sum.
 //!
-//! The counter only has to be eventually consistent, so reads before the final phase are not checked. Each final read
-//! is checked separately: nodes need not agree on the adds in doubt. A final read that did not end `ok` is ignored.
+//! The counter only has to be eventually consistent, so only the final reads are checked. Each is checked separately,
+//! so nodes may disagree about which adds in doubt took effect. A final read that did not end `ok` is ignored.
 //!
-//! The rules follow the checker in Maelstrom's `maelstrom.workload.pn-counter`, which also checks
-//! the `g-counter` workload.
+//! The rules follow the checker in Maelstrom's `maelstrom.workload.pn-counter`, which also checks `g-counter`.
 
 use std::fmt;
 
@@ -46,7 +45,7 @@ pub struct CounterResults {
     pub in_doubt: usize,
     /// The valid sums: the acknowledged adds plus any subset of the adds in doubt.
     pub acceptable: Vec<Range>,
-    /// Whether the ranges include some invalid sums, because there were too many ranges to keep.
+    /// Whether `acceptable` also includes some invalid sums. This happens if there are too many exact ranges to store.
     pub is_lenient: bool,
 }
 
@@ -99,7 +98,7 @@ pub fn check(history: &History, nodes: &NodeNames) -> CounterResults {
                 sum = delta.saturating_add(sum);
                 acknowledged += 1;
             }
-            // This workload treats every failure as an unknown outcome, so every other add is in doubt.
+            // In this workload, an add may have taken effect even if the node replied with an error.
             _ => in_doubt.push(delta),
         }
     }
@@ -143,8 +142,8 @@ pub fn whole(event: &Event) -> i64 {
 
 const MAX_RANGES: usize = 10_000;
 
-/// Returns every total that `sum` plus a subset of `in_doubt` can reach, as disjoint ranges in ascending order. If
-/// there are too many ranges, neighbouring ranges are joined and the returned flag is true.
+/// Returns all totals of the form `sum` plus a subset of `in_doubt`, as disjoint ranges in ascending order. The flag is
+/// true if there were too many ranges, so that neighbouring ranges had to be joined.
 pub fn acceptable(sum: i64, in_doubt: &[i64]) -> (Vec<Range>, bool) {
     let mut ranges = vec![Range { low: sum, high: sum }];
     let mut is_lenient = false;

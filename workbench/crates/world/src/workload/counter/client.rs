@@ -24,8 +24,8 @@ pub struct Counter {
 }
 
 impl Counter {
-    /// The grow-only counter. Maelstrom generates its operations by dropping the negative adds from `pn-counter`, so
-    /// only a third of the remaining operations are adds.
+    /// The grow-only counter. Only a third of its operations are adds, because Maelstrom generates the operations of
+    /// `pn-counter` and then drops the negative adds.
     pub const GROW_ONLY: Counter = Counter { name: "g-counter", deltas: 0..=4, adds: (1, 3) };
 
     /// The counter that goes up and down.
@@ -61,7 +61,7 @@ impl Session for Counter {
         Ok(add(delta))
     }
 
-    /// Shrinks a delta to 1 or -1, which is the easiest to follow.
+    /// Shrinks a delta to 1 or -1, because small numbers make a failing run easier to follow.
     fn smaller(&self, request: &Request) -> Vec<Json> {
         match request.value.as_ref().and_then(Json::as_i64) {
             Some(delta) if delta.abs() > 1 => vec![json!(delta.signum())],
@@ -97,7 +97,7 @@ impl Exchange for CounterClient {
         Ok(Value::Json(json!(number)))
     }
 
-    /// In this workload, Maelstrom treats every error as indeterminate.
+    /// In this workload, Maelstrom treats every error as an unknown outcome.
     fn after_failure(&self, _f: &str, _failure: &Failure) -> Kind {
         Kind::Info
     }

@@ -8,8 +8,8 @@ use crate::time::Time;
 
 const MAX_NODES: usize = 3;
 
-/// If the run had clock faults, annotates each violation with notes about the clocks of the nodes involved. Does
-/// nothing if no node read its clock.
+/// Adds notes to each violation about the faulty clocks of the nodes involved. Does nothing if the run had no clock
+/// faults, or if no node read its clock.
 pub fn mention_clocks(explanation: &mut Explanation, history: &History) {
     let changes = clock_changes(history);
     if changes.is_empty() || were_unread(history) {

@@ -43,23 +43,22 @@ pub trait Reason: Any + fmt::Debug + Send + Sync {
     /// What a picture of the violation should show.
     fn focus(&self) -> Focus;
 
-    /// The nodes whose outages (kills and pauses) may have caused the violation. Each node is paired with the latest
-    /// time at which an outage could matter: for a missing value, the time of the read that missed it. Return an empty
-    /// list if `in_words` already describes the outages.
+    /// The nodes whose outages (kills and pauses) may have caused the violation. Each node is paired with a time, and
+    /// outages after that time are ignored. For example, if a read misses a value, use the time of that read. Return an
+    /// empty list if `in_words` already describes the outages.
     fn suspects(&self) -> Vec<(String, Time)> {
         self.focus().operations()
     }
 
-    /// Whether the paragraph's last sentence says that no cause was found. That sentence is removed if notes about a
-    /// cause are added later.
+    /// Whether the last sentence from `in_words` says that no cause was found. That sentence is removed if notes about
+    /// a cause are added later.
     fn reports_no_cause(&self) -> bool {
         false
     }
 }
 
-/// Wraps a reason to add sentences (notes) about its causes. The notes appear in the paragraph, but not in the JSON.
-/// They are kept in this wrapper because the types that implement `Reason` are public, so adding a field to them would
-/// be a breaking change.
+/// Wraps a `Reason` to add notes about its causes. The notes appear in the paragraph, but not in the JSON. A `notes`
+/// field in each `Reason` type would be a breaking change, because those types are public.
 ///
 /// Don't add a second wrapper type: [`Explanation::of`] can find a wrapped reason only inside an `Annotated`.
 #[derive(Debug)]
@@ -146,7 +145,7 @@ pub enum FocusMessages {
 pub struct Explanation {
     /// The first violations, 1,000 at most.
     pub reasons: Vec<Box<dyn Reason>>,
-    /// How many more violations there were, by noun.
+    /// How many violations didn't fit in `reasons`, by kind. Each kind is named by its `Reason::noun`.
     pub unexplained: Vec<(&'static str, usize)>,
     /// The outages of the run.
     pub outages: Vec<Outage>,
@@ -205,8 +204,8 @@ pub struct TextBox {
 }
 
 impl Explanation {
-    /// Keeps the first [`MAX_EXPLAINED`] `reasons`, and counts the rest. `counts` gives `(noun, total)` for each kind
-    /// of violation, and must list the kinds in the same order as `reasons`.
+    /// Keeps the first [`MAX_EXPLAINED`] of the `reasons`, and counts the rest. `counts` has a `(noun, total)` pair for
+    /// each kind of violation. The kinds must be in the same order in `counts` as in `reasons`.
     pub fn new<R: Reason>(
         reasons: impl IntoIterator<Item = R>,
         counts: impl IntoIterator<Item = (&'static str, usize)>,
@@ -240,7 +239,7 @@ impl Explanation {
         self.reasons.is_empty()
     }
 
-    /// The entry in `results.json`: `reasons`, plus `unexplained` if some were only counted.
+    /// The entry in `results.json`. It has the key `reasons`, and also `unexplained` if that list is not empty.
     pub fn to_json(&self) -> JsonValue {
         let reasons = self.reasons.iter().map(|reason| reason.to_json());
         let mut json = BTreeMap::new();
@@ -279,7 +278,7 @@ impl Explanation {
         })
     }
 
-    /// Counts the violations after the first `shown`, and says where to find them. `None` if there are no more.
+    /// Skips `shown` violations, counts the rest, and says where to find them. Returns `None` if none remain.
     pub fn not_shown(&self, shown: usize) -> Option<String> {
         let counts = self.counts(shown..usize::MAX);
         let hint = match self.unexplained.is_empty() {
@@ -289,8 +288,8 @@ impl Explanation {
         (!counts.is_empty()).then(|| format!("Not shown: {counts}; {hint}"))
     }
 
-    /// Counts the violations in the range `positions` by noun: `13 lost values and 89 incomplete values`. Violations
-    /// are numbered from 0, with the explained violations first and the unexplained violations after them.
+    /// Counts how many violations of each kind are in the range `positions`: `13 lost values and 89 incomplete values`.
+    /// Positions start at 0, and the violations in `reasons` come before the violations in `unexplained`.
     pub fn counts(&self, positions: Range<usize>) -> String {
         let explained = self.reasons.iter().map(|reason| (reason.noun(), 1));
         let unexplained = self.unexplained.iter().copied();
@@ -352,7 +351,7 @@ pub fn got(failure: &Failure) -> String {
     }
 }
 
-/// Inserts `item` into the sorted list `kept`, and keeps only [`ENDS`] items at each end of the list.
+/// Inserts `item` into the sorted list `kept`. Only the first [`ENDS`] and the last `ENDS` items remain.
 pub fn keep_ends<T: Ord>(kept: &mut Vec<T>, item: T) {
     let position = kept.partition_point(|other| *other <= item);
     kept.insert(position, item);

@@ -11,12 +11,12 @@ use crate::time::Time;
 /// How many outages a paragraph describes. The others are only counted.
 const MAX_DESCRIBED: usize = 3;
 
-/// A pause counts as a possible cause of a violation for this long after the pause ends. A paused node loses no state,
-/// so the effects of a pause don't last.
+/// How long after its end a pause can still be blamed for a violation. A paused node loses no state, so the effects of
+/// a pause don't last.
 const PAUSE_MATTERS_FOR: Duration = Duration::from_secs(5);
 
-/// Describes the `outages` that may explain a violation. Each suspect is a node, paired with the latest time at which
-/// its outages matter. The violation starts at `at`, or at a suspect's time if that is earlier.
+/// Describes the `outages` that may explain a violation. `suspects` pairs each node involved with a time, and the
+/// node's outages after that time are ignored. `at` is the time of the violation.
 pub(super) fn describe(outages: &[Outage], suspects: &[(String, Time)], at: Time) -> Vec<String> {
     let times = || suspects.iter().map(|(_, time)| *time);
     let Some(end) = times().max() else { return vec![] };
@@ -34,8 +34,8 @@ pub(super) fn describe(outages: &[Outage], suspects: &[(String, Time)], at: Time
     described.into_iter().map(Outage::in_words).chain(omitted).collect()
 }
 
-/// The outages of `suspects`, most relevant first. Selects each node's kills since `start`. If there are none, falls
-/// back to the node's last earlier kill, and then to the recent pause that is nearest to `start`.
+/// The outages of `suspects`, most relevant first. Selects each node's kills since `start`. For a node with no such
+/// kill, selects its last earlier kill. If the node has no kills at all, selects its recent pause nearest to `start`.
 fn by_relevance<'a>(
     outages: &'a [Outage],
     suspects: &[(String, Time)],

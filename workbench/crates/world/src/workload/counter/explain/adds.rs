@@ -10,7 +10,7 @@ use crate::workload::counter::check::{self, Range, whole};
 /// An add that a client sent to a node.
 #[derive(Debug, Clone, Copy)]
 pub struct Add {
-    /// The amount to add. Even an add of zero matters, because its write to a service can overwrite another add.
+    /// The amount to add. Even an add of zero matters: the node's write to a key-value service can erase another add.
     pub delta: i64,
     pub invoked: Time,
     /// When the node acknowledged the add, if it did.
@@ -21,7 +21,7 @@ pub struct Add {
 pub type Adds<'a> = BTreeMap<&'a str, Vec<Add>>;
 
 impl Add {
-    /// Whether the add was invoked by the time `invoked_by`, and was not acknowledged before the time `not_before`.
+    /// Whether the add had started by the time `invoked_by`, and was still unacknowledged just before `not_before`.
     pub fn is_open(&self, invoked_by: Time, not_before: Time) -> bool {
         let is_over = self.acknowledged.is_some_and(|acknowledged| acknowledged < not_before);
         self.invoked <= invoked_by && !is_over

@@ -1,4 +1,5 @@
-//! The possible causes of a wrong sum. "The reader" is the node that returned the sum.
+//! The possible causes of a wrong sum in a counter workload. "The reader" is the node that returned the sum, and a
+//! "service" is a key-value service such as `seq-kv`.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,7 +7,7 @@ use crate::record::journal::Fate;
 use crate::time::Time;
 use crate::workload::counter::check::CounterResults;
 
-/// A possible cause of a wrong sum. Its fields hold only facts that were recorded in the run, or their totals.
+/// A possible cause of a wrong sum. Its fields hold recorded facts and totals, not guesses.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "clue", rename_all = "kebab-case")]
 pub enum Clue {
@@ -29,7 +30,7 @@ pub enum Clue {
         told: i64,
         /// The sum that the reader returned.
         returned: i64,
-        /// `returned` minus the nearest sum that the received adds allow.
+        /// How far `returned` is from the nearest sum that matches the received adds. Negative if it is too low.
         off: i64,
     },
     /// A lost update: between a node's read and its write, another write changed the key.
@@ -55,7 +56,7 @@ pub enum Clue {
         #[serde(rename = "by-at")]
         by_at: Time,
     },
-    /// A node acknowledged an add without having written anything to the service for it.
+    /// A node acknowledged an add without storing it in the service.
     Unstored {
         /// The node.
         node: String,
@@ -71,7 +72,7 @@ pub enum Clue {
         #[serde(skip_serializing_if = "Option::is_none")]
         refused: Option<Time>,
     },
-    /// The total that a node forwarded differs from the total that clients had added at that node.
+    /// Clients added one total at a node, but the node forwarded a different total.
     Miscounted {
         /// The node.
         node: String,
@@ -96,7 +97,7 @@ pub enum Clue {
         #[serde(flatten)]
         fate: Fate,
     },
-    /// An add at another node never reached the reader. Every delta that the reader received is older than this add.
+    /// An add at another node never reached the reader. The reader received only deltas that were sent before this add.
     Untold {
         /// The node.
         node: String,
@@ -160,7 +161,7 @@ pub enum Clue {
     CutOff {
         /// The node.
         node: String,
-        /// The send time of the last message from the node that reached the reader, if any did.
+        /// When the node sent the last message that reached the reader. `None` if no message reached the reader.
         #[serde(skip_serializing_if = "Option::is_none")]
         last: Option<Time>,
         /// The total of the adds that the node acknowledged after that message.

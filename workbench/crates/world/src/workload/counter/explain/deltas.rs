@@ -1,4 +1,5 @@
-//! Compares the deltas sent between nodes with the clients' adds. The "reader" is the node that returned a wrong sum.
+//! Explains a wrong sum in a counter whose nodes send each other their adds, in a field called `delta`. Compares those
+//! deltas with the clients' adds. The "reader" is the node that returned the wrong sum.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,7 +22,7 @@ use crate::workload::counter::check::{in_words, off_by};
 pub struct Deltas {
     /// The messages with a `delta` field, by receiver and sender.
     sent: BTreeMap<(String, String), Vec<SentDelta>>,
-    /// The nodes that were sent messages with data but no `delta` field. That data may hold adds in another form.
+    /// The recipients of messages that carry data but no `delta` field. Such data may hold adds in another form.
     got_other_messages: BTreeSet<String>,
     /// The send time of the last delivered message, by receiver and sender.
     last: BTreeMap<(String, String), Time>,
@@ -31,7 +32,7 @@ struct SentDelta {
     delta: i64,
     sent: Time,
     fate: Fate,
-    /// The message's other fields, which a receiver could use to detect a duplicate.
+    /// The message's payload apart from `delta`. A receiver could use it as an ID to detect duplicates.
     name: Option<String>,
 }
 
@@ -58,8 +59,8 @@ impl Deltas {
         }
     }
 
-    /// Finds out why the deltas that `reader` had received by the time `answered` have the wrong total. If
-    /// `deduplicates` is true, assumes that the reader ignores duplicate messages.
+    /// Finds out why `reader` received deltas with the wrong total. Counts only the deltas that arrived by the time
+    /// `answered`. If `deduplicates` is true, assumes that the reader ignores duplicate messages.
     pub fn miscounted(
         &self,
         reader: &str,
@@ -104,8 +105,8 @@ impl Deltas {
         ledger::balance(reader, accounts.collect())
     }
 
-    /// Returns a clue if the sum that `reader` returned doesn't match its own clients' adds plus the deltas that it
-    /// received. Returns `None` if the reader is in `got_other_messages`, because it may have received more adds.
+    /// Returns a clue if `returned` differs from the total of the adds that `reader` got from clients and other nodes.
+    /// Returns `None` if the reader is in `got_other_messages`, because that total is then unknown.
     pub fn disregarded(
         &self,
         reader: &str,
@@ -124,8 +125,8 @@ impl Deltas {
         is_known.then_some(Clue::Disregarded { asked, told: received, returned, off })
     }
 
-    /// Looks for a node that was cut off from `reader`. The reader misses the adds that started at a node after that
-    /// node's last message to reach the reader. Returns a clue if exactly one node's missed adds total `shortfall`.
+    /// Looks for a node whose messages stopped reaching `reader`. The reader is missing all of that node's later adds.
+    /// Returns a clue if those adds total `shortfall`, and no other node fits in the same way.
     pub fn cut_off(&self, reader: &str, shortfall: i128, adds: &Adds) -> Option<Clue> {
         let others = adds.iter().filter(|(node, _)| **node != reader);
         let mut fitting = others.filter_map(|(node, adds)| {
@@ -163,8 +164,8 @@ fn total_received(sent: &[SentDelta], by: Time, deduplicates: bool) -> i64 {
     new.fold(0, |sum: i64, sent| sum.saturating_add(sent.delta))
 }
 
-/// Finds the deltas that `reader` received twice from `node`. A repeated delta is reported only if it raised the
-/// received total above what clients had added at `node`.
+/// Finds the deltas that `reader` received twice from `node`. Two different adds can have the same delta, so a repeat
+/// counts only if it gave the reader more than clients had added at `node`.
 fn twice(node: &str, reader: &str, adds: &[Add], received: &[(&SentDelta, Time)]) -> Vec<Clue> {
     let mut received = received.to_vec();
     received.sort_compact_by_key(|(sent, at)| (sent.sent, *at));

@@ -78,7 +78,7 @@ impl WrongRead {
         joined(nodes.map(|reads| &reads[0].0), "and")
     }
 
-    /// The time that the user should look at first. Uses the first clue's time, and falls back to the first read's.
+    /// The time that the user should look at first: the time of the first clue, or else of the first final read.
     fn moment(&self) -> Time {
         let read = self.nodes.first().map_or(Time::ZERO, |(_, at)| *at);
         self.clues.first().and_then(Clue::at).unwrap_or(read)

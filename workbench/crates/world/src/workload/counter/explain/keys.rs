@@ -1,5 +1,5 @@
-//! Tracks the service keys that hold a counter: their values, their writers, and what each node saw. The "reader" is
-//! the node that returned a wrong sum.
+//! Tracks a counter that is stored in a key-value service: each key's values, who wrote them, and what each node saw.
+//! The "reader" is the node that returned a wrong sum.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter;
@@ -41,7 +41,7 @@ struct CountedKey {
     past: BTreeSet<i64>,
 }
 
-/// A value of a key that a node read or wrote.
+/// A value that a node read from a key or wrote to it.
 #[derive(Debug, Clone, Copy)]
 struct KnownNumber {
     /// `None` if the value was not a number.
@@ -101,9 +101,9 @@ impl Keys {
         keys
     }
 
-    /// Infers which values `reader` added up to get its sum. Uses the values that it read after `invoked`. If it read
-    /// none, uses the last value that it read or wrote in each key. Returns `None` if there are no values, or if one is
-    /// not a number.
+    /// Infers which values `reader` added up to get its sum. If the reader read any keys after the time `invoked`, uses
+    /// those values. Otherwise, uses the last value that it read or wrote in each key. Returns `None` if there are no
+    /// values, or if any value is not a number.
     pub fn view(&self, reader: &str, invoked: Time, answered: Time) -> Option<ReaderView<'_>> {
         let known = self.known.get(reader)?.iter().filter_map(|(key, known)| {
             let known = known.iter().filter(|known| known.replied <= answered);
@@ -181,7 +181,7 @@ impl Keys {
         ledger::balance(service, accounts.collect())
     }
 
-    /// Whether the node retried `cas` before acknowledging the client's add, and so added `delta` twice.
+    /// Whether the node retried a `cas` that had already taken effect, and so added `delta` twice for a single add.
     pub fn was_retried(&self, cas: &DuplicatedCas, delta: i64, adds: &Adds) -> bool {
         let changes = self.changes.get(&cas.node).into_iter().flatten();
         let mut later =
@@ -202,11 +202,11 @@ impl Keys {
         let (HeldNumber { value, by, since }, wrote) = (before.as_ref()?, (*wrote)?);
         let value = (*value)?;
         let open = || adds.iter().filter(|add| add.is_open(*sent, *at));
-        // This write replaced `value` with `wrote`. If the difference equals the delta of an add in progress, the write
-        // is probably correct, and nothing was lost. Call such an add a `rival`.
+        // This write replaced `value` with `wrote`. A `rival` is an add in progress whose delta equals that difference.
+        // If there is a rival, this write probably just added the rival's delta to `value`, and nothing was lost.
         //
-        // A single rival may match by coincidence. If this node wrote `value` after the rival was invoked, `value` may
-        // already include the rival's delta. In that case, keep checking.
+        // The exception is a single rival that was invoked before this node wrote `value`. That earlier write may
+        // already have added the rival's delta, so keep checking.
         let mut on_top = open().filter(|add| value.checked_add(add.delta) == Some(wrote));
         let (rival, has_more) = (on_top.next(), on_top.next().is_some());
         if has_more || rival.is_some_and(|add| by != node || add.invoked > *since) {
@@ -222,8 +222,8 @@ impl Keys {
                 |add: &Add| add.invoked <= known.sent && read.checked_add(add.delta) == Some(wrote);
             open().any(is_based_on_it).then_some((read, known.sent))
         })?;
-        // The match was a coincidence only if the rival had already turned `read` into `value`. For example, adds of 1
-        // and 2 both read 0, and then write 1 and 2. The second write looks like 1 + 1, but is really 0 + 2.
+        // A rival means that nothing was lost, unless the rival had already turned `read` into `value`. For example,
+        // adds of 1 and 2 both read 0, and then write 1 and 2. The second write looks like 1 + 1, but is really 0 + 2.
         if rival.is_some_and(|add| read.checked_add(add.delta) != Some(value)) {
             return None;
         }
@@ -285,7 +285,8 @@ impl CountedKey {
     ) -> Option<HeldNumber> {
         let before = self.held.last().cloned();
         let is_same = before.as_ref().is_some_and(|held| wrote.is_some() && held.value == wrote);
-        // If a write repeats an old value, seq-kv may treat it as a no-op on an old state. The value is then unknown.
+        // If a write repeats an old value, seq-kv may order it in the past, where it changes nothing. We then can't
+        // tell which value the key holds.
         let is_past = wrote.is_some_and(|wrote| !self.past.insert(wrote));
         let is_in_doubt = is_blind && is_past && !is_same && service == "seq-kv";
         if !is_same {

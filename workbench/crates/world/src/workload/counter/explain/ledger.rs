@@ -18,7 +18,7 @@ pub struct Account<'a> {
 }
 
 /// Explains why nodes forwarded wrong totals to the service or node named `to`. For each node, looks for a set of clues
-/// that accounts for exactly the difference between the two totals. If no set does, reports just the difference.
+/// that explains exactly the amount by which its total is wrong. If no set fits, reports just that amount.
 pub fn balance(to: &str, accounts: Vec<Account>) -> Vec<Clue> {
     let shortfall = |clues: &[Clue]| clues.iter().map(Clue::lacking).sum::<i128>();
     let mut differences = vec![];

@@ -1,4 +1,4 @@
-//! Explains a wrong final read: which adds it misses or counts twice, and which node is at fault.
+//! Explains why a counter's final read returned a wrong sum: which adds were lost or counted twice, and by which node.
 
 mod adds;
 pub mod clue;
@@ -27,7 +27,7 @@ use crate::workload::explanation::{Annotated, MAX_EXPLAINED};
 /// How many clues are described for a read. The rest are only counted.
 const MAX_CLUES: usize = 3;
 
-/// A wrong sum that final reads returned.
+/// A wrong sum, as returned by one or more final reads.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct WrongRead {
@@ -119,9 +119,9 @@ struct Trail<'a> {
 }
 
 impl Trail<'_> {
-    /// Traces a wrong sum to its source: the node that returned it, a stale read, or the stored value. Clues can
-    /// mislead, because a node may compute its sum in a way that we don't expect. So this function prefers a set of
-    /// clues that accounts for exactly the amount by which the sum is wrong.
+    /// Traces a wrong sum to its source: a mistake in the node that returned it, a stale read, or a wrong stored value.
+    /// Clues can mislead, because a node may compute its sum in an unexpected way. So this function prefers a set of
+    /// clues that explains exactly the amount by which the sum is wrong.
     fn clues(&self, wrong: &WrongSum, results: &CounterResults) -> Vec<Clue> {
         let WrongSum { node: reader, invocation, completion, value } = wrong;
         let accounts = |clues: &Vec<Clue>| results.is_accounted_for(*value, clues);
@@ -159,8 +159,8 @@ impl Trail<'_> {
         })
     }
 
-    /// Describes each `cas` that took effect but appeared to fail because the network duplicated it. Returns nothing
-    /// unless those requests explain the wrong sum, alone or together with the `clues`.
+    /// Describes each duplicated `cas` that took effect although its node got an error for the other copy. Returns
+    /// nothing unless those requests explain the wrong sum, alone or together with the `clues`.
     fn duplicated_adds(
         &self,
         wrong: &WrongSum,
@@ -194,7 +194,7 @@ impl Trail<'_> {
         added.iter().take(MAX_CLUES).map(sentence).chain(more).collect()
     }
 
-    /// Returns a clue if another node was cut off from `wrong.node`, unless the sum was read from a key-value service.
+    /// Returns a clue if `wrong.node` stopped getting another node's messages. Skips sums that came from a service.
     fn cut_off(&self, wrong: &WrongSum, shortfall: i128) -> Option<Clue> {
         let (invoked, answered) = (wrong.invocation.time, wrong.completion.time);
         let has_read = self.keys.view(&wrong.node, invoked, answered).is_some();

@@ -36,7 +36,7 @@ pub enum LogFault<'a> {
     LostWrite {
         message: &'a LogMessage,
         writer: &'a LogOperation<'a>,
-        /// The highest index that was read.
+        /// The highest index in `KnownLog::offsets` that a poll read.
         max_read_index: usize,
         /// A poll that read the highest index.
         max_read: &'a LogOperation<'a>,
@@ -55,10 +55,10 @@ pub enum LogFault<'a> {
         to: Entry<'a>,
         /// The index of `to` minus the index of `from`. It should be 1 for polls, and positive for sends.
         delta: i64,
-        /// The operations of the two messages. For [`Succession::WithinPoll`], both are the same poll.
+        /// The operations that sent or polled `from` and `to`. For [`Succession::WithinPoll`], both are the same poll.
         operations: [&'a LogOperation<'a>; 2],
     },
-    /// A committed offset was forgotten or made up. Jepsen doesn't check this.
+    /// A node forgot a committed offset, or listed an offset that was never committed. Jepsen doesn't check this.
     WrongCommit(WrongCommit<'a>),
 }
 
@@ -81,9 +81,9 @@ pub enum Impossible<'a> {
 pub enum Succession {
     /// They are adjacent in the reply to one poll.
     WithinPoll,
-    /// One message is the last of a poll, and the other is the first of the same process's next poll.
+    /// The first message ended one poll's reply, and the second message started the reply to that process's next poll.
     BetweenPolls,
-    /// The same process sent one after the other.
+    /// The same process sent both messages, one after the other.
     BetweenSends,
 }
 
@@ -217,15 +217,15 @@ pub struct WrongCommit<'a> {
     pub assign: &'a LogOperation<'a>,
     /// The offset that the node listed, or `None` if it omitted the key.
     pub listed: Option<i64>,
-    /// The commit that contradicts `listed`, if any. If `listed` is too low, this is the last commit acknowledged
-    /// before the `assign`. If `listed` is too high, this is the commit with the highest offset.
+    /// The commit that contradicts `listed`, if any. If `listed` is too low, this is the last commit that was
+    /// acknowledged before the `assign`. If `listed` is too high, this is the commit with the highest offset.
     pub commit: Option<Commit<'a>>,
 }
 
 /// A commit of an offset. After a poll returns messages, the client commits the highest of their offsets.
 #[derive(Debug, Clone, Copy)]
 pub struct Commit<'a> {
-    /// The poll. It completes as `ok` only once the commit is acknowledged.
+    /// The poll that led to the commit. The poll completes as `ok` only once the commit is acknowledged.
     pub poll: &'a LogOperation<'a>,
     /// The committed offset. If the poll's outcome is unknown, this is the lowest offset that it could have committed.
     pub offset: i64,
@@ -266,9 +266,8 @@ pub fn noun(anomaly: &str) -> &'static str {
     }
 }
 
-/// Whether the anomaly called `name` is a root cause of other anomalies, and so is reported first. For example, if a
-/// node alters a message, the root cause is `never-sent`, but the checker also finds a lost write and an inconsistent
-/// offset.
+/// Whether the anomaly called `name` causes other anomalies, and so is reported first. For example, a node that alters
+/// a message causes `never-sent`. The checker then also finds a lost write and an inconsistent offset.
 pub fn is_root(name: &str) -> bool {
     name == "never-sent"
 }

@@ -8,9 +8,9 @@ use crate::compact::CollectCompact;
 use crate::record::history::{Kind, Process};
 use crate::workload::kafka::log_history::{LogAction, LogHistory, LogOperation};
 
-/// Finds wrong committed offsets in replies. A node may list either the latest commit or the highest commit. With
-/// concurrent clients, several commits could be the latest, so a listed offset is too low only if it is below all of
-/// those candidates. It is too high if it is above every commit.
+/// Finds wrong committed offsets in replies. A node may list the offset of either the latest commit or the highest
+/// commit. An offset is too high if it is above every commit. With concurrent clients, several commits could be the
+/// latest. So an offset is too low only if it is below all of those commits.
 pub fn find<'a>(history: &'a LogHistory<'a>) -> Vec<LogAnomaly<'a>> {
     let listings = history.operations.iter().filter_map(|assign| match &assign.action {
         LogAction::Assign { keys, committed: Some(listed) } => Some((assign, keys, listed)),
@@ -54,7 +54,7 @@ fn judge<'a>(
         // A poll with an unknown outcome may have committed any offset.
         return None;
     }
-    // Listing 0 for a key without commits is harmless.
+    // If a key has no commits, a node may still list offset 0 for it.
     let highest = done().chain(in_progress()).max_by_key(|commit| commit.offset).copied();
     let is_too_high = listed > Some(highest.map_or(0, |commit| commit.offset));
     is_too_high.then_some(WrongCommit { assign, listed, commit: highest })

@@ -8,8 +8,8 @@ use crate::workload::kafka::message::LogMessage;
 
 /// Everything that sends and polls revealed about one log.
 ///
-/// Offsets may start anywhere and have gaps, so the checker numbers the occupied offsets consecutively from 0. That
-/// number is called the *index*. A message has the same index as its offset.
+/// Offsets may start anywhere and have gaps, so the checker numbers the occupied offsets 0, 1, 2, … and calls these
+/// numbers *indices*. For example, messages at offsets 10, 12 and 15 have the indices 0, 1 and 2.
 #[derive(Debug, Default)]
 pub struct KnownLog<'a> {
     /// The operation that sent each message.
@@ -18,7 +18,7 @@ pub struct KnownLog<'a> {
     pub reads: BTreeMap<&'a LogMessage, &'a LogOperation<'a>>,
     /// Each occupied offset with its messages, by index. A correct log has one message per offset.
     pub offsets: Vec<(i64, Vec<&'a LogMessage>)>,
-    /// For each pair of an offset and a message, the first operation that reported the pair.
+    /// The first operation that reported each `(offset, message)` pair.
     pub sightings: BTreeMap<(i64, &'a LogMessage), &'a LogOperation<'a>>,
     /// The indices of each message, in ascending order. A message should have only one.
     pub indices: BTreeMap<&'a LogMessage, Vec<usize>>,
@@ -61,8 +61,8 @@ impl<'a> KnownLog<'a> {
         }
     }
 
-    /// The index of a message. A faulty log can make this ambiguous, so there are two tie-breaks. If an offset has
-    /// several messages, only the first message gets its index. If a message gets several indices, the highest wins.
+    /// The index of a message. In a faulty log, several messages may share an offset: only the first of them then gets
+    /// the offset's index. A message may also appear at several offsets: it then gets the highest index.
     pub fn index(&self, message: &LogMessage) -> Option<usize> {
         let indices = self.indices.get(message)?;
         indices.iter().rev().copied().find(|index| self.offsets[*index].1[0] == message)

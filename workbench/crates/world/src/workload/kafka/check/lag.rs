@@ -18,7 +18,7 @@ pub struct PollLag {
     pub process: Process,
     /// The key.
     pub key: String,
-    /// How stale the poll was. It missed a message that some client had seen this long before the poll started.
+    /// How stale the poll was. For example, 2 s means that it missed a message that a client had seen 2 s earlier.
     pub lag: Duration,
 }
 
@@ -58,7 +58,7 @@ pub fn worst(history: &LogHistory) -> Option<PollLag> {
     worst
 }
 
-/// Records how each key's highest known offset grew, as a list of `(new maximum, when a client first saw it)`.
+/// For each key, lists every new highest offset that clients saw, with the time when it was first seen.
 fn known(history: &LogHistory) -> Vec<Vec<(i64, Time)>> {
     let mut known: Vec<Vec<(i64, Time)>> = vec![vec![]; history.keys.len()];
     for operation in &history.operations {

@@ -1,12 +1,12 @@
 //! The Kafka checker: clients must see one consistent, append-only log for each key.
 //!
 //! The checker reconstructs each log from the offsets that sends and polls returned (see `known_log`). Offsets may have
-//! gaps, so the checker numbers the occupied offsets 0, 1, 2, … and compares these *indices*. Its time and memory
-//! therefore do not depend on how high the offsets are. The module `rules` checks the following:
+//! gaps, so the checker numbers the occupied offsets 0, 1, 2, … and compares these *indices*. High offsets therefore
+//! cost no extra time or memory. The module `rules` checks the following:
 //!
 //! - An offset holds one message, and a message has one offset.
 //! - Every acknowledged message is returned by at least one poll.
-//! - A poll returns no message whose send failed, started after the poll ended, or never happened.
+//! - A poll returns only messages that were sent before the poll ended, and whose send didn't fail.
 //! - A process's polls neither skip a message nor go back, and its sends get increasing offsets. An `assign` changes
 //!   which keys the process polls. If it removes a key, the checker forgets the process's position in that key.
 //!
@@ -50,7 +50,7 @@ use crate::names::NodeNames;
 use crate::record::history::{Failure, History, Kind};
 use crate::record::jepsen;
 
-/// For anomalies that skip or reorder messages, how many examples of each type `results.edn` shows.
+/// How many examples `results.edn` shows for each type of anomaly that skips or reorders messages.
 const SHOWN: usize = 8;
 /// How many entries `results.edn` shows in its other lists.
 pub const MORE_SHOWN: usize = 32;
@@ -70,7 +70,7 @@ pub struct KafkaResults {
     pub worst: Vec<(&'static str, Edn)>,
     /// The poll that was most out of date.
     pub lag: Option<PollLag>,
-    /// The distinct errors of sends and polls whose outcome is unknown.
+    /// The errors that left a send or a poll with an unknown outcome, without duplicates.
     pub causes: Vec<Edn>,
     /// How many keys have an acknowledged message.
     pub keys: usize,
