@@ -85,9 +85,9 @@ workloads! {
     PnCounter => counter::Counter::POSITIVE_NEGATIVE,
     /// Every element that was added stays in the set, and eventually reaches every node.
     GSet => g_set::G_SET,
-    /// Every message of a log is read, in order, and no poll skips any.
+    /// Polls return every message in a log, in order, without skipping any.
     Kafka => kafka::Kafka,
-    /// Some order of the operations on a key explains all their results.
+    /// The reads, writes and compare-and-sets on each key are linearizable.
     LinKv => lin_kv::LinKvWorkload,
     /// Transactions on registers satisfy a consistency model.
     TxnRwRegister => txn::REGISTERS,
@@ -100,7 +100,7 @@ pub trait Workload: Sync {
     /// Maelstrom's name for the workload, which is the value of `--workload`.
     fn name(&self) -> &'static str;
 
-    /// The names of its operations in the history.
+    /// The names of the workload's operations, as they appear in the history.
     fn operations(&self) -> &'static [&'static str];
 
     /// The operation called `name`, if there is one.
@@ -108,7 +108,7 @@ pub trait Workload: Sync {
         self.operations().iter().copied().find(|f| *f == name)
     }
 
-    /// If the workload's clients add values to a set, the operation that adds them, such as `broadcast`.
+    /// The operation that adds a value to the workload's set, such as `broadcast`. `None` if there is no set.
     fn values(&self) -> Option<ValueOperation> {
         None
     }
@@ -124,7 +124,7 @@ pub trait Workload: Sync {
         &[]
     }
 
-    /// Whether operations named `f` must succeed at least once, if any were invoked.
+    /// Whether at least one operation named `f` must succeed. The rule applies only if a client invoked `f`.
     fn must_succeed(&self, _f: &str) -> bool {
         true
     }
@@ -149,25 +149,25 @@ pub trait Workload: Sync {
         value.to_string()
     }
 
-    /// How summaries describe findings, as `(name, phrase)`. The phrase completes a text such as `3 runs with …`, so
-    /// `unseen` becomes `unseen messages`. A finding needs an entry only if its name doesn't read well there.
+    /// Phrases for findings (the problems that checks report), as `(name, phrase)`. For example, a summary says
+    /// `3 runs with unseen messages` for the finding `unseen`. Omit a finding if its name already reads well there.
     fn findings_in_words(&self) -> &'static [(&'static str, &'static str)] {
         &[]
     }
 
-    /// Whether an operation's result repeats its argument, with the values of reads filled in.
+    /// Whether a result is a copy of the argument with the read values filled in, as when `[7, null]` becomes `[7, 3]`.
     fn results_repeat_requests(&self) -> bool {
         false
     }
 
-    /// Parses the result of operation `f` as stored in `history.json`, or returns `None` if it is invalid. A read of a
-    /// set is stored as an array, whose last `never_broadcast` elements are values that no client had sent.
+    /// Parses a result of operation `f` from `history.json`, or returns `None` if the result is invalid. For a read of
+    /// a set, `value` is an array. Its last `never_broadcast` elements are values that no client had sent.
     fn reread(&self, _f: &str, value: &RawValue, _never_broadcast: usize) -> Option<Value> {
         JsonValue::read(value).ok().map(Value::from)
     }
 
-    /// The part of a request or a reply to show in a picture. Return `None` if the picture needs only the message's
-    /// type and any broadcast values.
+    /// The part of a request or a reply to show in a diagram of the run. With `None`, the diagram shows only the
+    /// message's type and any broadcast values.
     fn content(&self, _body: &Fields) -> Option<JsonValue> {
         None
     }
@@ -177,8 +177,8 @@ pub trait Workload: Sync {
         None
     }
 
-    /// How many workers share a key, given the number of nodes. Maelstrom requires the number of workers to be a
-    /// multiple of the result.
+    /// How many workers (concurrent clients) share a key, given the number of nodes. Maelstrom requires the total
+    /// number of workers to be a multiple of this group size.
     fn worker_group(&self, _nodes: usize) -> usize {
         1
     }

@@ -1,4 +1,4 @@
-//! The flags that only some workloads take.
+//! The workload-specific flags.
 
 use clap::Args;
 use serde::{Deserialize, Serialize};
@@ -18,7 +18,7 @@ pub struct WorkloadOptions {
     #[arg(long, value_name = "N", value_parser = whole(1..=MAX_COUNT))]
     pub key_count: Option<u32>,
 
-    /// How many writes a key takes before a new key replaces it [default: 16]
+    /// How many writes a key receives before a new key replaces it [default: 16]
     #[arg(long, value_name = "N", value_parser = whole(1..=MAX_COUNT))]
     pub max_writes_per_key: Option<u32>,
 
@@ -34,19 +34,19 @@ pub struct WorkloadOptions {
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = Model::parse)]
     pub consistency_models: Vec<Model>,
 
-    /// How many milliseconds a node may keep returning null for a key after a write to that key was acknowledged. Time
-    /// during partitions doesn't count (not in Maelstrom)
+    /// After a write is acknowledged, how many milliseconds a node may still return null for that key. Time during
+    /// partitions doesn't count (not in Maelstrom)
     #[arg(long, value_name = "MS", value_parser = whole(0..=u64::MAX))]
     pub max_staleness: Option<u64>,
 
-    /// Read every key on every node at the end, after the recovery time. The nodes must agree, and must have
-    /// the last write. --final-reads=false overrides a challenge (not in Maelstrom)
+    /// After the recovery time, read every key on every node. The nodes must agree, and must return the last write. If
+    /// a challenge sets this flag, --final-reads=false turns it off (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true")]
     pub final_reads: bool,
 
-    /// Require that nodes remember committed offsets, and let clients resume from them. --committed-offsets=false
-    /// overrides a challenge (not in Maelstrom)
+    /// Require that nodes remember committed offsets, and let clients resume from those offsets. If a challenge sets
+    /// this flag, --committed-offsets=false turns it off (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true")]
     pub committed_offsets: bool,
@@ -63,7 +63,7 @@ pub struct SessionOptions {
     pub nodes: usize,
     /// How many workers there are.
     pub workers: usize,
-    /// The flags that only some workloads take.
+    /// The workload-specific flags.
     pub flags: WorkloadOptions,
 }
 
@@ -74,7 +74,7 @@ impl Default for SessionOptions {
     }
 }
 
-/// One value of `--consistency-models`, for a command that takes this flag without the rest of `WorkloadOptions`.
+/// One value of `--consistency-models`. Lets a command accept that flag without the rest of `WorkloadOptions`.
 #[derive(Debug, Clone, Copy)]
 pub struct ModelName(Model);
 
@@ -121,7 +121,7 @@ impl WorkloadOptions {
         self.min_txn_length.unwrap_or(1)
     }
 
-    /// How many steps the search for one key may take before its verdict is unknown.
+    /// The step limit for one key's linearizability search. If the search exceeds it, the key's verdict is unknown.
     pub fn max_search_steps(&self) -> u64 {
         self.max_search_steps.unwrap_or(1_000_000)
     }

@@ -46,11 +46,11 @@ pub struct Input<'a> {
     pub unexpected_replies: &'a InvalidOutput,
     /// The fraction of operations that must succeed, if any.
     pub availability: Option<Availability>,
-    /// Whether the run is invalid if a node's final read omits an acknowledged value (`--strict`, not in Maelstrom).
+    /// If true, each node's final read must contain every acknowledged value (`--strict`, not in Maelstrom).
     pub strict: bool,
     /// The limits on the run's cost.
     pub targets: Targets,
-    /// The flags that only some workloads take.
+    /// The workload-specific flags.
     pub options: &'a WorkloadOptions,
 }
 
@@ -144,7 +144,7 @@ pub struct Results {
     pub stats: StatsResults,
     /// The fraction of operations that succeeded.
     pub availability: AvailabilityResults,
-    /// Messages, and messages per operation.
+    /// The number of messages, in total and per operation.
     pub net: NetResults,
     /// Malformed replies, the most frequent first. They don't affect the verdict.
     pub exceptions: Vec<Exception>,
@@ -166,16 +166,16 @@ pub fn check(input: &Input) -> Results {
 }
 
 /// Like [`check`], but for a scenario (a scripted run), which may have too few operations for meaningful statistics.
-/// Two checks are therefore more lenient: the availability check, and the check that each kind of operation succeeds at
-/// least once. Both count a failed operation only if a correct server would have avoided the failure.
+/// Two checks are more lenient: availability, and the rule that each kind of operation succeeds at least once. Both
+/// pass if a correct server could have had the same failures. `--availability total` is never relaxed.
 pub fn check_scenario(input: &Input) -> Results {
     let mut results = check_with(|| input.workload.check_scenario(input), input);
     let Results { stats, availability, workload, targets, .. } = &mut results;
     if stats.verdict != Verdict::Valid || availability.verdict != Verdict::Valid {
         let unexcused = excuses::unexcused(input);
-        // `never_ok` lists the kinds of operation that never succeeded. Keep only the kinds with a failure that a
-        // correct server would have avoided. If the workload's check found a violation, clear the list, because it
-        // would only distract from the violation.
+        // `never_ok` lists the kinds of operation that never succeeded. Remove a kind if a correct server could have
+        // had the same failures. If the workload's check found a violation, remove all kinds, so that they don't
+        // distract from the violation.
         stats.never_ok.retain(|f| unexcused.contains(f) && workload.verdict() != Verdict::Invalid);
         if stats.never_ok.is_empty() {
             stats.verdict = Verdict::Valid;
@@ -188,8 +188,8 @@ pub fn check_scenario(input: &Input) -> Results {
     Results { verdict: results.worst_verdict(), ..results }
 }
 
-/// Runs the workload's `check` and the shared checks. A custom workload's result is already stored in the history, so
-/// `check` is skipped for such a workload.
+/// Runs the workload's `check` and the shared checks. For a custom (user-defined) workload, skips `check` and uses the
+/// result that is already stored in the history.
 fn check_with(check: impl FnOnce() -> Arc<dyn WorkloadResults>, input: &Input) -> Results {
     let (history, nodes) = (input.history, input.nodes);
     let workload = history.judgement().map_or_else(check, |judgement| Arc::new(judgement.clone()));
@@ -231,7 +231,7 @@ impl Results {
         Verdict::merge(checks.into_iter().chain(self.targets.iter().map(Target::verdict)))
     }
 
-    /// Explains the violations in a run of `nodes`, from its history and its journal.
+    /// Explains the violations in a run, using its history and its journal (the record of every message).
     ///
     /// Fails if the journal cannot be read, or is not a journal.
     pub fn explain_stored(
@@ -263,7 +263,7 @@ impl Results {
         }
         let has_too_many_failures =
             self.availability.verdict == Verdict::Invalid || missed(targets::FAILURES).is_some();
-        // Don't explain failed operations if the workload's check found a violation, which is their likely cause.
+        // If the workload's check found a violation, it probably caused the failed operations, so don't explain them.
         if has_too_many_failures && self.workload.verdict() != Verdict::Invalid {
             journal.rewind()?;
             let excuses_outages = self.stats.unreachable.is_excused;

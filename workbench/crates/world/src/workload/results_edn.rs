@@ -1,7 +1,7 @@
-//! Formats the results of the checks as `results.edn`. The keys that Maelstrom also writes are in Maelstrom's order.
+//! Formats the results of the checks as `results.edn`. Maelstrom's keys appear in the same order as in Maelstrom.
 //!
 //! Maelstrom's `:perf` and `:timeline` are omitted. The workbench adds `:targets`, `:invalid-output`,
-//! `:unexpected-replies` and any extra keys of the workload, but omits each of these keys if it would be empty.
+//! `:unexpected-replies` and any workload-specific keys. An added key appears only if it has content.
 
 use crate::checker::{
     AvailabilityResults, Counts, Exception, NetResults, StatsResults, Target, Verdict,

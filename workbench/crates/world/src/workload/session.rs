@@ -30,8 +30,8 @@ pub(super) fn without_value(f: &str, value: Option<&Json>) -> Result<(), String>
     }
 }
 
-/// Returns true with probability `fraction`, to make the next operation read-only. If `fraction` is `None`, returns
-/// false without advancing `rng`, so that the call doesn't change which run a seed produces.
+/// Decides whether to make the next operation read-only, with probability `fraction`. If `fraction` is `None`, returns
+/// false without advancing `rng`, so that later random choices are unaffected.
 pub(super) fn is_made_read_only(fraction: Option<f64>, rng: &mut StdRng) -> bool {
     fraction.is_some_and(|fraction| rng.random::<f64>() < fraction)
 }
@@ -71,7 +71,7 @@ pub trait Session {
         None
     }
 
-    /// A request that reads data written in `history`, and changes nothing. `None` if the workload has no such request.
+    /// A read-only request for data that was written in `history`. `None` if the workload has no such request.
     fn read_probe(&self, _history: &History) -> Option<Request> {
         None
     }

@@ -35,10 +35,10 @@ pub enum LogAction {
     Send { key: usize, message: LogMessage, offset: Option<i64> },
     /// The poll returned these messages, by key. Empty unless it succeeded.
     Poll(Vec<(usize, Entries)>),
-    /// The process now polls these keys. `committed` has the committed offsets that the node listed, or is `None` if
-    /// the client doesn't resume from committed offsets.
+    /// The client now polls `keys`. If the client resumes from committed offsets, `committed` holds the offsets that
+    /// the node reported.
     Assign { keys: Vec<usize>, committed: Option<BTreeMap<usize, i64>> },
-    /// The process ended.
+    /// The client crashed.
     Crash,
 }
 

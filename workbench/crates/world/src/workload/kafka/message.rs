@@ -1,4 +1,4 @@
-//! Parses the values of Kafka operations in a history. The format is Jepsen's, except that keywords are strings:
+//! Parses the values of Kafka operations in a history. The format is Jepsen's, with `"send"` for `:send`, and so on:
 //!
 //! - a `send` of message 1 to key 9, stored at offset 0: `[["send", "9", [0, 1]]]`
 //! - a `poll` that returned two pairs of offset and message: `[["poll", {"9": [[0, 1], [1, 2]]}]]`
@@ -87,13 +87,13 @@ pub fn read_assigned(value: &Value) -> Option<Vec<String>> {
     parse(value)
 }
 
-/// The committed offsets that a node listed for an `assign`, if the client resumed from them.
+/// The committed offsets in the result of an `assign`. `None` unless the client resumed from them.
 pub fn read_committed(value: &Value) -> Option<BTreeMap<String, i64>> {
     parse(value)
 }
 
-/// The fields of the only micro-operation in `value`, such as `["send", "9", 1]`. Returns `None` if `value` has another
-/// shape, or if the history stores it as unparsed text.
+/// Unwraps a list with one element: `[["send", "9", 1]]` gives `["send", "9", 1]`. Returns `None` if `value` has
+/// another shape, or is stored as unparsed text.
 fn only_step(value: &Value) -> Option<&[Json]> {
     let Value::Json(Json::Array(steps)) = value else { return None };
     let [Json::Array(parts)] = steps.as_slice() else { return None };

@@ -50,7 +50,7 @@ impl Workload for Kafka {
         explain::describe::value(value)
     }
 
-    /// The message in a `send`, the offset in a `send_ok`, the messages in a `poll_ok`, or any other body's `offsets`.
+    /// Extracts the payload of a body, such as the message in a `send` or the offset in a `send_ok`.
     fn content(&self, body: &Fields) -> Option<JsonValue> {
         let content =
             ["msg", "offset", "msgs", "offsets"].into_iter().find_map(|name| body.get(name))?;

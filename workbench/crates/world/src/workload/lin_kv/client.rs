@@ -13,10 +13,9 @@ use crate::workload::client::{fields, read, unreadable};
 use crate::workload::session::{is_made_read_only, possible_effects};
 use crate::workload::{Client, ClientStep, MalformedReply, Request, Session};
 
-/// How many operations a key gets before a new key replaces it. Keys are replaced because indeterminate operations
-/// accumulate on a key, and each one makes the linearizability search harder. Maelstrom instead replaces a key once 20
-/// processes have used it. That takes about ten indeterminate operations, because each of them ends a process and
-/// starts a new one.
+/// How many operations a key gets before a new key replaces it. Without a limit, operations with unknown outcomes would
+/// accumulate on a key, and each makes the linearizability search harder. For comparison, Maelstrom replaces a key
+/// after about ten unknown outcomes (its limit is 20 Jepsen processes per key).
 const OPERATIONS_PER_KEY: u32 = 100;
 
 /// The largest value that clients write. The smallest is 0.
@@ -31,7 +30,7 @@ pub struct KeySession {
     /// The next unused key.
     next: i64,
     has_cas: bool,
-    /// Whether the checker verifies that the key was empty when a read finds no value. Maelstrom ignores such reads.
+    /// If true, a read that finds no value is legal only while the key is empty. Maelstrom ignores such reads.
     reads_nothing: bool,
     read_fraction: Option<f64>,
 }
@@ -54,7 +53,7 @@ impl KeySession {
         KeySession { has_cas: false, ..self.requiring_keys() }
     }
 
-    /// Makes it a violation for a read to find no value after its key has been written.
+    /// Requires every read to find a value once its key has been written.
     pub fn requiring_keys(self) -> KeySession {
         KeySession { reads_nothing: true, ..self }
     }
@@ -104,7 +103,7 @@ impl Session for KeySession {
         Ok(Request { f, value: Some(json!([value[0], value[1]])) })
     }
 
-    /// Returns simpler arguments for a write or a `cas`. Each has one value replaced by a smaller number.
+    /// Returns simpler arguments for a write or a `cas`. In each argument, one value is replaced by a smaller number.
     fn smaller(&self, request: &Request) -> Vec<Json> {
         let Some(value) = &request.value else { return vec![] };
         let (key, argument) = (&value[0], &value[1]);
@@ -120,10 +119,9 @@ impl Session for KeySession {
         }
     }
 
-    /// Returns a request that tests whether the cluster is available. All probes use the most recently written key.
-    /// They cycle through a read, a write of 0 and (if `has_cas` is set) a `cas` from 0 to 0. Once the write has
-    /// succeeded, a correct server accepts all three. If no key has been written yet, the cycle starts with the write,
-    /// so that the read finds a value.
+    /// Returns a probe: a request that tests whether the cluster is available. Probes use the most recently written
+    /// key. They cycle through a read, a write of 0, and a `cas` from 0 to 0 (if enabled). After that write, a correct
+    /// server accepts all three. If no key has been written yet, the write goes first, so that the read finds a value.
     fn probe(&self, main_phase: &History, _number: usize, turn: usize) -> Option<Request> {
         let written = last_written_key(main_phase);
         let kinds = if self.has_cas { 3 } else { 2 };
@@ -216,7 +214,7 @@ impl Client for KeyClient {
         self.nothing(request).filter(|_| is_missing)
     }
 
-    /// A read has no effect, so its failure is always definite.
+    /// A read changes nothing, so a failed read is always `Fail`, never indeterminate.
     fn after_failure(&mut self, request: &Request, failure: &Failure) -> Kind {
         if request.f == "read" { Kind::Fail } else { failure.ending() }
     }

@@ -66,7 +66,7 @@ impl Check for FalseErrors {
     }
 }
 
-/// An operation that got error 20 or 22 (`failed`), and an earlier operation that disproves the error (`proof`).
+/// An operation that got a false error (`failed`), and an earlier operation that disproves the error (`proof`).
 #[derive(Debug, Clone, Serialize)]
 struct FalseError {
     key: i64,

@@ -23,7 +23,7 @@ pub struct ValueOperation {
     pub f: &'static str,
     /// The field of the request that holds the value.
     pub field: &'static str,
-    /// The verb's past participle, for use in sentences: `broadcast` or `added`.
+    /// The operation as a past participle, for use in sentences: `broadcast` or `added`.
     pub done: &'static str,
 }
 
@@ -41,11 +41,11 @@ impl ValueOperation {
 pub struct ValuesWorkload {
     /// Maelstrom's name for the workload.
     pub name: &'static str,
-    /// The names of its operations in the history.
+    /// The names of the workload's operations, as they appear in the history.
     pub operations: &'static [&'static str],
     /// Whether nodes receive a topology before the workload starts.
     pub has_topology: bool,
-    /// Whether every failed operation counts as indeterminate, even after a definite error, as it does in Maelstrom.
+    /// If true, every failed operation counts as indeterminate, even after a definite error. This matches Maelstrom.
     pub is_always_in_doubt: bool,
     /// The field of `read_ok` that holds the list of values.
     pub list: &'static str,
@@ -125,7 +125,7 @@ impl Exchange for ValueClient {
         read_list(list, values, self.next.get())
     }
 
-    /// A read has no effect, so its failure is definite, unless the workload treats all errors as indeterminate.
+    /// A read changes nothing, so a failed read is `Fail`, unless `is_always_in_doubt` is set.
     fn after_failure(&self, f: &str, failure: &Failure) -> Kind {
         match f {
             _ if self.workload.is_always_in_doubt => Kind::Info,

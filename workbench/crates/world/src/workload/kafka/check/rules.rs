@@ -1,5 +1,5 @@
-//! The rules for a log, with one function per rule. Each function's comment states its rule, and the function returns
-//! the violations. The rules are Jepsen's unless noted.
+//! The rules that a Kafka log must satisfy. Each function checks the rule in its comment, and returns the violations.
+//! The rules come from Jepsen unless noted.
 
 use std::cell::LazyCell;
 use std::collections::BTreeMap;
@@ -69,7 +69,7 @@ pub fn incomplete<'a>(
 
 /// If a message was read, every acknowledged message before it in the log must have been read too.
 ///
-/// A duplicated message has several offsets. The rule uses the lowest if the message was read, and the highest if not.
+/// If a message has several offsets, it counts at the lowest if it was read, and at the highest if it wasn't.
 fn lost<'a>(log: &KnownLog<'a>) -> Vec<LogFault<'a>> {
     let first = |message: &LogMessage| log.indices.get(message)?.first().copied();
     let last = |message: &LogMessage| log.indices.get(message)?.last().copied();
@@ -119,14 +119,14 @@ fn polls<'a>(
 
 #[derive(Default)]
 struct ProcessProgress<'a> {
-    /// For each key, the last poll whose reply included the key, as `(last message returned if any, poll)`.
+    /// For each key, the latest poll that covered the key, and the last message (if any) that this poll returned.
     polled: BTreeMap<usize, (Option<Entry<'a>>, &'a LogOperation<'a>)>,
     /// For each key, the last message that the process sent.
     sent: BTreeMap<usize, (Entry<'a>, &'a LogOperation<'a>)>,
 }
 
-/// Each poll continues where the process's previous poll stopped, and neither skips a message nor goes backwards. Also,
-/// when a process sends several messages to one key, each gets a higher offset than the previous message.
+/// A client's polls read each log in order, without skipping a message or going backwards. A client's sends to one log
+/// get increasing offsets.
 fn jumps<'a>(history: &'a LogHistory<'a>, logs: &[KnownLog<'a>]) -> Vec<LogAnomaly<'a>> {
     let mut jumps = vec![];
     let mut compare = |key: usize, step, from: Entry<'a>, to: Entry<'a>, operations| {

@@ -13,7 +13,7 @@ use crate::workload::kafka::message::LogMessage;
 pub struct ShownLogs<'a> {
     /// The offsets and messages that each node returned, keyed by `(key, node)`.
     messages: BTreeMap<(usize, usize), BTreeSet<(i64, &'a LogMessage)>>,
-    /// The nodes that answered a final poll. Other nodes can't be checked.
+    /// The nodes that answered a poll in the run's final phase. Only these nodes are checked for missing messages.
     pub nodes: BTreeSet<usize>,
 }
 

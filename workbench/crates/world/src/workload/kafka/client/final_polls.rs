@@ -26,7 +26,7 @@ const LONGEST_GAP: Duration = Duration::from_millis(400);
 /// The state of the final phase: the logs that each worker still has to read.
 #[derive(Debug)]
 pub struct FinalPolls {
-    /// Set when the final phase starts. The session reads this flag to decide which kind of client to create.
+    /// Set when the final phase starts. `LogSession` reads this flag to decide which kind of client to create.
     is_final: Rc<Cell<bool>>,
     /// The highest offset of each key in the main phase, or -1 for a key without messages.
     highest: BTreeMap<String, i64>,

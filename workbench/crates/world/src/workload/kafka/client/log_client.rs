@@ -24,8 +24,8 @@ pub struct LogClient {
 /// Where a client starts reading a key that it has not polled before.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum ReadFrom {
-    /// At the start of the log, even if an offset is committed. Maelstrom's client does the same: it requests the
-    /// committed offsets, but a bug in its lookup makes it ignore them.
+    /// At the start of the log, even if an offset is committed. Maelstrom's client does the same because of a bug: it
+    /// requests the committed offsets, but then ignores them.
     #[default]
     Start,
     /// After the committed offset.
@@ -125,8 +125,8 @@ impl Client for LogClient {
         }
     }
 
-    /// An `assign` changes nothing in the cluster, so its failure is always definite. A send or a poll may have taken
-    /// effect (a poll commits offsets), so its outcome depends on the error.
+    /// An `assign` changes nothing in the cluster, so a failed `assign` is always `Fail`. A failed send or poll may
+    /// have taken effect (a poll commits offsets), so the error determines the outcome.
     fn after_failure(&mut self, request: &Request, failure: &Failure) -> Kind {
         if request.f == "assign" { Kind::Fail } else { failure.ending() }
     }

@@ -32,12 +32,12 @@ pub struct LogSession {
     max_writes_per_key: u32,
     /// An operation that was postponed so that an `assign` could go first, as `(key, request)`.
     pending: Option<(u32, Request)>,
-    /// The keys that received messages recently. To ensure that these keys get polled, an `assign` occasionally hands
-    /// them all to one client, and clears this set.
+    /// The keys that received messages recently. An `assign` occasionally gives all these keys to one client, so that
+    /// they get polled. The set is then cleared.
     unassigned: BTreeSet<u32>,
     crash_interval: Duration,
     next_crash: Time,
-    /// The keys and messages that a scenario (a scripted run) has sent, so that a repeated message can be rejected.
+    /// Every `(key, message)` sent so far in a scenario (a scripted run). Used to reject a repeated message.
     sent: BTreeSet<(String, u64)>,
     /// Whether clients resume from committed offsets.
     resumes: bool,
@@ -144,7 +144,7 @@ impl Session for LogSession {
         }
     }
 
-    /// Returns simpler arguments for an `assign` of several keys. Each argument is a list with just one of those keys.
+    /// Simplifies an `assign` of several keys: the argument `["1", "2"]` gives `["1"]` and `["2"]`.
     fn smaller(&self, request: &Request) -> Vec<Json> {
         let keys = request.value.as_ref().and_then(Json::as_array);
         let keys = keys.filter(|keys| request.f == "assign" && keys.len() > 1);

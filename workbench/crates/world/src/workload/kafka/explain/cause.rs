@@ -10,7 +10,7 @@ use crate::workload::kafka::check::anomaly::{LogAnomaly, LogFault};
 use crate::workload::kafka::check::known_log::KnownLog;
 use crate::workload::kafka::message::LogMessage;
 
-/// How many offsets are checked for rounding, starting at the inconsistent offset.
+/// How many offsets to inspect for signs of rounding. The sample starts at the offset that has several messages.
 const SAMPLE: usize = 32;
 
 /// Describes the cause of an anomaly in the `log` of `key`, if we recognise the cause.
@@ -33,8 +33,8 @@ pub fn find(
             let mut all = duplicated.iter().filter(|cas| during_send.contains(&cas.sent));
             all.find(|cas| stores(cas, key, message)).map(DuplicatedCas::in_words)
         }
-        // If a message has several offsets, the checker uses only one of them, which may not be the offset that the
-        // poll saw. So even a poll that went from offset 8 to offset 9 can appear to skip messages.
+        // A message with several offsets can cause a false jump. The checker uses only one of the offsets, and the poll
+        // may have seen another. Then even a poll that went from offset 8 to 9 can appear to skip messages.
         LogFault::Jump { from, to, .. } => {
             let is_duplicated =
                 |message: &&LogMessage| log.indices.get(*message).is_some_and(|all| all.len() > 1);

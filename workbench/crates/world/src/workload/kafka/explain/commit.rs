@@ -1,4 +1,4 @@
-//! Explains a wrong committed offset: what was committed, and what a node listed instead.
+//! Explains a wrong committed offset: what a client committed, and what a node later reported as committed.
 
 use serde::Serialize;
 
@@ -8,7 +8,7 @@ use crate::time::Time;
 use crate::workload::kafka::check::anomaly::{Commit, WrongCommit};
 use crate::workload::kafka::check::known_log::KnownLog;
 
-/// The maximum number of offsets in a picture.
+/// The maximum number of offsets that an explanation shows.
 const OFFSETS: i64 = 8;
 
 /// A committed offset that a node forgot or made up.
@@ -18,7 +18,7 @@ pub struct BrokenCommit {
     /// What is wrong: `forgotten-commit` or `made-up-commit`.
     pub anomaly: &'static str,
     pub key: String,
-    /// The node that listed the committed offsets.
+    /// The node that answered `list_committed_offsets`.
     pub node: String,
     /// When the node answered.
     pub at: Time,

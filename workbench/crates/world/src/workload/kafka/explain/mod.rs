@@ -39,7 +39,7 @@ pub struct BrokenLog {
     pub anomaly: &'static str,
     /// The log's key.
     pub key: String,
-    /// The node that never returned the message, although other nodes did.
+    /// The node that never returned the message. Set only for the anomaly `incomplete`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub missing_from: Option<String>,
     /// The replies, in the order in which the explanation mentions them.

@@ -48,8 +48,8 @@ pub fn find(requests: Vec<ServiceRequest>) -> Vec<Overwrite> {
     overwrites
 }
 
-/// Indexes the overwrites by each word in their service keys. A service key such as `logs/9` usually contains the name
-/// of a log, so looking up that name (`9`) gives the overwrites in that log.
+/// Indexes the overwrites by the words in their keys: an overwrite of `logs/9` is listed under `logs` and under `9`. A
+/// key usually contains the name of its log, so looking up `9` finds the overwrites in log 9.
 pub fn by_word(overwrites: &[Overwrite]) -> BTreeMap<String, Vec<&Overwrite>> {
     let mut by_word: BTreeMap<String, Vec<&Overwrite>> = BTreeMap::new();
     for overwrite in overwrites {

@@ -1,14 +1,14 @@
 //! Checks each error 20 (`key-does-not-exist`) and 22 (`precondition-failed`) against the history of its key.
 //!
-//! To Maelstrom, these errors mean only that the operation had no effect. But each error also makes a claim: that the
-//! key doesn't exist, or that it doesn't hold the expected value. This check reports an error only if that claim is
-//! false in every possible order of the operations, so it doesn't have to search for a linearization.
+//! To Maelstrom, these errors mean only that the operation had no effect. But each error also makes a claim: the key
+//! doesn't exist, or it doesn't hold the expected value. This check doesn't search for a linearization. It only looks
+//! for an earlier operation that disproves the claim in every possible order of the operations.
 
 use super::key_history::{KeyAction, KeyOperation};
 use crate::error_code::ErrorCode;
 use crate::record::history::Kind;
 
-/// Yields each operation that got error 20 or 22, with an earlier operation that disproves the error, if there is one.
+/// Yields each operation that got error 20 or 22. If an earlier operation disproves the error, yields that too.
 pub fn judge<'a, 'h>(
     operations: &'a [KeyOperation<'h>],
 ) -> impl Iterator<Item = (&'a KeyOperation<'h>, Option<&'a KeyOperation<'h>>)> {

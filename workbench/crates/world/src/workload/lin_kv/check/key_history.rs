@@ -23,11 +23,11 @@ pub struct KeyOperation<'a> {
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum KeyAction {
-    /// A read that returned this value. The value is `None` if the read failed or returned null. As in Knossos,
-    /// Jepsen's linearizability checker, a read of `None` is legal whatever the key holds.
+    /// A read that returned this value. The value is `None` if the read failed or returned null. `Read(None)` is always
+    /// legal, as in Knossos (Jepsen's linearizability checker).
     Read(Option<JsonValue>),
-    /// A read that found no value, which is legal only before the key's first write. Only runs with `--no-cas` or
-    /// `--consensus` record such reads.
+    /// A read that found no value. Unlike `Read(None)`, it is legal only before the key's first write. Only runs with
+    /// `--no-cas` or `--consensus` record such reads.
     ReadNothing,
     /// A write of this value.
     Write(JsonValue),
@@ -76,8 +76,8 @@ impl KeyAction {
         self.writes().or_else(|| self.needs())
     }
 
-    /// Applies the action to a key whose value is `held`. Returns `None` if the action is impossible with that value.
-    /// Otherwise returns the key's new value, which is `Some(None)` if the key is still empty.
+    /// Applies the action to a key whose value is `held`, and returns the key's new value. `Some(None)` means that the
+    /// key is still empty. `None` means that the action is impossible.
     pub fn apply<'a>(&'a self, held: Option<&'a JsonValue>) -> Option<Option<&'a JsonValue>> {
         match self {
             KeyAction::Read(None) => Some(held),

@@ -13,12 +13,13 @@
 //! Either read alone would be legal, because it overlaps the second write. But the first read shows that the write has
 //! already taken effect, so the second read is stale.
 //!
-//! Linearizability is a local property: a history is linearizable if the history of each key is. So the checker splits
-//! the history by key (`key_history`), and looks for an order for each key (`search`). An operation that ended `fail`
-//! never took effect. A write or compare-and-set that ended `info` may take effect at any time after its invocation, or
-//! never. As in Knossos, Jepsen's linearizability checker, a read that returned null is legal whatever the key holds.
-//! With `--no-cas` or `--consensus`, the rule is stricter: a read that returned null or `key-does-not-exist` is legal
-//! only before the key's first write.
+//! Linearizability is a local property: a history is linearizable if each key's history is. So the checker splits the
+//! history by key (`key_history`), and searches for a valid order of each key's operations (`search`).
+//!
+//! A failed operation (`fail`) never took effect. A write or compare-and-set with an unknown outcome (`info`) may take
+//! effect at any time after its invocation, or never. By default, a read that returned null is always legal, as in
+//! Knossos (Jepsen's linearizability checker). With `--no-cas` or `--consensus`, a read that returned null or
+//! `key-does-not-exist` is legal only before the key's first write.
 //!
 //! The problem is NP-complete in general, so a key's verdict is unknown if its search exceeds `--max-search-steps`.
 //!
@@ -45,7 +46,7 @@ use crate::record::history::History;
 pub struct LinKvResults {
     /// The result for each key.
     pub keys: BTreeMap<i64, KeyResults>,
-    /// How many steps the search for an order may take, for each key.
+    /// The step limit for each key's search.
     pub max_steps: u64,
 }
 

@@ -2,8 +2,8 @@
 //! completion.
 //!
 //! The algorithm is depth-first, just-in-time linearization (Lowe 2017). It goes through the events in order, and
-//! postpones every write for as long as possible. When it reaches the completion of an operation that has not taken
-//! effect yet, it tries each pending write in turn. It never explores the same state (a `Configuration`) twice.
+//! postpones every write for as long as possible. If an operation completes but hasn't taken effect yet, the search
+//! branches: it tries each pending write in turn. It never explores the same state (a `Configuration`) twice.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,13 +27,13 @@ pub enum SearchOutcome<'a> {
 /// Where the search got stuck. Operations are indices into the key's history.
 #[derive(Debug)]
 pub struct Stuck<'a> {
-    /// The first successful operation that no order explains.
+    /// The first successful operation whose result is impossible in every order.
     pub operation: usize,
-    /// Valid orders for the history before `operation` completed, the longest first. At most [`MAX_ORDERS`] are kept.
+    /// Up to [`MAX_ORDERS`] linearizations of the history just before `operation` completed, longest first.
     pub orders: Vec<Order<'a>>,
 }
 
-/// How many orders are kept, as in Knossos.
+/// How many orders a stuck search reports. Knossos, Jepsen's linearizability checker, has the same limit.
 const MAX_ORDERS: usize = 10;
 
 /// A linearization of the history up to some point.
@@ -43,7 +43,7 @@ pub struct Order<'a> {
     pub operations: Vec<usize>,
     /// The key's value after these operations.
     pub held: Option<&'a JsonValue>,
-    /// Running operations that have not taken effect yet.
+    /// Operations that have started, but have not taken effect yet.
     pub pending: BTreeSet<usize>,
 }
 
@@ -51,11 +51,11 @@ pub struct Order<'a> {
 #[derive(Debug, Clone, Default)]
 struct Configuration<'a> {
     held: Option<&'a JsonValue>,
-    /// Running writes that have not taken effect yet.
+    /// Writes that have started, but have not taken effect yet.
     writes: BTreeSet<usize>,
-    /// Running reads that have not taken effect yet.
+    /// Reads that have started, but have not taken effect yet.
     reads: BTreeSet<usize>,
-    /// Indeterminate writes that this configuration has applied.
+    /// Indeterminate writes (writes of unknown outcome) that have taken effect in this configuration.
     spent: BTreeSet<usize>,
     /// How many operations took effect.
     count: usize,
@@ -64,8 +64,8 @@ struct Configuration<'a> {
 }
 
 impl Configuration<'_> {
-    /// Whether every sequence of steps that is possible from `other` is also possible from this configuration. If so,
-    /// the search can skip `other`.
+    /// Whether this configuration allows every sequence of steps that `other` allows. If so, the search can skip
+    /// `other`.
     fn covers(&self, other: &Configuration) -> bool {
         self.held == other.held
             && self.writes == other.writes
@@ -85,7 +85,7 @@ struct OrderSearch<'a> {
     operations: &'a [KeyOperation<'a>],
     /// Writes of unknown outcome, in the order of their invocations.
     in_doubt: Vec<usize>,
-    /// Each configuration's order of operations, stored as a linked list of `(operation, index of the previous entry)`.
+    /// Linked lists that record each configuration's order. An entry is `(operation, index of the previous entry)`.
     effects: Vec<(usize, Option<usize>)>,
 }
 

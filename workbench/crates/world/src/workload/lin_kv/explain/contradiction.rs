@@ -16,9 +16,9 @@ const MAX_STEPS: u64 = 2_000;
 pub struct UnexplainedAnswers {
     /// The results, in the order of invocation.
     pub answers: Vec<usize>,
-    /// The first result that no order explains.
+    /// The first result that is impossible in every order of the operations.
     pub failing: usize,
-    /// The longest order that explains the results before `failing`.
+    /// The longest valid order (linearization) of the operations before `failing`.
     pub order: Vec<usize>,
 }
 
@@ -52,8 +52,8 @@ pub fn find(operations: &[KeyOperation], max_steps: u64) -> Option<UnexplainedAn
     Some(UnexplainedAnswers { answers, failing: stuck.operation, order })
 }
 
-/// Whether `answers` contradict each other, whatever the other operations did. The other writes are treated as
-/// indeterminate: each may take effect at any later time, or never. Ignores writes that failed or started after `end`.
+/// Whether `answers` contradict each other, whatever the other operations did. Any other write may take effect at any
+/// time after its invocation, or never. A write is ignored if it failed, or if it started after event `end`.
 fn is_contradiction(operations: &[KeyOperation], answers: &[usize], end: usize) -> bool {
     let known: BTreeSet<usize> = answers.iter().copied().collect_compact();
     let mut useful: BTreeSet<&JsonValue> =

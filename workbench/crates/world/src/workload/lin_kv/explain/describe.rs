@@ -11,7 +11,7 @@ use crate::time::Time;
 use crate::workload::explanation::{Bar, Bars, Focus, FocusMessages, Paragraph, Reason};
 use crate::workload::lin_kv::check::key_history::KeyAction;
 
-/// How many indeterminate operations an explanation describes. The same limit applies to rejected operations.
+/// An explanation describes at most this many indeterminate writes, and at most this many rejected writes.
 const MAX_DOUBTS: usize = 3;
 
 impl ShownOperation {

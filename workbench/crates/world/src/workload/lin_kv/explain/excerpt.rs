@@ -1,8 +1,8 @@
 //! Chooses a few operations to show when a contradiction (a set of results that can't all be true) is too long to read.
 //!
 //! Contradictions get long because clients write only five different values, so each value is written many times. To
-//! prove that a read of 3 is stale, a contradiction must rule out every earlier write of 3, and so must include them
-//! all. A contradiction is even longer if the search that shrinks it reached its step limit.
+//! prove that a read of 3 is stale, a contradiction must include every earlier write of 3. A contradiction can also
+//! stay long because the search that shrinks it has a step limit.
 
 use crate::compact::SortCompact;
 use crate::record::history::Kind;
@@ -11,16 +11,16 @@ use crate::workload::lin_kv::check::key_history::KeyOperation;
 /// The longest contradiction that is shown in full.
 const MAX_ANSWERS: usize = 6;
 
-/// How many of the most recently completed operations are shown.
+/// How many operations `Excerpt::Recent` takes from the end of the contradiction.
 const RECENT: usize = 3;
 
 /// Part of a long contradiction. The *failing* operation is the first operation that can't be linearized.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Excerpt<T> {
-    /// The failing operation observed a value that had been overwritten. Holds the last write of that value, and a
-    /// later operation that left or saw a different value.
+    /// The failing operation observed a value that had been overwritten. The array holds the last write of that value,
+    /// and a later operation that wrote or read a different value.
     Overwritten([T; 2]),
-    /// The last write of the observed value, if any, and the most recently completed operations.
+    /// The most recently completed operations, and the last write (if any) of the value that the failing operation saw.
     Recent(Vec<T>),
 }
 

@@ -19,11 +19,11 @@ use crate::workload::explanation::{MAX_EXPLAINED, got};
 /// An explanation shows only the end of a linearization order: at most this many operations.
 const MAX_SHOWN: usize = 10;
 
-/// If a result in the explanation observed a value, the writes of that value are useful context. The explanation adds
-/// those writes, unless there are more than this many.
+/// For context, an explanation adds the writes whose values were observed, unless there are more than this many.
 const MAX_SOURCES: usize = 2;
 
-/// A set of results that can't all be true for one key, whatever the other operations did.
+/// A set of results that can't all be true for one key, whatever the other operations did. In the fields below, a value
+/// is *observed* if one of these operations read it, or expected it in a `cas`.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct ImpossibleAnswers {
@@ -32,18 +32,18 @@ pub struct ImpossibleAnswers {
     pub answers: Vec<ShownOperation>,
     /// Whether each operation started after the previous one had completed.
     pub one_by_one: bool,
-    /// An observed value whose possible writers are all in `answers`, if there is such a value.
+    /// An observed value that only the operations in `answers` can have written. `None` if there is no such value.
     pub only_source: Option<JsonValue>,
     /// Indeterminate writes of an observed value. They may have taken effect at any time, or never.
     pub in_doubt: Vec<ShownOperation>,
     /// Rejected writes that seem to have taken effect: their value was observed, and no other operation wrote it.
     pub refused: Vec<ShownOperation>,
-    /// The last few operations of the longest order that explains the results before `failing`.
+    /// The last few operations of the longest linearization that the search found before `failing`.
     pub order: Vec<ShownOperation>,
-    /// The other successful writes of observed values, if there were too many to add to `answers`.
+    /// Successful writes of observed values that were omitted from `answers`, because there were too many.
     #[serde(skip)]
     omitted_sources: Vec<ShownOperation>,
-    /// The first result that no order explains.
+    /// The first result that is impossible in every order of the operations.
     #[serde(skip)]
     failing: ShownOperation,
     /// The operations to show alongside `failing`, if `answers` is too long to show in full.
@@ -66,8 +66,7 @@ pub struct ShownOperation {
     /// Why the operation failed, if it did: `error 11`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,
-    /// The earliest time at which the operation can have taken effect, assuming that operations took effect in the
-    /// order that the explanation shows. `None` if the operation is not part of that order.
+    /// The operation's earliest possible time in the linearization shown. `None` if it isn't in that linearization.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub effect: Option<Time>,
 }

@@ -7,7 +7,7 @@ use crate::names::NodeNames;
 use crate::record::history::{Event, History, Kind, Value};
 
 /// For each node, finds the acknowledged values that are missing from its last successful final read. A value counts
-/// only if it was acknowledged before that read started. Omits nodes that have no such read or no missing values.
+/// only if it was acknowledged before that read started. Returns only the nodes with missing values.
 pub fn find(history: &History, nodes: &NodeNames, add: &str) -> Vec<(String, Vec<usize>)> {
     let mut final_reads: BTreeMap<usize, (&Event, &Event)> = BTreeMap::new();
     let mut acknowledged: Vec<(usize, usize)> = vec![];

@@ -16,10 +16,10 @@ use crate::record::outages::outages;
 pub struct ValuesResults {
     /// The outcome of each value, by the rules of Jepsen's `set-full`.
     pub set_full: SetFullResults,
-    /// The acknowledged values missing from each node's final read, in ascending order. Omits nodes that miss nothing.
+    /// Each node whose final read is missing acknowledged values, with those values in ascending order.
     pub incomplete: Vec<(String, Vec<usize>)>,
-    /// Whether `--strict` is on. If so, the run is invalid if a final read is missing a value, or if a read returned a
-    /// value that no client had sent. Maelstrom checks for neither.
+    /// Whether `--strict` is on. It requires that final reads contain every acknowledged value, and that reads return
+    /// only values that a client had sent. Maelstrom checks neither rule.
     pub strict: bool,
     /// Whether any node was down or paused. If so, every node's final read must be complete, even without `--strict`.
     pub had_outages: bool,
@@ -30,9 +30,9 @@ pub struct ValuesResults {
 }
 
 impl ValuesResults {
-    /// The run is invalid if a value was lost. With `--strict`, it is also invalid if a final read is missing a value,
-    /// or if a read returned a value that no client had sent. If a node was killed or paused, the run is also invalid
-    /// if a final read is missing a value, or if all of a node's final reads failed.
+    /// A valid run loses no value. With `--strict`, every final read must also be complete, and reads must return only
+    /// values that a client had sent. If any node was killed or paused, every final read must be complete, and `unread`
+    /// must be empty.
     pub fn verdict(&self) -> Verdict {
         let is_exact = self.incomplete.is_empty() && !self.has_made_up_values();
         let has_recovered = self.incomplete.is_empty() && self.unread.is_empty();

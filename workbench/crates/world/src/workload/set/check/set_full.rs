@@ -1,10 +1,13 @@
 //! The set-full checker: classifies each value added to a set as stable, lost or never read.
 //!
-//! A value is *known* once its add is acknowledged or a read returns it. Each value is judged by the successful read
-//! that started last. (Reads that completed before the add was invoked don't count.) The value is *stable* if that read
-//! contains it. The value is *lost* if that read omits it, and started after the value was known. Otherwise the value
-//! is *never read*. A stable value is also *stale* if an earlier read omitted it, and that read started at least a
-//! millisecond after the value was known.
+//! A value is *known* once a node acknowledges adding it, or a read returns it. The successful read that started last
+//! decides the value's outcome. (Reads that completed before a client sent the value don't count.)
+//!
+//! - *Stable*: that read contains the value.
+//! - *Lost*: that read omits the value, and started after the value was known.
+//! - *Never read*: any other case.
+//!
+//! A stable value is also *stale* if it is missing from a read that started at least 1 ms after the value was known.
 //!
 //! ```text
 //!   0 ms  add 0, 1 and 2: ok     value 0: stable
@@ -13,14 +16,14 @@
 //! 300 ms  add 3: ok              value 3: never read
 //! ```
 //!
-//! The history is invalid if any value is lost. Otherwise it is valid if at least one value is stable, and the verdict
-//! is unknown if none is. Stale reads are allowed: the set only has to be eventually consistent.
+//! The history is invalid if any value is lost. If every value is "never read", the verdict is unknown. Otherwise the
+//! history is valid. Stale reads are allowed: the set only has to be eventually consistent.
 //!
 //! The checker treats the cluster as one set, and ignores which node served a read. So a value can be stable although
 //! some node never received it; the `incomplete` module finds those values.
 //!
 //! For each value, the checker needs the last read that contains it and the last read that omits it. One backward pass
-//! over the reads finds them all. The values are stored in bit sets, so one bitwise operation handles many values.
+//! over the reads covers all values. The values are stored in bit sets, so one bitwise operation handles many values.
 //!
 //! The rules follow Jepsen's `jepsen.checker/set-full`, which Maelstrom uses for the `broadcast` and `g-set` workloads.
 
@@ -52,9 +55,9 @@ pub struct Element {
     pub value: usize,
     /// The value's outcome.
     pub outcome: Outcome,
-    /// In milliseconds, how long a stable value took to appear (`known` to `last_absent`), or how long a lost value
-    /// survived (`known` to `last_present`). Zero if that read doesn't exist, or started before `known`. `None` if the
-    /// outcome is `NeverRead`.
+    /// For a stable value, how long it took to appear: the milliseconds from `known` to `last_absent`. For a lost
+    /// value, how long it survived: from `known` to `last_present`. The latency is zero if the second event is missing
+    /// or precedes `known`. It is `None` if the outcome is `NeverRead`.
     pub latency: Option<u64>,
     /// The first event that proved the value was in the set: an acknowledgement or a read.
     pub known: Option<usize>,
@@ -213,8 +216,8 @@ fn all(length: usize) -> FixedBitSet {
     all
 }
 
-/// Finds the values in `waiting` that `read` contains or, if `present` is false, that `read` omits. Removes each one
-/// from `waiting`, and passes it to `found`. Skips values that were added after the read completed.
+/// Removes values from `waiting`, and passes each to `found`. If `present` is true, takes the values that `read`
+/// contains. Otherwise takes the values that `read` omits. Skips values that were added after the read completed.
 fn take(waiting: &mut FixedBitSet, read: &Read, present: bool, mut found: impl FnMut(usize)) {
     const BITS: usize = usize::BITS as usize;
     let contained = read.elements.issued().as_slice();

@@ -61,9 +61,8 @@ impl Reason for BrokenLog {
         paragraph
     }
 
-    /// The nodes whose outages may explain the anomaly. Each node comes with the latest time at which an outage could
-    /// have caused the anomaly. For a missing message, that time is `Time::MAX`, because a node can lose a message at
-    /// any point before the final polls.
+    /// The nodes whose outages may explain the anomaly, as `(node, time)`. Outages after that time don't matter. For a
+    /// missing message, the time is `Time::MAX`, because a node can lose the message at any point in the run.
     fn suspects(&self) -> Vec<(String, Time)> {
         let mut suspects: Vec<_> =
             self.answers.iter().map(|answer| (answer.node.clone(), answer.at)).collect();
