@@ -134,7 +134,7 @@ fn check(history: &History) -> UniqueIdsResults {
     let generated = events.filter(|event| (event.kind, event.f) == (Kind::Ok, "generate"));
     let ids: Vec<JsonValue> = generated.filter_map(|event| event.value.json()).collect();
     let mut sorted: Vec<_> = ids.iter().map(|id| (JsonKey::from(id), id)).collect();
-    // The sort is stable, so each group of equal IDs is shown in the form in which it was first returned.
+    // Equal IDs may be spelled differently. The sort is stable, so the report shows the first spelling returned.
     sorted.sort_by(|(one, _), (other, _)| one.cmp(other));
     let frequencies =
         || sorted.chunk_by(|one, other| one.0 == other.0).map(|equal| (equal[0].1, equal.len()));
@@ -151,7 +151,7 @@ fn check(history: &History) -> UniqueIdsResults {
     }
 }
 
-/// How many of the most frequent duplicates `results.edn` lists, as in Jepsen.
+/// `results.edn` lists at most this many duplicates, as in Jepsen. The most frequent duplicates are chosen.
 const MAX_DUPLICATES: usize = 48;
 
 impl WorkloadResults for UniqueIdsResults {
@@ -287,17 +287,17 @@ pub struct Issued {
     pub node: String,
     /// The client process that requested the ID.
     pub process: u64,
-    /// A kill or pause of the node since the previous reply with the same ID. If there were several, the latest is
-    /// chosen, and kills take priority over pauses.
+    /// A kill or pause of the node since the previous reply with the same ID. If there were several, this is the latest
+    /// kill, or else the latest pause.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outage: Option<Outage>,
-    /// The node's very first ID, as JSON, if the node started again from that ID after being killed in `outage`. This
-    /// suggests that the node lost its counter.
+    /// Set if `outage` is a kill, and the node's first ID after the restart equals its very first ID. This suggests
+    /// that the node lost its counter. Holds that ID as JSON.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub began_again: Option<String>,
 }
 
-/// Finds the replies for the first [`MAX_EXPLAINED`] IDs in `duplicated`, which must be sorted.
+/// Finds the replies that returned each of the first [`MAX_EXPLAINED`] IDs. `duplicated` must be sorted by ID.
 fn explain(
     nodes: &NodeNames,
     history: &History,

@@ -22,10 +22,10 @@ use crate::workload::{Explanation, Tile, WorkloadResults};
 const QUANTILE_KEYS: [Edn; 5] =
     [Edn::Int(0), Edn::Float(0.5), Edn::Float(0.95), Edn::Float(0.99), Edn::Int(1)];
 
-/// Printed below a finding if that finding makes the run invalid only because `--strict` is on.
+/// Printed below a finding that would be tolerated without `--strict`.
 const IS_INVALID: &str = "and that makes the run invalid (--strict)";
 
-/// Printed below a finding if that finding makes the run invalid only because a node was killed or paused.
+/// Printed below a finding that is tolerated only in runs without kills or pauses.
 const HAS_NOT_RECOVERED: &str = "and after a kill or a pause, that makes the run invalid";
 
 /// The results of the set checks, and the operation that added the values.
@@ -225,7 +225,7 @@ fn labelled(
     rows.enumerate().map(|(index, words)| (if index == 0 { label } else { "" }, words)).collect()
 }
 
-/// Formats the set-full results, with the keys in the order in which Maelstrom prints them.
+/// Formats the results of `set-full`, Jepsen's set checker. The keys are in the same order as in Maelstrom's output.
 fn set_full(results: &SetFullResults) -> Edn {
     let stable = results.with(Outcome::Stable);
     let lost = results.with(Outcome::Lost);
@@ -263,7 +263,7 @@ fn quantiles(latencies: &Quantiles) -> Edn {
     Edn::Map(QUANTILE_KEYS.into_iter().zip(latencies).collect())
 }
 
-/// Formats an event for the set-full results, in which an operation such as `broadcast` is called `:add`.
+/// Formats an event for the set-full results. In those results, every write is called `:add`, even a `broadcast`.
 fn set_full_operation(event: &Event) -> Edn {
     let f = if event.f == "read" { "read" } else { "add" };
     operation(&Event { f, ..event.clone() }, value(event))

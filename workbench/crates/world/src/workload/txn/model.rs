@@ -15,8 +15,8 @@ macro_rules! models {
         }
 
         impl Model {
-            /// For each model, the weaker models that it directly implies. `CLOSURES` requires each model to be
-            /// declared after the models that it implies.
+            /// For each model, the weaker models that it directly implies. Weaker models must be declared first,
+            /// because `CLOSURES` is computed in the order of declaration.
             const IMPLIED: &[&[Model]] = &[$(&[$(Model::$implied),*],)*];
         }
     };
@@ -106,7 +106,7 @@ impl Model {
         self >= Model::Causal
     }
 
-    /// The guarantee that the checker can't test for this model, if any. As in Maelstrom, a weaker model is tested.
+    /// The part of this model that can't be tested, if any. Like Maelstrom, the checker tests a weaker model instead.
     pub(super) fn blind_spot(self) -> Option<&'static str> {
         use Model::*;
         Some(match self {

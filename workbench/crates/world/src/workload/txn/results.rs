@@ -33,7 +33,7 @@ impl TransactionResults {
     fn ranked(&self) -> Vec<Anomaly> {
         let mut ranked: Vec<Anomaly> = self.wrong_replies().collect();
         let reported = &self.judgement.reported;
-        // `EmptyGraph` only says that no transaction depends on another, so omit it if anything else was found.
+        // `EmptyGraph` (no transaction depends on another) says little, so omit it if another anomaly is reported.
         let says_more = |anomaly: &Anomaly| *anomaly != Anomaly::EmptyGraph || reported.len() == 1;
         let others = reported.iter().filter(|anomaly| !Anomaly::WRONG_REPLIES.contains(anomaly));
         ranked.extend(others.copied().filter(says_more));
@@ -70,8 +70,8 @@ impl TransactionResults {
             if model.is_unchecked() {
                 return Some(format!("{} is not checked at all for transactions", model.name()));
             }
-            // Models stronger than cursor stability can't be fully checked on registers, which reveal only part of the
-            // order of writes. Serializable models are the exception: the search for a serial order verifies them.
+            // Registers reveal only part of the order of writes, so models stronger than cursor stability can't be
+            // fully checked. Serializable models are the exception: the search for a serial order verifies them.
             let needs_write_order = self.objects == Objects::Registers
                 && model.implies(Model::CursorStability)
                 && *model != Model::CursorStability
@@ -132,7 +132,7 @@ impl TransactionResults {
     }
 }
 
-/// The models as a sorted set, with Elle's names.
+/// The models as a sorted set, named as in Elle, Jepsen's transaction checker.
 fn names<'a>(models: impl IntoIterator<Item = &'a Model>) -> Edn {
     let name = |model: &Model| match model {
         Model::StrictSerializable => "strong-serializable".to_owned(),

@@ -27,7 +27,7 @@ pub struct SentCopy {
     pub duplicate: bool,
     /// The name of the node or the service that sent it.
     pub from: String,
-    /// Whether the value appeared only inside a string or a float. If so, the digits may match only by coincidence.
+    /// Whether the value's digits appeared only inside a string or a float. Such a match may be a coincidence.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub hidden: bool,
     /// When it was sent.
@@ -37,11 +37,11 @@ pub struct SentCopy {
     pub fate: Fate,
 }
 
-/// The copies of a value that were sent to a node.
+/// A summary of the copies of one value that were sent to one node.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Copies {
     pub sent: usize,
-    /// How many copies were delivered before the read that missed the value.
+    /// How many copies were delivered before the start of the node's read that was missing the value.
     pub delivered: usize,
     /// How many copies were delivered after that read started.
     pub late: usize,
@@ -72,9 +72,9 @@ impl Holder {
 
 /// The values that were sent to each node.
 ///
-/// The workbench doesn't know the nodes' protocol, so any number in a message could be a value that a client added. But
-/// if a field ever holds a number that no client has added yet, that field must have another purpose, such as holding a
-/// sequence number. Numbers in such a field don't count as copies.
+/// The workbench doesn't know the nodes' protocol, so any number in a message could be a value that a client added. To
+/// avoid false matches, it ignores fields with another purpose, such as sequence numbers. A field is ignored if it ever
+/// holds a number that no client has added yet.
 pub struct SentValues<'a> {
     nodes: &'a NodeNames,
     /// When clients sent each value.
@@ -82,7 +82,7 @@ pub struct SentValues<'a> {
     fields: FieldIds,
     /// The fields that hold something other than values.
     others: BTreeSet<FieldId>,
-    /// The time of the read that missed each value.
+    /// For each miss, the start time of the read that was missing the value.
     misses: BTreeMap<Miss, Time>,
     /// The copies of each missing value, grouped by the fields that held the value. If the value appeared only inside a
     /// string or a float, the set of fields is empty.
@@ -91,7 +91,7 @@ pub struct SentValues<'a> {
     named: BTreeMap<(usize, FieldId), FixedBitSet>,
     /// When each node was last sent a string that looks encoded.
     opaque: BTreeMap<usize, Time>,
-    /// The values that their holders never forwarded in any message. A subset of the `watched` argument of `read`.
+    /// The values that were never forwarded by the node that held them. See [`Self::read`].
     pub unsent: BTreeMap<usize, Holder>,
 }
 
@@ -99,8 +99,8 @@ impl SentValues<'_> {
     /// Scans `journal`, the record of all messages, for copies of the values in `misses`. `added_at` says when clients
     /// sent each value.
     ///
-    /// `watched` maps values to the nodes that held them. If a node sent no message that could have carried its value
-    /// while holding it, the entry ends up in `unsent`.
+    /// `watched` maps each value of interest to a node that held it. An entry ends up in `unsent` if, during the
+    /// holder's interval, none of the holder's messages could have carried the value.
     pub fn read<'a>(
         nodes: &'a NodeNames,
         added_at: &'a [Time],
@@ -196,8 +196,8 @@ impl SentValues<'_> {
         self.others.is_empty() || fields.any(|field| !self.others.contains(field))
     }
 
-    /// Whether we can tell how every value in `known` reached `node`: either directly from a client (`from_client`), or
-    /// in a message field that we can read.
+    /// Whether we can tell how every value in `known` reached `node`. Each value must have come directly from a client
+    /// (`from_client`), or in a message field that carries values.
     pub fn has_named(&self, node: usize, known: &ValueSet, from_client: &FixedBitSet) -> bool {
         let mut named = from_client.clone();
         for ((_, field), values) in self.named.range((node, 0)..(node + 1, 0)) {

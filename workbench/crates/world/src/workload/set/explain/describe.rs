@@ -98,9 +98,9 @@ impl Reason for MissingValue {
 
     /// The nodes whose outages may explain the missing value, each with the latest time at which an outage is relevant.
     ///
-    /// If the value was never sent to a node, there are two suspects: that node, and the node that the client
-    /// contacted. Their outages are relevant up to the client's request. But if the value may have been sent in an
-    /// encoding that we can't read, the receiver's outages are relevant up to the read that missed the value.
+    /// If the value was never sent to some node, the suspects are that node and the node that the client contacted.
+    /// Only outages up to the client's request are relevant. But the value may have been sent in an encoding that we
+    /// can't read. In that case, the receiver's outages are relevant up to the receiver's last read.
     fn suspects(&self) -> Vec<(String, Time)> {
         let unsent = self
             .lacking
@@ -140,7 +140,7 @@ impl MissingValue {
         joined(lacking.map(|lacking| lacking.node.as_str()), and)
     }
 
-    /// Groups the nodes that are missing the value by what happened to their copies.
+    /// Groups the nodes that are missing the value. Nodes share a group if their copies had the same fate.
     fn alike(&self, partitions: &[PartitionRecord]) -> Vec<Vec<&MissingOn>> {
         let mut groups: Vec<Vec<&MissingOn>> = vec![];
         for lacking in self.lacking.iter().filter(|lacking| lacking.mistyped.is_none()) {

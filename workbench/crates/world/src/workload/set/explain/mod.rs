@@ -24,7 +24,7 @@ use crate::time::Time;
 use crate::workload::Explanation;
 use crate::workload::explanation::{MAX_EXPLAINED, got, one_of_each_first};
 
-/// How many of the nodes that are missing a value are described. The rest are only counted.
+/// An explanation describes at most this many nodes that are missing a value, and only counts the rest.
 const DESCRIBED: usize = 10;
 
 /// A value that was lost, or that was missing from a node at the end of the run.
@@ -33,7 +33,7 @@ const DESCRIBED: usize = 10;
 pub struct MissingValue {
     /// The value.
     pub value: usize,
-    /// Whether the value was lost by Maelstrom's rules, rather than only missing from some nodes.
+    /// True if Maelstrom would count the value as lost. False if the value is only missing from some nodes.
     pub lost: bool,
     /// The node to which a client sent the value, and when.
     pub asked: NodeAt,
@@ -80,9 +80,9 @@ pub struct MissingOn {
     /// The kill that may have erased the value: the first kill after the node last had the value, but before `read`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kill: Option<Outage>,
-    /// How many copies of the value (messages that carried it) were sent to the node. If no message clearly carried the
-    /// value, this counts the messages that had the value inside a string or a float. A message that the network
-    /// duplicated (`--duplicate`) counts twice.
+    /// How many copies of the value were sent to the node. A copy is a message that carried the value. If there were no
+    /// clear copies, messages count if they had the value's digits inside a string or a float. A message that the
+    /// network duplicated (`--duplicate`) counts twice.
     pub sent: usize,
     /// How many of these copies were delivered before the read started.
     pub delivered: usize,
@@ -128,9 +128,9 @@ fn is_zero(count: &usize) -> bool {
     *count == 0
 }
 
-/// Explains the values that were lost, and the values that are only missing from some nodes ("incomplete"). The
-/// explanation starts with one value of each kind. `add` names the operation that adds a value. `journal`, the record
-/// of all messages, is read only if values are missing.
+/// Explains the values that were lost, and the "incomplete" values, which are only missing from some nodes. The
+/// explanation starts with one value of each kind. `add` is the name of the operation that adds a value. `journal` is
+/// the record of all messages, and is read only if values are missing.
 pub fn explain(
     nodes: &NodeNames,
     history: &History,
@@ -195,7 +195,7 @@ impl<'a> ValueReads<'a> {
                 None => Proof::Told(invocation.time),
             };
             let element = &set_full.elements[value];
-            // A read may omit the value if the read started before the value was first acknowledged or returned.
+            // A read must contain the value only if it started after the value was first acknowledged or returned.
             let misses = |read: &OkRead| Some(read.index) > element.known && !read.has(value);
             let lacking = self.reads.iter().filter_map(|(&reader, reads)| {
                 let last = reads.last().filter(|read| misses(read))?;
@@ -235,7 +235,7 @@ impl<'a> ValueReads<'a> {
         explained.collect()
     }
 
-    /// Scans the journal for the messages that carried each missing value to the nodes that are missing it.
+    /// For each node that is missing a value, scans the journal for messages that carried the value to that node.
     fn follow_copies(
         &self,
         nodes: &NodeNames,

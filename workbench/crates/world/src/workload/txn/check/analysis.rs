@@ -50,7 +50,7 @@ struct Dependencies<'a> {
 }
 
 impl Dependencies<'_> {
-    /// Adds the graph's cycles to `anomalies`. Also reports an empty graph, and a search that reached its limit.
+    /// Adds the graph's cycles to `anomalies`. Also adds an anomaly if the graph is empty, or if the search gave up.
     fn check(&self, anomalies: &mut BTreeMap<Anomaly, Vec<Evidence>>) {
         let all = &self.transactions.all;
         let graph = graph::build(all, &self.versions, self.objects, self.order);

@@ -14,14 +14,14 @@ pub enum Anomaly {
     IntermediateRead,
     /// A read that contradicts its own transaction's earlier reads or writes.
     Internal,
-    /// A read of an element that the same transaction appends later.
+    /// A read of a list element that the reading transaction only appends later.
     FutureRead,
     /// A list that contains an element twice.
     DuplicateElements,
     /// Two lists that were read from one key, neither of which is a prefix of the other.
     IncompatibleOrder,
-    /// A list in which an element from a committed transaction follows an element from an aborted transaction. The read
-    /// that returned the list is also reported as an aborted read.
+    /// A list in which a committed transaction's element follows an aborted transaction's element. The read that
+    /// returned the list is also reported as an aborted read.
     DirtyUpdate,
     /// Two transactions that both read the same value of a key, and then wrote that key.
     LostUpdate,
@@ -39,10 +39,10 @@ pub enum Anomaly {
     MissingWrite,
     /// A key whose final reads differ between nodes. Maelstrom makes no final reads.
     Diverged,
-    /// An acknowledged write that was lost: the final reads return a provably older value. For example, a value is
-    /// provably older if the writing node had already seen it before the write.
+    /// An acknowledged write that was lost: the final reads return a value that is provably older than the write. For
+    /// example, the node that executed the write had already read that value.
     LostWrite,
-    /// No transaction depends on another, so there is nothing to check.
+    /// The dependency graph has no edges between transactions, so there is nothing to check.
     EmptyGraph,
     /// The search for cycles reached its limit.
     SearchLimit,
@@ -66,7 +66,7 @@ pub enum CycleKind {
 /// An order of transactions that doesn't depend on their reads and writes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TransactionOrder {
-    /// The order within each client process.
+    /// The order in which each client (a "process" in the history) sent its transactions.
     Process,
     /// Real-time order: one transaction completed before the other started.
     Realtime,
@@ -229,7 +229,7 @@ impl Anomaly {
         if is_redundant { String::new() } else { format!(" ({name})") }
     }
 
-    /// Whether only a workbench flag can make the anomaly a violation, because no consistency model forbids it.
+    /// Whether every consistency model allows the anomaly, but a flag such as `--strict` can forbid it.
     pub fn is_forbidden_only_by_flags(self) -> bool {
         let is_about_the_check = matches!(self, Anomaly::EmptyGraph | Anomaly::SearchLimit);
         self.forbidden_by().is_empty() && !is_about_the_check

@@ -11,19 +11,19 @@ use super::anomaly::{CycleKind, TransactionOrder};
 use super::graph::{Graph, Relation};
 use crate::compact::{CollectCompact, SortCompact};
 
-/// How many edges the search for a shortest cycle may follow. If the search reaches this limit, a [`OneOverwritten`]
-/// cycle may go undetected. A separate fast test still detects the other kinds, but gives no example.
+/// The search for a shortest cycle gives up after following this many edges. It may then miss a [`OneOverwritten`]
+/// cycle. Cycles of the other kinds are still detected by a separate fast test, but without an example.
 const MAX_EDGES: usize = 1_000_000;
 
-/// The kind of a cycle, and the process or real-time order that it needs, if any.
+/// The kind of a cycle, and the order (process or real-time) whose edges the cycle uses, if any.
 pub type CycleName = (CycleKind, Option<TransactionOrder>);
 
 /// The cycles of a graph.
 #[derive(Debug, Default)]
 pub struct Cycles {
-    /// The shortest cycle of each kind in each strongly connected component, as a list of transactions. The kinds
-    /// overlap: every `Writes` cycle is also a `Flow` cycle, for example. So if a component has a `Writes` cycle, the
-    /// search for `Flow` cycles is skipped. The same goes for the other kinds that overlap.
+    /// The shortest cycle of each kind in each strongly connected component, as a list of transactions. Some kinds
+    /// include others: for example, every `Writes` cycle is also a `Flow` cycle. If a component has a cycle of the
+    /// narrower kind, the search for the broader kind is skipped.
     pub found: Vec<Vec<usize>>,
     /// The kinds of cycle that are proven to exist, with or without an example.
     pub exist: BTreeSet<CycleName>,
@@ -43,8 +43,8 @@ pub fn find(
 ) -> Cycles {
     let mut cycles = Cycles::default();
     let mut components = kosaraju_scc(graph);
-    // Nodes that aren't transactions are junctions. A cycle never consists of just one transaction and some junctions,
-    // so a component with several nodes has at least two transactions.
+    // Besides transactions, the graph has helper nodes called junctions. No path leads from a transaction back to
+    // itself through junctions alone, so a component with several nodes has at least two transactions.
     components.retain(|nodes| nodes.len() > 1);
     components.iter_mut().for_each(|nodes| nodes.sort_compact());
     components.sort_compact();
@@ -93,7 +93,7 @@ impl<'a> Component<'a> {
         }
     }
 
-    /// Searches for each kind of cycle, the most serious first: once without the edges of `order`, then with them.
+    /// Searches for each kind of cycle, most serious first. A first pass ignores `order`'s edges; a second uses them.
     fn search(
         &self,
         order: Option<TransactionOrder>,
@@ -129,8 +129,8 @@ impl<'a> Component<'a> {
         }
     }
 
-    /// The transactions to search from. For every kind except [`OneOverwritten`], each of these transactions is known
-    /// to be on a cycle of that kind.
+    /// The transactions at which to start searching for cycles of `walk`'s kind. Each transaction is known to be on
+    /// such a cycle, unless the kind is [`OneOverwritten`].
     fn starts(&self, walk: &Walk) -> BTreeSet<usize> {
         let edges = self.edges.iter().enumerate();
         let edges =
@@ -175,8 +175,8 @@ impl<'a> Component<'a> {
     }
 }
 
-/// A search for cycles of one kind. One kind forbids two read-write edges in a row, so the search tracks a *state*: 1
-/// if the next edge must not be a read-write edge, and 0 otherwise.
+/// A search for cycles of one kind. A [`SomeOverwritten`] cycle can't have two read-write edges in a row, so the search
+/// tracks a *state*: 1 if the next edge must not be a read-write edge, and 0 otherwise.
 struct Walk {
     kind: CycleKind,
     order: Option<TransactionOrder>,
@@ -189,7 +189,7 @@ struct Walk {
 struct Stop {
     node: usize,
     state: usize,
-    /// The index of the previous stop in the trail.
+    /// The index of the previous stop in `trail`, the list of all stops so far.
     before: usize,
 }
 
@@ -223,7 +223,7 @@ impl Walk {
         }
     }
 
-    /// Searches breadth first for the shortest cycle through `start` that has fewer than `below` transactions.
+    /// Finds the shortest cycle through `start`, breadth first. Ignores cycles of `below` or more transactions.
     fn cycle(&mut self, component: &Component, start: usize, below: usize) -> Option<Vec<usize>> {
         let mut trail = vec![Stop { node: start, state: 0, before: 0 }];
         let mut level = vec![0];

@@ -58,7 +58,7 @@ pub struct Numbering {
 }
 
 impl Numbering {
-    /// How many entries one insertion may add to the list. A datum that would need more goes into the map.
+    /// One insertion may grow the list by at most this many entries. If it would need more, the map is used instead.
     const MAX_GAP: usize = 32;
 
     pub fn get(&self, name: &Datum) -> Option<usize> {

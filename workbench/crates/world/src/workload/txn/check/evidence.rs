@@ -15,7 +15,7 @@ pub enum Evidence {
     /// A read that contradicts its transaction's earlier steps. The read should have returned `expected`. If `is_end`
     /// is true, any list that ends with `expected` would have been correct.
     Unexpected { read: StepId, expected: Vec<ValueId>, is_end: bool },
-    /// A read of an element that its own transaction appends later.
+    /// A read of a list element that the reading transaction only appends later.
     Early { read: StepId, element: ValueId },
     /// Transactions that each read the same value of a key, and then wrote to that key.
     Collision { key: KeyId, value: Vec<ValueId>, transactions: Vec<usize> },
@@ -31,19 +31,19 @@ pub enum Evidence {
     Altered(usize),
     /// A read of a value that no client wrote.
     Unwritten(StepId),
-    /// A read of null, although `writer` had written the key. `since` is the earliest time at which the reader's node
-    /// could have known of the write. That is normally the time of the acknowledgement. If a partition or an outage
-    /// could have delayed the write on its way from another node, `since` is when that fault ended.
+    /// A read of null, although `writer` had written the key. `since` is the time from which the reader's node could
+    /// have known of the write. That is normally when the write was acknowledged. But a partition or an outage may have
+    /// delayed replication from another node. In that case, `since` is when that fault ended.
     Missing { read: StepId, writer: usize, since: Time },
     /// The node `reader` returned many values, but none that was written at the node `writer`.
     NeverShown { writer: usize, reader: usize },
-    /// Each node's final read of a key on which the nodes disagree.
+    /// The nodes disagree on `key`. `reads` holds each node's final read of the key.
     Diverged { key: KeyId, reads: Vec<StepId> },
-    /// An acknowledged write, `lost`, that the final `reads` don't reflect. `known` proves that the final value is
-    /// older than `lost`: it is an earlier step in which the same node read or wrote that value. A list or a null final
-    /// value needs no such proof, so `known` is then `None`.
+    /// The write `lost` was acknowledged, but the final `reads` don't reflect it. `known` is an earlier step in which
+    /// the same node read or wrote the final value. That step proves that the final value is older than `lost`. `known`
+    /// is `None` if the final value is a list or null, because no proof is needed then.
     LostWrite { key: KeyId, lost: StepId, known: Option<StepId>, reads: Vec<StepId> },
-    /// The anomaly must exist, but there is no example.
+    /// The anomaly is certain, but there is no example to show.
     Certain,
 }
 

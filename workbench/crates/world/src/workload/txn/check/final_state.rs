@@ -78,7 +78,7 @@ impl fmt::Display for FinalState {
     }
 }
 
-/// The last final read of each key at each node that answered.
+/// For each key, one final read per node that replied. If a node was read several times, the latest read is used.
 fn final_reads(transactions: &Transactions) -> BTreeMap<KeyId, Vec<StepId>> {
     let mut keys: BTreeMap<KeyId, BTreeMap<usize, StepId>> = BTreeMap::new();
     for (read, key, _) in transactions.reads() {
@@ -100,13 +100,13 @@ struct EndedRun<'a> {
     history: &'a History,
     transactions: &'a Transactions,
     objects: Objects,
-    /// The writes to each key. For registers, only a transaction's last write to the key counts. Failed transactions
-    /// are omitted, and so are transactions whose reply doesn't match the request.
+    /// The writes to each key. For registers, only a transaction's last write to the key counts. A transaction's writes
+    /// are omitted if it failed, or if its reply doesn't match the request.
     writes: Vec<Vec<Write>>,
     /// The step that wrote each value. `None` if no step wrote the value, or if several steps did.
     writers: Vec<Option<StepId>>,
-    /// For each transaction, the first time that another transaction read one of its writes. The time is given as the
-    /// index of the reading transaction's completion event.
+    /// For each transaction, when one of its writes was first read by another transaction. The time is given as the
+    /// index of the reader's completion event.
     seen: Vec<Option<usize>>,
     /// Maps `(value, node)` to the first successful step that read or wrote the value at the node. Covers only the
     /// values that final reads returned.
@@ -207,8 +207,8 @@ impl<'a> EndedRun<'a> {
         reads.iter().filter_map(|read| self.transactions.all[read.transaction].completed)
     }
 
-    /// Whether a difference between these reads proves that the nodes diverged. The difference proves nothing if an
-    /// indeterminate transaction may have executed between the reads.
+    /// Whether a difference between these reads proves that the nodes diverged. The difference proves nothing if a
+    /// transaction with an unknown outcome may have taken effect between the reads.
     fn is_certain(&self, reads: &[StepId]) -> bool {
         let first = self.ends(reads).min().unwrap_or_default();
         let mut writers = reads.iter().flat_map(|read| self.shown(*read));
@@ -219,9 +219,9 @@ impl<'a> EndedRun<'a> {
 
     /// Finds the latest acknowledged write that the final `reads` should reflect but don't.
     ///
-    /// If a register ends with a different value, that value may simply have overwritten the write. So the write counts
-    /// as lost only if it is known to be newer than the final value. That is the case if the node that executed the
-    /// write had already read or written the final value.
+    /// A register's final value may legitimately have overwritten the write. So the write counts as lost only if it is
+    /// known to be newer than the final value. A write is known to be newer if its node had already read or written the
+    /// final value.
     fn lost_write(&self, key: KeyId, reads: Vec<StepId>) -> Option<Evidence> {
         let all = &self.transactions.all;
         let kept = self.shown(reads[0]);
@@ -249,13 +249,13 @@ impl<'a> EndedRun<'a> {
         Some(Evidence::LostWrite { key, lost, known, reads })
     }
 
-    /// Whether `event` has a strictly earlier time than `other`. Nodes can't order events that have equal times.
+    /// Whether `event` has a strictly earlier time than `other`. If the times are equal, a node can't tell the order.
     fn is_earlier(&self, event: usize, other: usize) -> bool {
         let events = self.history.events();
         events[event].time < events[other].time
     }
 
-    /// Infers write-write dependencies from a register's final value: all other writes precede the write of that value.
+    /// Infers write-write dependencies for a register: the write of the final value comes after all other writes.
     fn last_write(&self, key: KeyId, reads: &[StepId]) -> Vec<Dependency> {
         let writes = &self.writes[key];
         let kept = self.shown(reads[0]).first().filter(|_| self.objects == Objects::Registers);

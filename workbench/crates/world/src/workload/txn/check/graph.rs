@@ -33,13 +33,13 @@ pub enum Relation {
     Ordered(TransactionOrder),
 }
 
-/// The dependency graph. Its first nodes are the transactions, by index. The rest are junctions: extra nodes that link
-/// n transactions to m others with about n + m edges instead of n × m. Edges from a junction carry no `Relation`.
+/// The dependency graph. Node `i` is transaction `i`. Any further nodes are *junctions*, which save edges: linking n
+/// transactions to m others takes about n + m edges instead of n × m. Edges from a junction carry no `Relation`.
 pub type Graph = DiGraph<(), Option<Relation>>;
 
 /// Builds the graph of `transactions` from the `versions` of all keys, plus the edges of `order`.
 ///
-/// As in Elle, a transaction gets an edge to itself if it reads a register value that it only writes later.
+/// As in Jepsen's checker Elle, a transaction gets an edge to itself if it reads a register value before writing it.
 pub fn build(
     transactions: &[Transaction],
     versions: &[Version],
@@ -85,9 +85,9 @@ fn link_all(graph: &mut Graph, before: &[StepId], after: &[StepId], relation: Re
         }
         return;
     }
-    // Add a junction for each prefix and each suffix of `after`. A transaction in `before` then needs only one edge, to
-    // the junction for the whole list. But a transaction that is also in `after` must not get a path to itself. It
-    // links to two junctions instead: the prefix that ends just before it, and the suffix that starts just after it.
+    // Add a junction for each prefix and each suffix of `after`. Most transactions in `before` then need only one edge,
+    // to the junction for the whole list. A transaction that is also `after[i]` must not get a path to itself, so it
+    // links to the junctions for `after[..i]` and `after[i + 1..]` instead.
     let mut chain = |after: &mut dyn Iterator<Item = NodeIndex>| {
         let mut junctions: Vec<NodeIndex> = vec![];
         for to in after {
@@ -127,9 +127,9 @@ fn link_processes(graph: &mut Graph, transactions: &[Transaction]) {
     }
 }
 
-/// Links every successful transaction to all transactions that started after it completed. Each junction stands for a
-/// point in time. The transactions that have just completed link to the junction. The junction links to the
-/// transactions that start next, and to the next junction.
+/// Adds a path from each successful transaction to every transaction that started after its completion. The paths run
+/// through a chain of junctions, one for each point in time. A junction has edges from the transactions that have just
+/// completed, and edges to the transactions that start next.
 fn link_times(graph: &mut Graph, transactions: &[Transaction]) {
     let starts =
         transactions.iter().enumerate().map(|(index, started)| (started.invoked, index, true));

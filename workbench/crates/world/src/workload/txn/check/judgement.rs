@@ -20,7 +20,7 @@ pub struct ModelJudgement {
     pub reported: Vec<Anomaly>,
     /// The weakest models that the anomalies rule out.
     pub ruled_out: BTreeSet<Model>,
-    /// The stronger models, which are therefore ruled out too.
+    /// The models that are stronger than a model in `ruled_out`, and are therefore ruled out too.
     pub also_ruled_out: BTreeSet<Model>,
 }
 

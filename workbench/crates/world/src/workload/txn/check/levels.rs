@@ -1,5 +1,5 @@
-//! Finds the strongest consistency models that a history satisfies. The absence of anomalies doesn't prove that a model
-//! holds. There must also be an order of the transactions that explains what they read.
+//! Finds the strongest consistency models that a history satisfies. A serializable model requires more than the absence
+//! of anomalies: some serial order of the transactions must explain every read.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -22,7 +22,7 @@ use crate::workload::txn::objects::Objects;
 pub struct Levels {
     /// The strongest models that the history satisfies.
     pub kept: BTreeSet<Model>,
-    /// The serializable models for which the search found no valid serial order, although no anomaly rules them out.
+    /// The serializable models that no anomaly rules out, but for which no serial order explains the reads.
     pub unexplained: BTreeSet<Model>,
     /// Whether `kept` is only a lower bound: the history may satisfy a stronger model too.
     pub is_least: bool,
@@ -30,15 +30,15 @@ pub struct Levels {
     pub undecided: Option<&'static str>,
 }
 
-/// The models that require a serial order, strongest first, each with the order it must respect.
+/// The serializable models, strongest first. Some require the serial order to respect real-time or process order.
 const SERIAL: [(Model, Option<TransactionOrder>); 3] = [
     (StrictSerializable, Some(TransactionOrder::Realtime)),
     (StrongSessionSerializable, Some(TransactionOrder::Process)),
     (Serializable, None),
 ];
 
-/// The models in which a transaction need not read from a snapshot. For these models, the absence of forbidden
-/// anomalies is enough. No search is needed, because any order that puts writers before their readers will do.
+/// The models that don't require a transaction to read from a snapshot. For these models, it is enough to check for
+/// anomalies. No search is needed, because the models accept any order that puts writers before their readers.
 const WITHOUT_SNAPSHOTS: [Model; 6] = [
     ReadUncommitted,
     ReadCommitted,
@@ -49,8 +49,8 @@ const WITHOUT_SNAPSHOTS: [Model; 6] = [
 ];
 
 impl Levels {
-    /// Finds the strongest models that a history satisfies. Pass the same `models` that `analysis` was made for. They
-    /// determine whether the analysis included process order or real-time order.
+    /// Finds the strongest models that a history satisfies. `models` must be the models that were used to create
+    /// `analysis`, because they show whether the analysis included process order or real-time order.
     pub fn of(analysis: &Analysis, objects: Objects, models: &[Model]) -> Levels {
         let Analysis { transactions, anomalies, contradiction } = analysis;
         let is_ruled_out =
@@ -97,7 +97,7 @@ impl Levels {
         self.kept.iter().any(|kept| kept.implies(model))
     }
 
-    /// Whether the search ruled out `model`, or a weaker model that `model` implies.
+    /// Whether the search for a serial order ruled out `model`, either directly or by ruling out a weaker model.
     pub fn is_unexplained(&self, model: Model) -> bool {
         self.unexplained.iter().any(|unexplained| model.implies(*unexplained))
     }

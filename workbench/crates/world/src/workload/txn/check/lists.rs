@@ -1,5 +1,5 @@
-//! Checks transactions on lists, as Elle's list-append checker does in Maelstrom. For each key, the longest list that
-//! any read returned shows the order in which the elements were appended.
+//! Checks transactions on lists in the same way as Elle, the checker that Maelstrom uses. For each key, the longest
+//! list that any read returned shows the order in which the elements were appended.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -66,8 +66,8 @@ fn order(lists: &[&[ValueId]]) -> Vec<ValueId> {
     longest.copied().filter(|element| seen.insert(*element)).collect()
 }
 
-/// The transaction that appended each element. The appends of a successful transaction are taken from its reply, and
-/// the appends of any other transaction from its request.
+/// The transaction that appended each element. If a transaction succeeded, its appends are taken from its reply.
+/// Otherwise they are taken from its request.
 fn writers(transactions: &Transactions) -> Vec<Option<usize>> {
     let mut writers = vec![None; transactions.known.values.len()];
     for (index, transaction) in transactions.all.iter().enumerate() {
@@ -81,8 +81,8 @@ fn writers(transactions: &Transactions) -> Vec<Option<usize>> {
 }
 
 /// The versions of each list. A version is identified by its last element, or by null if the list is empty. `orders`
-/// has the known order of each key's elements. An appended element that is missing from that order is assumed to come
-/// after the whole known order.
+/// has the known order of each key's elements. If an appended element isn't in `orders`, it is assumed to come after
+/// all the ordered elements.
 fn versions(transactions: &Transactions, orders: &[Vec<ValueId>]) -> Vec<Version> {
     let known = &transactions.known;
     let mut before: Vec<Option<ValueId>> = vec![None; known.values.len()];
@@ -189,7 +189,7 @@ fn unexpected(
     None
 }
 
-/// Finds the first element that a transaction read before appending it.
+/// Finds the first element that a transaction read before the same transaction appended it.
 fn early((transaction, ok): (usize, &Transaction)) -> Option<Evidence> {
     let mut seen: BTreeMap<ValueId, usize> = BTreeMap::new();
     ok.steps().iter().enumerate().find_map(|(step, operation)| match &operation.access {

@@ -1,10 +1,10 @@
 //! The transaction checker: finds the anomalies that a consistency model forbids.
 //!
-//! Clients write each value at most once per key, so a read identifies its writer. The checker infers what it can about
-//! the order of each key's versions (`registers`, `lists`), and builds a dependency `graph`. An edge from A to B means
-//! that B read A's write (wr), overwrote A's write (ww), or overwrote what A read (rw). Some models add edges for
-//! process order or real-time order. A cycle proves that no serial order explains the history, and the types of its
-//! edges determine the anomaly's name:
+//! Clients write each value at most once per key, so the value that a read returns identifies the writer. The checker
+//! infers what it can about the order of each key's versions (see `registers` and `lists`), and builds a dependency
+//! `graph`. An edge from A to B means that B read A's write (wr), overwrote A's write (ww), or overwrote what A read
+//! (rw). Some models add edges for process order or real-time order. A cycle proves that no serial order explains the
+//! history. The types of the cycle's edges determine the anomaly's name:
 //!
 //! ```text
 //! T1: read x = null, write y = 1      T1 -rw-> T2, because T2 overwrote the x that T1 read
@@ -12,9 +12,9 @@
 //! ```
 //!
 //! This cycle is write skew (`G2-item`), which serializability forbids and snapshot isolation allows. Other anomalies
-//! need no cycle, such as reading an aborted write (`G1a`) or an intermediate write (`G1b`). The history is invalid if
-//! a model in `--consistency-models` forbids an anomaly that was found (`judgement`). Finding no anomaly does not prove
-//! that the history satisfies the model, because the order of versions is only partly known.
+//! need no cycle, such as reading an aborted write (`G1a`) or an intermediate write (`G1b`). The `judgement` module
+//! declares the history invalid if it has an anomaly that `--consistency-models` forbids. A history can violate a model
+//! even if no anomaly is found, because the order of versions is only partly known.
 //!
 //! Two further checks go beyond Maelstrom, and affect the verdict only if flags ask for them. `replication` checks that
 //! replies match requests (`--strict`) and that nodes return each other's writes (`--max-staleness`). `final_state`
@@ -72,16 +72,16 @@ pub struct TransactionResults {
     pub levels: OnceLock<Levels>,
     /// A description of the final reads, if there were any.
     pub final_reads: Option<String>,
-    /// The longest time for which a node still returned null for a key, although a write could have reached the node.
+    /// The longest time that a node kept returning null for a key after it could have known of a write to the key.
     pub staleness: Duration,
-    /// Pairs of node names `(writer, reader)` where the reader never returned the writer's values.
+    /// Pairs of node names `(writer, reader)`: `reader` returned many values, but none that was written at `writer`.
     pub never_shown: Vec<(String, String)>,
     /// `:anomalies` in `results.edn`.
     pub entries: Edn,
 }
 
-/// Checks the transactions of a run. An empty dependency graph normally counts as an anomaly. In a scenario (a scripted
-/// run), an empty graph counts only if some reply differs from its request, or has a value that no client wrote.
+/// Checks the transactions of a run. An empty dependency graph normally counts as an anomaly. A scenario (a scripted
+/// run) may have an empty graph, as long as its replies match the requests and hold only values that clients wrote.
 pub fn check(objects: Objects, input: &Input, is_scenario: bool) -> TransactionResults {
     let models = input.options.consistency_models();
     let mut analysis = analyse(input.history, objects, order(&models));

@@ -6,19 +6,19 @@ use super::evidence::Evidence;
 use super::transaction::{Access, KeyId, Transactions, ValueId};
 use crate::record::history::Kind;
 
-/// The values that other transactions must not see, indexed by [`ValueId`], with their writers.
+/// The writers of the values that must stay hidden from other transactions. Both lists are indexed by [`ValueId`].
 pub struct Hidden {
     /// Values whose writer aborted.
     pub aborted: Vec<Option<HiddenWriter>>,
-    /// Values that their writer overwrote in the same transaction.
+    /// Values that were overwritten later in the same transaction.
     pub intermediate: Vec<Option<HiddenWriter>>,
 }
 
 #[derive(Debug, Clone, Copy)]
 pub struct HiddenWriter {
     transaction: usize,
-    /// Whether the writer may read its own value. Normally it may. The exception is a request that overwrites the
-    /// value, if the reply omits that second write. Elle then reports the writer's own read as an intermediate read.
+    /// Whether the writer may read its own value. False only if the request overwrites the value, but the reply omits
+    /// that second write. Elle, Jepsen's checker, then reports the writer's own read as an intermediate read.
     may_read: bool,
 }
 

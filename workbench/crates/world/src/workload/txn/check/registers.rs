@@ -1,6 +1,6 @@
-//! Checks transactions on registers, as Elle's rw-register checker does in Maelstrom. Only two facts are known about
-//! the order of a key's versions. First, null comes before every other value. Second, if a transaction reads one value
-//! of the key and then writes another, the written value comes after the value that was read.
+//! Checks transactions on registers in the same way as Elle, the checker that Maelstrom uses. Only two facts are known
+//! about the order of a key's versions. First, null comes before every other value. Second, if a transaction reads `a`
+//! from the key and then writes `b` to it, `a` comes before `b`.
 
 use std::collections::BTreeMap;
 
@@ -53,7 +53,7 @@ pub fn check(transactions: &Transactions) -> Result<Findings, Contradiction> {
     Ok(Findings { anomalies, versions })
 }
 
-/// A transaction's external read and external write of one key. Each is stored as a value and the index of its step.
+/// The accesses to one key that other transactions can affect or observe. Each is `(value, index of the step)`.
 #[derive(Default)]
 struct External {
     /// The value that the transaction read, if its first access to the key was a read.
@@ -78,7 +78,7 @@ fn external(transaction: &Transaction) -> BTreeMap<KeyId, External> {
     keys
 }
 
-/// Returns the versions that successful transactions used, and the known `(earlier, later)` pairs of non-null values.
+/// Returns the versions that successful transactions used, and the known order of non-null values: `(earlier, later)`.
 fn versions(transactions: &Transactions) -> (Vec<Version>, Vec<(ValueId, ValueId)>) {
     let mut versions = vec![Version::default(); transactions.known.values.len()];
     let mut orders = vec![];

@@ -15,17 +15,17 @@ use crate::record::outages::outages;
 use crate::time::Time;
 use crate::workload::txn::objects::Objects;
 
-/// How long a healthy network may take to spread a write to the other nodes, if `--max-staleness` isn't given.
-/// Without that flag, stale reads aren't anomalies, so this value affects only `never_shown`.
+/// The default for how long a write may take to reach the other nodes on a healthy network. It applies only without
+/// `--max-staleness`. Stale reads then aren't anomalies, so the default affects only `Replication::never_shown`.
 const MAX_STALENESS: Duration = Duration::from_secs(1);
 
-/// A node is reported in `never_shown` only if it has returned at least this many values on a healthy network.
+/// A reader is reported in `never_shown` only if it has returned at least this many values on a healthy network.
 const MIN_READS: usize = 100;
 
 /// The results of the replication check.
 #[derive(Debug, Default)]
 pub struct Replication {
-    /// The altered replies, the reads of unwritten values, and the reads that missed a write.
+    /// Replies that differ from their requests, reads of values that no client wrote, and reads that missed a write.
     pub anomalies: Vec<(Anomaly, Vec<Evidence>)>,
     /// The longest time that a node kept returning null for a key after it could have known of a write to the key.
     pub staleness: Duration,
@@ -33,8 +33,8 @@ pub struct Replication {
     pub never_shown: Vec<(usize, usize)>,
 }
 
-/// Checks that replies match their requests, and that reads return the values that clients wrote. `max_staleness`, if
-/// given, limits how long a node may keep returning null for a key after it could have known of a write to the key.
+/// Checks that replies match their requests, and that reads return only values that clients wrote. Once a node could
+/// have known of a write to a key, `max_staleness` (if given) limits how long the node may keep returning null.
 pub fn check(
     history: &History,
     transactions: &Transactions,

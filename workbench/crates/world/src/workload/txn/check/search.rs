@@ -53,8 +53,8 @@ pub fn search(
                 search.undo(executed);
             }
         } else if let Some(executed) = path.pop() {
-            // A read-only transaction changes no state, so executing it early never rules out a valid order. If it led
-            // to a dead end, so would every other candidate at this position. Skip them, and backtrack further.
+            // A read-only transaction changes no state, so executing it early never hurts. If it led to a dead end,
+            // every other candidate at this position would too. So skip those candidates, and backtrack further.
             next = if executed.before.is_empty() { usize::MAX } else { executed.index + 1 };
             search.undo(executed);
         } else {
@@ -66,7 +66,7 @@ pub fn search(
 
 struct Executed {
     index: usize,
-    /// The keys that the transaction wrote and their previous values, in order.
+    /// For each write of the transaction, in order: the key and its previous value.
     before: Vec<(KeyId, Vec<ValueId>)>,
 }
 
@@ -87,13 +87,13 @@ struct SerialSearch<'a> {
     ends: BTreeSet<usize>,
     /// The random numbers that `fingerprint` combines: one table for the values, and one for the transactions.
     numbers: [Vec<u128>; 2],
-    /// A Zobrist hash of the executed transactions and the keys' values.
+    /// A Zobrist hash (an XOR of random numbers) of the executed transactions and the keys' values.
     fingerprint: u128,
     steps: usize,
 }
 
 impl<'a> SerialSearch<'a> {
-    /// Returns `None` if a read returned a value that no transaction can have written.
+    /// Returns `None` if a read returned a value that was never written, or was written only by a failed transaction.
     fn new(
         transactions: &'a Transactions,
         objects: Objects,
@@ -104,7 +104,7 @@ impl<'a> SerialSearch<'a> {
         for value in transactions.reads().flat_map(|(_, _, shown)| shown) {
             is_read[*value] = !known.is_initial(*value);
         }
-        // An indeterminate transaction can be ignored unless one of its writes was read.
+        // A transaction with an unknown outcome can be ignored unless one of its writes was read.
         let is_certain = |transaction: &&Transaction| match transaction.kind {
             Kind::Ok => true,
             kind => kind == Kind::Info && writes(transaction).any(|value| is_read[value]),
@@ -169,7 +169,7 @@ impl<'a> SerialSearch<'a> {
         for step in self.all[index].steps() {
             let held = &self.held[step.key];
             match &step.access {
-                // The reads of an indeterminate transaction are unknown.
+                // If the outcome is unknown, the client never learned what the reads returned.
                 Access::Read(_) if self.all[index].kind != Kind::Ok => {}
                 Access::Read(shown) => {
                     let is_null = shown.iter().all(|value| *value == self.initial[step.key]);

@@ -10,7 +10,7 @@ use crate::record::history::{Event, History, Kind, Process, Value};
 /// An index into [`Known::keys`].
 pub type KeyId = usize;
 
-/// An index into [`Known::values`]. Equal values of different keys have different IDs.
+/// An index into [`Known::values`]. If two keys hold the same value, that value has a separate ID for each key.
 pub type ValueId = usize;
 
 /// Every key and value that appears in a history.
@@ -41,7 +41,7 @@ pub struct KnownValue {
     pub writer: Option<usize>,
 }
 
-/// Identifies a step (a micro-operation) by an index into [`Transactions::all`] and an index into the steps.
+/// Identifies a step: one read or write in a transaction. `transaction` is an index into [`Transactions::all`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct StepId {
     pub transaction: usize,
@@ -61,7 +61,7 @@ pub struct Transaction {
     /// The outcome, which is [`Kind::Info`] if the run ended first.
     pub kind: Kind,
     pub requested: Vec<MicroOperation>,
-    /// The steps in the reply, if the transaction succeeded. They need not match the request.
+    /// The steps in the reply, if the transaction succeeded. A faulty node's reply may differ from the request.
     replied: Vec<MicroOperation>,
 }
 

@@ -1,5 +1,5 @@
-//! The final phase (`--final-reads`), which reads every key at every node. Keys on which the nodes disagree are read
-//! again in further rounds, until the nodes agree, the values stop changing or `MAX_ROUNDS` is reached.
+//! The final phase (`--final-reads`), which reads every key at every node. If the nodes disagree on a key, further
+//! rounds read it again. The rounds end when the nodes agree, when the values stop changing, or after `MAX_ROUNDS`.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -11,7 +11,7 @@ use crate::compact::CollectCompact;
 use crate::record::history::{Event, History, Kind, Process, Value};
 use crate::workload::{FinalOperations, Request};
 
-/// How many consecutive failures make a worker give up.
+/// A worker (a concurrent client) gives up after this many consecutive failures.
 const MAX_FAILURES: u32 = 3;
 
 /// How long to wait before rereading the keys on which nodes differ.

@@ -1,4 +1,4 @@
-//! Generates random transactions as Elle does for Maelstrom, and validates the replies.
+//! Generates random transactions in the same way as Maelstrom's library Elle, and validates the replies.
 
 mod final_reads;
 mod probe;
@@ -94,7 +94,7 @@ impl Session for TransactionSession {
         }
     }
 
-    /// Returns smaller transactions for shrinking: each step on its own, and the transaction with one step removed.
+    /// Returns smaller transactions for shrinking. Each either keeps just one step, or removes just one step.
     fn smaller(&self, request: &Request) -> Vec<Json> {
         let steps = request.value.as_ref().and_then(Json::as_array).map_or(&[][..], Vec::as_slice);
         let alone = steps.iter().map(|step| json!([step])).filter(|_| steps.len() > 1);

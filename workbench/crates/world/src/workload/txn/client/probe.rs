@@ -1,5 +1,5 @@
-//! Probes: the transactions that a liveness check sends in the list-append workload. A probe reads the keys that were
-//! appended to most recently, so it also reveals whether faults made the cluster lose recent appends.
+//! Probes for the list-append workload. A probe is a transaction that tests whether the cluster still works. It reads
+//! the most recently written keys, so it also reveals whether faults made the cluster lose recent appends.
 
 use std::collections::BTreeMap;
 
@@ -11,8 +11,8 @@ use crate::workload::session::possible_effects;
 
 const MAX_KEYS: usize = 4;
 
-/// Builds the probe at position `number` in a series of probes. The probe reads the keys that were appended to most
-/// recently, and appends a new element to one of them.
+/// Builds the probe at position `number` in a series of probes. The probe reads the most recently written keys, and
+/// appends a new element to one of them.
 pub fn probe(main_phase: &History, number: usize) -> Request {
     let appends = appends(main_phase);
     let keys = latest_keys(&appends);
@@ -24,12 +24,12 @@ pub fn probe(main_phase: &History, number: usize) -> Request {
     Request { f: "txn", value: Some(reads(&keys).chain([append]).collect()) }
 }
 
-/// A read-only probe of the keys that were appended to most recently.
+/// A read-only probe of the most recently written keys.
 pub fn read_probe(history: &History) -> Request {
     Request { f: "txn", value: Some(reads(&latest_keys(&appends(history))).collect()) }
 }
 
-/// The size of all lists as JSON, assuming that every indeterminate append took effect.
+/// The size of all lists as JSON. An append with an unknown outcome is assumed to have taken effect.
 pub fn data_bytes(history: &History) -> u64 {
     let steps = possible_effects(history).filter_map(|(_, steps)| steps.as_array()).flatten();
     let mut lists: BTreeMap<String, Vec<&Json>> = BTreeMap::new();

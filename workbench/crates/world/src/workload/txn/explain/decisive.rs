@@ -1,4 +1,4 @@
-//! Chooses the list elements that the explanation of an anomaly must show, even when it abbreviates a long list.
+//! An anomaly's explanation abbreviates long lists. This module chooses the elements that must still be shown.
 
 use std::collections::BTreeSet;
 
@@ -12,8 +12,8 @@ use crate::workload::txn::check::transaction::{
 impl Transactions {
     /// The list elements that the explanation of `evidence` must show. `named` holds the explanation's transactions.
     ///
-    /// An element must be shown if a sentence of the explanation mentions it, or if it is at the first position where
-    /// two lists of the same key differ.
+    /// An element must be shown if a sentence of the explanation mentions it. If two lists of the same key differ, the
+    /// first pair of differing elements must be shown too.
     pub(super) fn decisive(&self, evidence: &Evidence, named: &[usize]) -> BTreeSet<ValueId> {
         let mut steps: Vec<&MicroOperation> =
             named.iter().flat_map(|index| self.all[*index].steps()).collect();

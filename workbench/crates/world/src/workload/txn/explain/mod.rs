@@ -7,7 +7,7 @@ use super::check::evidence::Evidence;
 use super::check::transaction::{Access, MicroOperation, StepId, Transactions, ValueId};
 
 impl Transactions {
-    /// The transactions in the `evidence`, in the order in which an explanation numbers them: T1, T2, and so on.
+    /// The transactions in the `evidence`. An explanation calls them T1, T2, and so on, in this order.
     pub fn involved(&self, evidence: &Evidence) -> Vec<usize> {
         let reader = |list: &[ValueId]| self.reads().find(|(_, _, shown)| *shown == list);
         match evidence {
@@ -47,7 +47,7 @@ impl Transactions {
         }
     }
 
-    /// The transactions that wrote the values that `reads` returned, in the order of the reads and without duplicates.
+    /// The writer of each read's result, in the order of `reads` and without duplicates.
     fn writers(&self, reads: &[StepId]) -> Vec<usize> {
         let mut writers = vec![];
         for writer in reads.iter().filter_map(|read| self.writer(*read)) {

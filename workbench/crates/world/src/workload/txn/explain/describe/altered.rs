@@ -1,4 +1,4 @@
-//! Shows a reply next to the request that it doesn't match.
+//! Describes a reply that doesn't match its request, by quoting both.
 
 use serde_json::value::RawValue;
 

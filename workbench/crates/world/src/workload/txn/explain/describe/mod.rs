@@ -170,7 +170,7 @@ impl Explainer<'_> {
         ))
     }
 
-    /// A title to use if the anomaly's common name would make an unclear heading. Otherwise `None`.
+    /// A custom heading, or `None` if the anomaly's common name is clear enough as a heading.
     fn title(&self, evidence: &Evidence) -> Option<String> {
         let Evidence::Diverged { reads, .. } = evidence else { return None };
         let key = self.transactions().micro_operation(*reads.first()?).key;
@@ -253,7 +253,7 @@ impl Explainer<'_> {
                     "No read shows the {element} that {after} appended to {key}, so it counts as later than the {last} of {before}"
                 )
             }
-            // Reads may disagree on the order of a key's elements. The order then comes from the longest list read.
+            // Reads may disagree on the order of a key's elements. The longest list that was read then decides.
             (Relation::WriteWrite, Objects::Lists)
                 if !self.is_shown(&[link.before, link.after]) =>
             {

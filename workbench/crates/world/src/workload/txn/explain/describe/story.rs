@@ -13,7 +13,7 @@ use crate::workload::txn::check::anomaly::Anomaly;
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct AnomalyStory {
-    /// Elle's name for the anomaly: `G1a`.
+    /// The anomaly's name in Elle, Jepsen's transaction checker: `G1a`.
     pub anomaly: &'static str,
     /// The anomaly's common name: `aborted read`.
     #[serde(skip)]
