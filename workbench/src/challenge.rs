@@ -1,5 +1,5 @@
 //! Looks up challenges. A challenge is a named set of flags and performance targets that a stage must pass.
-//! [`Workspace`] reads them from a clone of the repository, or from the copy that is built into this program.
+//! [`Workspace`] reads challenges from a clone of the repository, or from a list that is built into this program.
 
 use std::path::Path;
 
@@ -11,12 +11,12 @@ use world::text::{escape_control, joined, wrap};
 
 const BUILT_IN: &str = include_str!("../challenges.mk");
 
-/// Lines of help that name the challenges for a replicated key-value store.
+/// Help text: lists the challenges for a replicated key-value store.
 pub(crate) const CONSENSUS_CHALLENGES: &str = "  --challenge raft-kv           partitions
   --challenge raft-kv-restart   also kills, for a server with a disk";
 
-/// The challenges that `--challenge` accepts. If the current folder is the root of a clone, they are read from the
-/// clone, and include the user's own challenges. In any other folder, the built-in challenges are used.
+/// The challenges that `--challenge` accepts. In the root of a clone of the repository, they are read from disk, and
+/// include the user's own challenges. In any other folder, the built-in challenges are used.
 pub(crate) struct Catalogue(Workspace);
 
 impl Catalogue {
@@ -73,8 +73,8 @@ impl Catalogue {
     }
 }
 
-/// Advice to append to the error for an unknown name, if `typed` mentions a consensus algorithm. The user probably
-/// wants a `lin-kv` challenge, but the error only suggests similar names, which may have other workloads.
+/// If the unknown name `typed` mentions a consensus algorithm, returns advice that lists the key-value challenges. The
+/// usual suggestions are based on spelling alone, so they may name challenges for a different kind of server.
 pub(crate) fn consensus_advice(typed: &str) -> String {
     let typed = typed.to_lowercase();
     match ["raft", "paxos", "consensus"].iter().any(|word| typed.contains(word)) {
@@ -85,7 +85,7 @@ pub(crate) fn consensus_advice(typed: &str) -> String {
     }
 }
 
-/// A challenge's flags and targets, from the [`Catalogue`]. If `draws` is true, the flags include `--draw`.
+/// A challenge's flags and targets. If `draws` is true, includes `--draw`, which randomises the settings for each seed.
 pub(crate) fn flags(name: &str, draws: bool) -> Result<Vec<String>, Error> {
     Catalogue::open()?.flags(name, FlagsFor::Workbench { draws })
 }
@@ -116,7 +116,7 @@ pub fn stages_for<'a>(
     own.filter(|stage| stage.workload() == challenge.workload())
 }
 
-/// The command to start working on `challenge`: `make watch` if a `stage` is given, and `make new` otherwise.
+/// Returns the make command for working on `challenge`: `make watch` if a `stage` is given, and `make new` otherwise.
 pub fn watch_command(challenge: &Challenge, stage: Option<&Challenge>) -> String {
     let command = match stage {
         Some(stage) => Invocation::of(Goal::Watch).with(Variable::Stage, &stage.name),

@@ -42,7 +42,7 @@ impl<T: Send + 'static> Background<T> {
     }
 }
 
-/// Remembers Ctrl-C, so that one press ends all the phases of a command.
+/// Remembers that Ctrl-C was pressed, so that a single press also cancels the later phases of a command.
 pub(super) struct Interrupt {
     ctrl_c: CtrlC,
     presses: usize,

@@ -12,7 +12,7 @@ use crate::options::Options;
 
 const HEADINGS: [&str; 6] = ["CHALLENGE", "WORKLOAD", "NODES", "OPS/S", "LATENCY", "FAULTS"];
 
-/// Lists the challenges, or shows the flags and targets of one
+/// Lists the challenges, or shows one challenge's flags and targets
 #[derive(Args)]
 #[non_exhaustive]
 pub struct ChallengesArguments {
@@ -74,8 +74,8 @@ fn row(catalogue: &Catalogue, name: &str) -> [String; HEADINGS.len()] {
 fn details(catalogue: &Catalogue, name: &str) -> Result<String, Error> {
     let flags = catalogue.flags(name, FlagsFor::Maelstrom)?;
     let mut targets = catalogue.flags(name, FlagsFor::Workbench { draws: true })?;
-    // So far, `targets` holds the flags as well as the targets. Remove `--draw` and the words of `flags`, which appear
-    // in the same order in both lists.
+    // `targets` starts as the full list: flags, performance targets and `--draw`. Keep only the targets. A single pass
+    // is enough, because the words of `flags` appear in the same order in both lists.
     let mut shared = flags.iter().peekable();
     targets.retain(|word| shared.next_if_eq(&word).is_none() && word != "--draw");
     Ok(format!(

@@ -18,14 +18,14 @@ use crate::store::Store;
 
 const HISTORY: &str = "For a history file";
 
-/// Judges a run again (Maelstrom: analyze), or judges a history from Jepsen or another tool
+/// Judges a stored run again (like Maelstrom's analyze), or judges a history from Jepsen or another tool
 #[derive(Args)]
 pub struct CheckArguments {
-    /// The folder of a run, or a file with a history of registers or transactions, in EDN or JSON
+    /// A run's folder, or a history file (EDN or JSON) of register operations or transactions
     #[arg(value_name = "PATH", default_value = "store/latest")]
     store: PathBuf,
 
-    /// The checker: lin-kv, txn-rw-register or txn-list-append [default: chosen by the operations]
+    /// The checker: lin-kv, txn-rw-register or txn-list-append [default: inferred from the history]
     #[arg(short, long, visible_alias = "model", value_name = "NAME", value_parser = checker, help_heading = HISTORY)]
     workload: Option<WorkloadKind>,
 
@@ -38,7 +38,7 @@ pub struct CheckArguments {
     max_search_steps: Option<u64>,
 }
 
-/// Parses the name of a checker. Knossos's and Elle's names are accepted too.
+/// Parses the name of a checker. Also accepts the names used by Jepsen's checkers (Knossos and Elle).
 fn checker(name: &str) -> Result<WorkloadKind, &'static str> {
     match name.trim() {
         "lin-kv" | "register" | "cas-register" => Ok(WorkloadKind::LinKv),
@@ -56,7 +56,7 @@ impl CheckArguments {
             ..WorkloadOptions::of_models(&self.consistency_models)
         };
         let has_flags = self.workload.is_some() || flags != WorkloadOptions::default();
-        // If the path is a file in a run's folder, judge the whole run. But with flags, treat the file as a history.
+        // A file inside a run's folder selects the whole run, unless the user passed flags for a history file.
         let is_in_run = Store::folder(self.store.parent().unwrap_or(Path::new(""))).has("run.json");
         if !self.store.is_dir() && (has_flags || self.store.exists() && !is_in_run) {
             return check_history(import::read(&self.store, self.workload)?, &flags);
@@ -106,7 +106,7 @@ fn check_history(imported: ImportedHistory, flags: &WorkloadOptions) -> Result<u
         targets: Default::default(),
         options: flags,
     };
-    // Use the lenient rules for scenarios, so that a short history doesn't get an unknown verdict.
+    // Unlike the usual check, `check_scenario` doesn't return an unknown verdict just because the history is short.
     let results =
         Console::brief().patiently("checking the history", || workload.check_scenario(&input));
     let explanation = results.explain(&nodes, &history, &mut io::empty());

@@ -29,7 +29,7 @@ pub struct CompareArguments {
     #[arg(long, value_name = "NUMBER", default_value_t = 200, value_parser = whole(1..=u64::MAX))]
     seeds: u64,
 
-    /// For each stage, the command to print for reproducing a run, without the seed [default: run FROM or TO directly]
+    /// Each stage's command for reproducing a run. It is printed with the seed added [default: the stage's executable]
     #[arg(long, num_args = 2, value_names = ["FROM", "TO"])]
     reproduce_with: Vec<String>,
 
@@ -39,7 +39,7 @@ pub struct CompareArguments {
     /// The second stage's executable
     to: PathBuf,
 
-    /// The flags of every run, without --bin
+    /// The flags for both stages' runs, as for `workbench test` but without --bin
     #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
     flags: Vec<String>,
 }
@@ -154,7 +154,7 @@ impl CompareArguments {
     }
 }
 
-/// The stage's name in a program's file name, such as `echo` in `simulate-echo`.
+/// Extracts the stage's name from a program's file name: `simulate-echo` gives `echo`.
 fn stage_name(program: &Path) -> String {
     let name = program.file_name().unwrap_or(program.as_os_str()).to_string_lossy();
     name.strip_prefix(SIMULATION_PREFIX).unwrap_or(&name).to_owned()

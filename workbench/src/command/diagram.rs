@@ -23,7 +23,7 @@ pub struct DiagramArguments {
     #[arg(default_value = "store/latest")]
     store: PathBuf,
 
-    /// The start time, in seconds since the start of the main phase [default: the busiest part]
+    /// The start time, in seconds after the nodes' set-up [default: show the busiest part of the run]
     #[arg(long, value_name = "SECONDS")]
     from: Option<Time>,
 
@@ -39,7 +39,7 @@ pub struct DiagramArguments {
 impl DiagramArguments {
     /// Draws the chosen part of the run. Returns the SVG.
     ///
-    /// Fails if there is no such run, no such node, or no message in flight.
+    /// Fails if the run or a named node doesn't exist, or if no message was in flight during the chosen time.
     pub fn run(&self) -> Result<String, Error> {
         let store = Store::open(&self.store)?;
         let nodes = self.nodes(&read_with_whole_journal(&store)?)?;

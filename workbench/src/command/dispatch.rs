@@ -1,4 +1,4 @@
-//! The `workbench` command: `workbench test …`, with Maelstrom's own flags.
+//! The entry point of the `workbench` program: parses the command line and runs the chosen command.
 
 use std::process::ExitCode;
 
@@ -61,7 +61,7 @@ enum WorkbenchCommand {
     Remove(RemoveArguments),
     #[command(hide = true)]
     Outcomes(Box<ProcessOutcomesArguments>),
-    /// Kills the node processes that a killed workbench has left behind
+    /// Kills any node processes that remain after the workbench itself was killed
     #[command(name = reaper::ARGUMENT, hide = true)]
     Reap {
         /// The mark that identifies those processes

@@ -3,7 +3,7 @@
 use clap::Error;
 use clap::error::{ContextKind, ContextValue};
 
-/// Advice to print instead of clap's error, if only Maelstrom has the command or flag.
+/// If clap rejected a command or flag that only Maelstrom has, returns advice to print instead of clap's error.
 pub fn instead_of(error: &Error) -> Option<String> {
     let context = [ContextKind::InvalidSubcommand, ContextKind::InvalidArg];
     let unknown = context.into_iter().find_map(|kind| match error.get(kind) {

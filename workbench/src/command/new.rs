@@ -8,7 +8,7 @@ use world::error::Error;
 
 use crate::challenge::with_workspace;
 
-/// Creates your own stage, as a copy of another or from scratch
+/// Creates your own stage, from scratch or by copying an existing stage
 #[derive(Args)]
 pub struct NewArguments {
     /// The name of the new stage, which is also its folder

@@ -1,4 +1,4 @@
-//! The flags of every command that runs a program as real processes.
+//! Flags shared by the commands that run nodes as real processes.
 
 use std::path::PathBuf;
 
@@ -12,13 +12,13 @@ use crate::options::{Drawing, Options};
 // `--bin`, and the program's arguments. Don't make this a doc comment: clap would print it as the command's help.
 #[derive(Debug, Clone, Args)]
 pub(super) struct NodeProgram {
-    /// The program to run as each node. Each run has a new working directory (one per node if nodes are killed or
-    /// paused), so use absolute paths in its arguments
+    /// The program to run as each node. Use absolute paths in its arguments, because each run gets a new working
+    /// directory. If nodes are killed or paused, each node gets its own directory
     #[arg(long, value_name = "PROGRAM")]
     pub bin: PathBuf,
 
-    /// The program's arguments. Put them at the end, after --. Words that don't start with a dash can also follow the
-    /// program directly
+    /// The program's arguments. Put them at the end, after `--`. Arguments without a leading dash may also come
+    /// directly after --bin PROGRAM
     pub arguments: Vec<String>,
 }
 
@@ -43,16 +43,16 @@ pub(super) fn check_for_processes(options: &Options) -> Result<(), Error> {
 // `--no-draw`, for the commands that search many seeds.
 #[derive(Debug, Clone, Args)]
 pub(super) struct DrawByDefault {
-    /// Run every seed exactly as the flags say. Without this, --draw is implied, and most runs are short
+    /// Use the same settings for every seed. By default, each seed randomises them (--draw), and most runs are short
     #[arg(long, conflicts_with = "draw")]
     no_draw: bool,
 }
 
 impl DrawByDefault {
-    /// If `goal` implies `--draw`, returns the options as if `--draw` had been the last flag.
+    /// Turns on `--draw` if it is the default for the command `goal`. The effect is the same as typing `--draw` last.
     pub fn apply(&self, goal: Goal, mut options: Options) -> Options {
         let is_implied = goal.implies_draw(options.seed.is_some(), options.scenario.is_some());
-        // If make started this command, don't imply `--draw`: make passes the flag itself, based on `DRAW=`.
+        // The default doesn't apply under make, which passes `--draw` or omits it according to `DRAW=`.
         if is_implied && options.drawing == Drawing::Off && !self.no_draw && !options.is_of_make() {
             options.drawing = Drawing::Except(vec![]);
         }

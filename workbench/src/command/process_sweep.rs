@@ -56,8 +56,8 @@ impl ProcessSweepArguments {
     }
 }
 
-/// The default number of seeds for real processes. A latency target makes every run last for the full time limit, so
-/// fewer seeds are used in that case.
+/// The default number of seeds for real processes. It is lower if a latency target is set, because every run then lasts
+/// for the full time limit.
 pub(super) fn default_seeds(options: &Options) -> u64 {
     let limits_latency =
         options.targets.max_latency.or(options.targets.max_median_latency).is_some();

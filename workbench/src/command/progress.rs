@@ -25,7 +25,7 @@ use crate::options::words::has;
 /// How many seeds a stage must pass.
 const SEEDS: u64 = 100;
 
-/// Replaces `SEEDS` under `--churn`, where runs are short and a bug may show up in only a few seeds.
+/// Replaces `SEEDS` under `--churn` (rapid faults), where runs are short and a bug may show up in only a few seeds.
 const CHURN_SEEDS: u64 = 1000;
 
 const MAX_REASON_CHARS: usize = 60;
@@ -33,11 +33,11 @@ const MAX_REASON_CHARS: usize = 60;
 /// Lists the challenges that your own stages meet
 #[derive(Args)]
 pub struct ProgressArguments {
-    /// The number of seeds that must be valid, starting at 1 [default: 100, or 1000 for a challenge with --churn]
+    /// How many seeds a stage must pass, starting at seed 1 [default: 100, or 1000 for a challenge with --churn]
     #[arg(long, value_name = "NUMBER", value_parser = whole(1..=u64::MAX))]
     seeds: Option<u64>,
 
-    /// Randomise the latency, rate and length for each seed
+    /// Randomise the latency, request rate and run length for each seed
     #[arg(long)]
     draw: bool,
 
@@ -76,7 +76,7 @@ impl fmt::Display for StageAttempt<'_> {
 }
 
 impl ProgressArguments {
-    /// Sweeps each stage with every challenge of its workload, and prints each result as soon as it is known.
+    /// Tests each stage against every challenge that has the stage's workload. Prints each result immediately.
     ///
     /// Fails if a program cannot be started.
     pub fn run(&self) -> Result<u8, Error> {
@@ -140,7 +140,7 @@ impl ProgressArguments {
         Ok(())
     }
 
-    /// Sweeps a stage with a challenge, up to the first failing seed.
+    /// Runs a stage against a challenge with many seeds. Stops at the first failing seed.
     async fn sweep(
         &self,
         program: &StageProgram,
@@ -192,8 +192,8 @@ fn failures(attempts: &[StageAttempt], draw: bool) -> String {
     text
 }
 
-/// The make command for working on the first unmet challenge. The command uses the stage with the right workload that
-/// has met the most challenges. If there is no stage with that workload, the command creates one.
+/// The make command for working on the first unmet challenge. If several stages have that challenge's workload, picks
+/// the stage that has met the most challenges. If no stage has that workload, the command creates a new stage.
 fn next(challenges: &[Challenge], attempts: &[StageAttempt]) -> String {
     let is_unmet =
         |challenge: &&Challenge| challenge.is_listed() && !is_met(&challenge.name, attempts);

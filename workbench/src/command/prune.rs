@@ -14,7 +14,7 @@ use crate::store::{Store, sub_folders};
 /// Removes the oldest runs and sweeps from the store/ folder
 #[derive(Args)]
 pub struct PruneArguments {
-    /// The number of runs and sweeps to keep. The targets of links such as store/latest are always kept
+    /// The number of runs and sweeps to keep. A folder is always kept if a link such as store/latest points to it
     #[arg(long, value_name = "N", default_value_t = DEFAULT_KEPT_RUNS)]
     keep: usize,
 
@@ -24,7 +24,7 @@ pub struct PruneArguments {
 }
 
 impl PruneArguments {
-    /// Prunes the store. Returns a report of the removed runs, and of the old runs that were kept.
+    /// Prunes the store. Returns text that lists the removed runs, and the old runs that had to be kept.
     pub fn run(&self) -> Result<String, Error> {
         let PruneArguments { keep, store } = self;
         if !store.is_dir() {

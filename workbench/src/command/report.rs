@@ -19,7 +19,7 @@ pub struct ReportArguments {
     /// The folder of the run or sweep [default: the latest in store/]
     store: Option<PathBuf>,
 
-    /// Open the report in a browser, and generate it only if it is missing
+    /// Open the report in a browser. An existing report is not regenerated
     #[arg(long)]
     open: bool,
 }

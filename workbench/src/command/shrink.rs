@@ -31,7 +31,7 @@ use crate::sweep::{Next, Sweep};
 /// How many seeds to try in search of a failing run, if `--seed` is not given.
 const SEEDS: u64 = 100;
 
-/// Finds the smallest failing run of a program. Without --seed or --scenario, first sweeps for a seed that fails
+/// Finds a program's smallest failing run. Without --seed or --scenario, it first searches for a failing seed
 #[derive(Args)]
 #[command(args_override_self = true, allow_negative_numbers = true)]
 pub struct ProcessShrinkArguments {
@@ -138,8 +138,8 @@ fn store(mut run: ProcessRun, program: &NodeProgram, typed: &Options) -> Result<
     write_scenario(&run.options, run.seed, &store)?;
     run.options.reproduced_by = store.has("scenario.toml").then_some(rerun);
     let (options, seed, console) = (run.options.clone(), run.seed, Console::stderr());
-    // Both `run.store` and the code after it need the error, which can't be cloned. `run.store` only uses the error's
-    // text, so take the original and leave a stand-in with the same text.
+    // `run.store` consumes `run`, including its error. We need that error afterwards, and it can't be cloned. So take
+    // it out, and leave a stand-in with the same text, which is all that `run.store` uses.
     let error = run.outcome.as_mut().err();
     let error = error.map(|error| replace(error, Error::Asked(error.to_string())));
     print(&conclude_with(&run.store(&store)?, PlanSource::of(&options), &store, &console)?)?;

@@ -1,4 +1,4 @@
-//! Shrinks a failing run (a simulation or a run of real processes) on a background thread, for `shrink` and `sweep`.
+//! Shrinks a failing run on a background thread, for `shrink` and `sweep`. Handles simulations and real processes.
 
 use std::io::Write;
 use std::path::Path;
@@ -24,14 +24,14 @@ use crate::shrink::parallel::{Confirmed, Progress, shrink_processes};
 use crate::shrink::{Effort, Shrunk, shrink_with};
 use crate::store::Store;
 
-/// The label before the command that reruns the smallest scenario. `workbench shrink` prints that command last.
+/// `workbench shrink` ends its output with this label, followed by the command that reruns the smallest scenario.
 pub(super) const RUN_AGAIN: &str = "\nRun it again: ";
 
 /// An ongoing search for the smallest failing run. The search runs on another thread, and its result is a `T`.
 pub(super) struct Shrinking<T> {
     search: Background<T>,
     shared: Arc<Shared<T>>,
-    /// Whether the search runs real processes. If so, the command must wait for the search to end, even after Ctrl-C.
+    /// Whether the nodes are real processes. If so, the command must wait for the search to end, even after Ctrl-C.
     has_processes: bool,
 }
 
@@ -59,7 +59,7 @@ impl SmallestSimulation {
 }
 
 impl<T: Send + 'static> Shrinking<T> {
-    /// Starts to shrink the simulated run of `options` and `seed`.
+    /// Starts to shrink the simulated run that `options` and `seed` define.
     pub fn of_simulation(
         program: &Program,
         options: &Options,
@@ -178,8 +178,8 @@ pub(super) fn store_scenario(
     Ok(Some(scenario_command(&store.path().join("scenario.toml"), options, node)))
 }
 
-/// The command that runs the scenario at `path`: as real processes if `node` is given, and otherwise as a simulation.
-/// The command omits the run's other flags, because the scenario contains them.
+/// Returns the command line that runs the scenario at `path`. It uses real processes if `node` is given, and otherwise
+/// a simulation. The run's other flags are omitted, because the scenario contains them.
 pub(super) fn scenario_command(
     path: &Path,
     options: &Options,
@@ -192,7 +192,7 @@ pub(super) fn scenario_command(
     })
 }
 
-/// Like [`scenario_command`], but returns a make command, or `None` if make can't express it.
+/// Like [`scenario_command`], but returns a make command. Returns `None` if there is no equivalent make command.
 pub(super) fn make_scenario_command(
     path: &str,
     options: &Options,
@@ -201,7 +201,7 @@ pub(super) fn make_scenario_command(
     let make = Invocation::read(options.reproduce_with.as_deref()?)?;
     let goal = match node {
         None => Goal::Simulate,
-        // With `BIN=`, make needs a challenge to find a custom workload, but a scenario doesn't name a challenge.
+        // `make run BIN=…` finds a custom workload through the challenge's name, which a scenario doesn't record.
         Some(_)
             if options.added().custom_workload.is_some() && make.get(Variable::Bin).is_some() =>
         {

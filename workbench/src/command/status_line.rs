@@ -8,7 +8,7 @@ use std::time::Duration;
 use indicatif::ProgressBar;
 use runner::console::{Console, print_stderr, progress_bar};
 
-/// The interval between plain lines is a tenth of the elapsed time, clamped between this value and [`MAX_INTERVAL`].
+/// The shortest time between plain lines. The interval grows to a tenth of the elapsed time, up to [`MAX_INTERVAL`].
 const MIN_INTERVAL: Duration = Duration::from_secs(5);
 const MAX_INTERVAL: Duration = Duration::from_secs(60);
 
@@ -25,7 +25,7 @@ impl StatusLine {
         StatusLine::start(progress_bar(None, "{elapsed:>3}  {wide_msg}"))
     }
 
-    /// Prints plain lines even on a terminal. Use this if the work prints too, which would garble a live line.
+    /// Prints plain lines even on a terminal. Use this when other output would garble a live line.
     pub fn plain(message: &str) -> StatusLine {
         StatusLine::start(ProgressBar::hidden().with_message(message.to_owned()))
     }

@@ -20,7 +20,7 @@ pub struct TraceArguments {
     #[arg(default_value = "store/latest")]
     store: PathBuf,
 
-    /// The start time, in seconds since the start of the main phase
+    /// The start time, in seconds after the nodes' set-up
     #[arg(long, value_name = "SECONDS", default_value = "0")]
     from: Time,
 

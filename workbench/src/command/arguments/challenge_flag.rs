@@ -1,8 +1,8 @@
 //! `--challenge NAME`, which stands for the flags and targets of a challenge.
 //!
-//! The challenge's flags are inserted before the user's flags, so the user's flags override them. `--draw` goes between
-//! the two groups. It randomises only the flags before it, so the values that the user typed stay fixed. The first
-//! command line below expands to the second:
+//! The challenge's flags are inserted first, so that the user's flags override them. `--draw` goes between the two
+//! groups, because it randomises only the flags before it. The values that the user typed therefore stay fixed. For
+//! example, the first command line below expands to the second:
 //!
 //! ```text
 //! sweep --rate 20 --challenge broadcast-3b
@@ -44,13 +44,13 @@ fn optional_workload(flag: Arg) -> Arg {
     }
 }
 
-/// Whether `--challenge` is expanded for `command`. `watch` expands the flag itself, because it can switch to another
-/// challenge while it runs.
+/// Whether this module expands `--challenge` for `command`. The `watch` command does its own expansion, because it can
+/// switch to another challenge while it runs.
 pub(super) fn expands(command: &Command) -> bool {
     matches!(command.get_name(), "test" | "sweep" | "shrink" | "outcomes")
 }
 
-/// Inserts the flags of the `--challenge`, if any, into `words`.
+/// If `--challenge` is given, inserts that challenge's flags into `words`.
 ///
 /// Fails if there is no such challenge, or if `--scenario` or `--workload` conflicts with the challenge.
 pub(super) fn expand(typed: &Typed, mut words: Vec<OsString>) -> Result<Vec<OsString>, Error> {

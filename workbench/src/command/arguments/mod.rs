@@ -1,4 +1,4 @@
-//! The command line, and the flags that a challenge or a scenario adds to it.
+//! Parses the command line, after adding the flags from any `--challenge` or `--scenario` file.
 
 mod challenge_flag;
 mod redirects;
@@ -26,7 +26,7 @@ const AFTER_COMMAND: usize = 2;
 
 /// Parses the command line of this process, whose first argument is the name of a command.
 ///
-/// If the arguments are invalid or include `--help`, prints the error or the help and returns the exit code as `Err`.
+/// For invalid arguments or `--help`, prints the error or the help text. The `Err` holds the exit code.
 pub fn parse<C: Parser>() -> Result<C, ExitCode> {
     parse_from(std::env::args_os().collect())
 }
@@ -53,7 +53,7 @@ pub(super) fn parse_from<C: Parser>(words: Vec<OsString>) -> Result<C, ExitCode>
     Ok(parsed)
 }
 
-/// A note for each list flag, such as `--nemesis`, whose value is added to an earlier value instead of replacing it.
+/// Repeating a list flag such as `--nemesis` extends the list instead of replacing it. Returns notes that say so.
 fn list_notes(typed: &Typed, expanded: &[OsString]) -> Vec<String> {
     let name = typed.command.map_or("", clap::Command::get_name);
     let mut words = match (name, typed.value(&["--challenge"])) {
@@ -64,12 +64,12 @@ fn list_notes(typed: &Typed, expanded: &[OsString]) -> Vec<String> {
         _ => return vec![],
     };
     words.extend(expanded.iter().map(|word| word.display().to_string()));
-    // Without `--bin`, the words after `--` are flags, not a node's arguments. Drop the `--` so they get checked too.
+    // Without `--bin`, the words after `--` are workbench flags too. Drop the `--`, or `notes_on_lists` skips them.
     let flags = words.iter().filter(|word| *word != "--" || typed.has("--bin"));
     notes_on_lists(&flags.map(String::as_str).collect::<Vec<_>>())
 }
 
-/// Inserts the flags of any `--scenario` file directly after the command's name, so that typed flags override them.
+/// Inserts a `--scenario` file's flags directly after the command's name, so that the user's flags override them.
 ///
 /// Fails if the scenario cannot be read, or if its path is a folder.
 pub fn arguments(words: impl Iterator<Item = OsString>) -> Result<Vec<OsString>, Error> {

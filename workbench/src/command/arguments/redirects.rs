@@ -1,8 +1,8 @@
-//! Detects misplaced words, such as a make goal that is used as a command, and suggests the right command line.
+//! Detects common mistakes, such as `workbench run` for `workbench test`, and suggests the right command line.
 //!
 //! Clap's own suggestions are based on spelling alone, which can do harm. For `run`, clap would suggest `prune`, which
-//! deletes runs. For `-w broadcast-3c`, it would suggest `-w broadcast`, which injects no partitions, so a faulty node
-//! could pass.
+//! deletes runs. For `-w broadcast-3c`, clap would suggest `-w broadcast`. That workload runs without the partitions of
+//! the challenge `broadcast-3c`, so a faulty node could pass.
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Command, Error, ValueEnum};
@@ -19,7 +19,7 @@ use crate::options::flags_for_node;
 /// The commands that delete files or kill processes.
 const DESTRUCTIVE: [&str; 3] = ["prune", "remove", reaper::ARGUMENT];
 
-/// Fails with advice on what to type instead, if the command line has a misplaced word.
+/// If the command line has a common mistake, returns an error that says what to type instead.
 pub(super) fn redirect(program: &Command, typed: &Typed) -> Result<(), Error> {
     let advice = match typed.command {
         Some(_) if typed.has("-h") || typed.has("--help") => None,
@@ -66,8 +66,8 @@ pub(super) fn with_tip_for_node(mut error: Error, typed: &Typed) -> Error {
     {
         return error;
     }
-    // Clap's suggestions can be far off, such as `--scenario` for `--version`. A typo rarely changes the first letter.
-    // So keep a suggestion only if it starts with the same letter as the typed name, or contains that name.
+    // Clap's suggestions can be far off, such as `--scenario` for `--version`. Keep a suggestion only if it contains
+    // the typed name or has the same first letter, which a typo rarely changes.
     let name = words[0].trim_start_matches('-').split('=').next().unwrap_or_default();
     if let Some(ContextValue::String(similar)) = error.get(ContextKind::SuggestedArg)
         && similar.chars().nth(2) != name.chars().next()
@@ -111,7 +111,7 @@ fn unknown_command(program: &Command, typed: &Typed) -> Option<String> {
     Some(format!("there is no command `{word}`. You may want:\n  {instead}"))
 }
 
-/// Advice for `simulate` and `lab`, which are make goals and not commands.
+/// Advice for `simulate` and `lab`, which exist as `make simulate` and `make lab` but not as workbench commands.
 fn needs_rust(goal: &str, typed: &Typed) -> String {
     let command = if goal == "lab" { "watch" } else { "test" };
     let processes = typed.command_line(&[command, "--challenge", "NAME", "--bin", "PROGRAM"], &[]);
@@ -142,7 +142,7 @@ fn number_of_runs(command: &Command, typed: &Typed) -> Option<String> {
 fn challenge_as_workload(typed: &Typed) -> Option<String> {
     let value = typed.value(WORKLOAD).filter(|value| !is_workload(value))?;
     let catalogue = Catalogue::open().ok()?;
-    // If `value` is a challenge's custom workload, suggesting that challenge wouldn't help. Let clap report the error.
+    // If a challenge uses `value` as its workload, the user didn't confuse the two. Let clap report the error.
     if catalogue.challenges().ok()?.iter().any(|challenge| challenge.workload() == value) {
         return None;
     }
@@ -171,7 +171,7 @@ fn workload_as_challenge(typed: &Typed) -> Option<String> {
     })
 }
 
-/// Advice if no flag says what to run, as in `test broadcast-3c --bin ./node`.
+/// Advice for a command line without `--challenge`, `--workload` or `--scenario`, such as `test echo --bin ./node`.
 fn missing_challenge(typed: &Typed) -> Option<String> {
     let flags = ["--challenge", "--workload", "--scenario"];
     let words = typed.own_arguments();

@@ -39,7 +39,7 @@ impl<'a> Typed<'a> {
         values(self.arguments, spellings).pop()
     }
 
-    /// Whether the command has a visible flag with the long name `name`.
+    /// Whether the command has the flag `--{name}`. Flags that are hidden from `--help` don't count.
     pub fn accepts(&self, name: &str) -> bool {
         let mut flags = self.command.into_iter().flat_map(Command::get_arguments);
         flags.any(|flag| flag.get_long() == Some(name) && !flag.is_hide_set())

@@ -1,5 +1,5 @@
-//! Adjusts the verdict of a run of real processes if a busy machine delayed the workbench. The rules are in
-//! `process_pool::spoiled`.
+//! With real processes, a busy machine can delay the workbench itself and distort a run's results. This module then
+//! adjusts the verdict, using the rules in `process_pool::spoiled`.
 
 use runner::cluster::watchdog::Delay;
 use world::checker::Verdict;
@@ -11,7 +11,7 @@ use crate::run::FinishedRun;
 
 /// Adds a caveat (a warning that is shown with the verdict) to the run if `delay` may have affected its results.
 ///
-/// If the delay alone may have made the run invalid, removes the verdict and returns an error instead.
+/// If the run is invalid and the delay could be the only cause, removes the verdict and returns an error instead.
 pub fn account_for(delay: Delay, run: &mut FinishedRun) -> Result<(), Error> {
     let Some(results) = &run.results else { return Ok(()) };
     if may_explain(delay, results) {

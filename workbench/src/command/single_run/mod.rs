@@ -56,7 +56,7 @@ pub async fn run_and_judge(
 
 pub(crate) struct RunExit {
     pub status: u8,
-    /// Whether the run failed after its set-up, with a failure that a smaller run could reproduce.
+    /// Whether the run got past its set-up and then failed in a way that a smaller run could reproduce.
     is_shrinkable: bool,
 }
 
@@ -66,7 +66,7 @@ impl RunExit {
         RunExit { status: no_verdict(error, seed), is_shrinkable: false }
     }
 
-    /// Prints the command that shrinks the run, if it can be shrunk. `options` are the flags as the user typed them.
+    /// If the run can be shrunk, prints the command to do so. `options` are the flags as the user typed them.
     pub fn suggest_shrinking(&self, options: &Options, seed: u64) {
         let shrink = options.shrink_command(seed);
         let can_shrink = options.check_sweep().is_ok() && shrink != options.reproduce(seed);
@@ -117,7 +117,7 @@ impl PreparedRun {
         &self.options.nodes
     }
 
-    /// Starts the cluster, runs it and judges it. `start` receives the options with the seed's random choices applied.
+    /// Starts the cluster, runs it and judges it. `start` gets the final options, after any randomisation by the seed.
     pub async fn run(
         self,
         ctrl_c: &mut CtrlC,
@@ -208,8 +208,8 @@ fn write_and_judge(
     // A run that ended early gets no verdict, but its record is still stored.
     if let Err(error) = outcome {
         run.write_record_with(PlanSource::of(options), store)?;
-        // The report is rendered from the stored files. Those files don't record the nodes' activity, which the story
-        // (the step-by-step account of a failure) needs. So write the story now.
+        // The report is rendered below, from the stored files. But its story (the step-by-step account of a failure)
+        // must be written from `run`, because it needs the nodes' activity, which isn't stored.
         store_story(&run, store)?;
         print_what_is_left(store, &error, options, console);
         let is_shrinkable =

@@ -53,7 +53,7 @@ impl fmt::Display for RunSeries {
     }
 }
 
-/// Rejects `--test-count` in virtual time, and suggests a sweep.
+/// Rejects `--test-count`, and suggests a sweep instead. Used by the commands that simulate runs, and by `watch`.
 #[derive(Args)]
 pub(crate) struct NoTestCount {
     #[arg(long, hide = true, value_parser = suggest_a_sweep)]

@@ -29,7 +29,7 @@ pub(super) fn answer(program: &Program) -> Result<u8, Error> {
     }
 }
 
-/// Makes this process exit after `TIME_LIMIT`. We can't rely on the parent, `make watch`, because it may have died.
+/// Makes this process exit after `TIME_LIMIT`. The parent, `make watch`, may have died, leaving nobody to stop us.
 fn exit_after_time_limit() -> Result<(), Error> {
     let started = thread::Builder::new().name("time limit".into()).spawn(|| {
         thread::sleep(TIME_LIMIT);

@@ -63,7 +63,7 @@ struct SimulateArguments {
 }
 
 /// The `main` function of a `simulate` example: simulates servers of type `H`. It takes the flags of `workbench test`
-/// except `--bin`. The exit status reports the verdict of the run, or of a sweep's worst run.
+/// except `--bin`. The exit status reports the run's verdict. For a sweep, it reports the worst verdict.
 pub fn simulate<H: Handler>() -> ExitCode {
     Program::of::<H>().main(simulate_program)
 }

@@ -21,7 +21,7 @@ use crate::simulation::warnings::warnings;
 use crate::store::Store;
 use crate::sweep::{Next, Sweep};
 
-/// Finds the smallest run that fails as this one does, and simulates it
+/// Shrinks a failing run to the smallest run with the same failure, and simulates that run
 #[derive(Args)]
 #[command(args_override_self = true)]
 pub struct ShrinkArguments {
@@ -41,8 +41,8 @@ impl ShrinkArguments {
     ///
     /// Fails if there is no failure to shrink. Without `--seed`, the first 1,000 seeds are searched for one.
     ///
-    /// Ctrl-C ends shrinking early, with the smallest run so far. To print the story, that run must be simulated again.
-    /// If the simulation would be slow, this method only stores the scenario, and fails with `Error::Interrupted`.
+    /// Ctrl-C ends shrinking early, with the smallest run so far. Printing the story requires simulating that run
+    /// again. If that would be slow, this method only stores the scenario, and fails with `Error::Interrupted`.
     pub fn run(&self, program: &Program) -> Result<Options, Error> {
         let ShrinkArguments { options, .. } = self;
         options.check()?;
@@ -67,7 +67,7 @@ impl ShrinkArguments {
         let (program, typed, found) = (program.clone(), options.clone(), shrunk.clone());
         let described = interrupt.wrap_up(is_quick, move || {
             let smallest = found.options(&typed, seed)?;
-            // A message storm gets no story, because it has far too many messages to list.
+            // If the nodes flooded the network, omit the story, because there are far too many messages to list.
             let has_story = found.failure != FailureKind::Storm;
             let run = has_story.then(|| finish_run(program, &smallest, found.case.seed));
             Ok((found.describe(seconds, run.and_then(Result::ok).as_ref()), smallest))

@@ -13,8 +13,8 @@ use super::runtime::block_on;
 /// The programs that open the default browser, on Linux and on macOS.
 const OPENERS: [&str; 2] = ["xdg-open", "open"];
 
-/// A browser that hasn't failed within this time counts as started. We can't wait for it to exit: without a desktop
-/// environment, xdg-open runs until the browser is closed.
+/// If the browser command hasn't failed within this time, assume that it worked. We can't wait for the command to exit:
+/// without a desktop environment, xdg-open runs until the browser is closed.
 const START_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Whether there is a display. Without one, xdg-open would start a text-mode browser.

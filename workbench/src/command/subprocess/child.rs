@@ -26,7 +26,7 @@ pub fn has_colour() -> bool {
     anstream::AutoStream::choice(&io::stdout()) != anstream::ColorChoice::Never
 }
 
-/// A command for a program whose output we print. The program is told to use colours if our stdout supports them.
+/// Builds a `Command` for a program whose output we will print. Enables colours if our stdout supports them.
 pub fn in_colour(program: &Path) -> Command {
     let mut command = Command::new(program);
     if has_colour() {
@@ -151,9 +151,9 @@ const SHELL: &str = "/bin/sh";
 
 /// A process group that is killed when this value is dropped, or when this process dies.
 ///
-/// This process can't clean up if it gets SIGKILL, so a shell does the killing. The shell is the group's leader, and
-/// waits on a pipe from this process. When this process closes the pipe or dies, the shell kills the group. The shell
-/// also keeps the group's ID from being reused.
+/// This process can't clean up if it gets SIGKILL, so a helper shell does the killing. The shell leads the group, and
+/// blocks reading a pipe from this process. When the pipe closes, as it does if this process dies, the shell kills the
+/// group. While the shell lives, the group's ID can't be reused.
 struct ProcessGroup {
     id: Pid,
     _leader: Child,

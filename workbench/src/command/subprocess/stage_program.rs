@@ -43,7 +43,7 @@ impl StageProgram {
         child::run(&mut build.command(&["--quiet", "--color", colour]).into()).await
     }
 
-    /// Sends a [`Question`](crate::lab::Question) from the lab to the program, and returns the answer. Both are JSON.
+    /// Passes the program a [`Question`](crate::lab::Question) from the lab's web page. Returns the JSON answer.
     ///
     /// Fails with [`Error::Asked`] if the question is invalid, and with another error if the run does not finish.
     pub async fn ask(&self, question: &[u8]) -> Result<String, Error> {
@@ -67,7 +67,7 @@ impl StageProgram {
         Err(Error::System { doing: "finish the run".into(), source: io::Error::other(why) })
     }
 
-    /// Simulates as many runs as `seeds` says, and passes their outcomes to `each` in order, until `each` returns
+    /// Simulates `seeds` runs, and passes their outcomes to `each` in seed order. Stops early if `each` returns
     /// `Break`. Returns `Ok(Err(reason))` if the program exits before it has reported every seed.
     pub async fn sweep(
         &self,

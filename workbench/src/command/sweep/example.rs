@@ -38,11 +38,11 @@ pub(super) struct SweepExample<'a> {
     options: &'a Options,
     sweep: &'a Store,
     failure: Option<SeedOutcome>,
-    /// The failing run, if it used real processes and can't be shrunk. It is kept because running the same seed again
-    /// may not reproduce the failure.
+    /// The original failing run. Set only if it used real processes and can't be shrunk. It is kept because running the
+    /// same seed again may not reproduce the failure.
     whole_run: Option<ProcessRun>,
     shrinking: Option<Shrinking<Smallest>>,
-    /// The summary's rows about the smallest run, once shrinking has ended.
+    /// The rows of the sweep's summary that describe the smallest run. Set when shrinking ends.
     rows: Option<Rows>,
 }
 
@@ -78,7 +78,7 @@ impl<'a> SweepExample<'a> {
         self.failure.as_ref()
     }
 
-    /// The seed for which to suggest the `shrink` command. `None` unless the sweep has found a smallest run.
+    /// The seed to use in a suggested `shrink` command. `None` until the sweep has shrunk a failure.
     pub fn shrinkable_seed(&self) -> Option<u64> {
         let is_shrunk = self.sweep.has("scenario.toml");
         self.failure.as_ref().filter(|_| is_shrunk).map(|failure| failure.seed)
@@ -89,8 +89,8 @@ impl<'a> SweepExample<'a> {
         self.shrinking.as_ref().map(Shrinking::progress)
     }
 
-    /// Makes `outcome` the example if it is a more severe failure than the current example. A new example is printed,
-    /// and shrinking starts. `run` is the run that produced `outcome`, and is only given for real processes.
+    /// If `outcome` is the most severe failure so far, makes it the example, prints it and starts to shrink it. `run`
+    /// is the run that produced `outcome`, and is only given for real processes.
     pub fn offer(
         &mut self,
         outcome: &SeedOutcome,
@@ -226,7 +226,7 @@ impl<'a> SweepExample<'a> {
         command.inspect_err(|error| print_stderr(&error.to_string())).ok().flatten()
     }
 
-    /// Simulates and stores the smallest run. Returns `None` if the run no longer fails (a nondeterministic server).
+    /// Simulates and stores the smallest run. Returns `None` if a nondeterministic server passes this time.
     fn simulate_smallest(
         &self,
         SmallestSimulation { shrunk, is_quick }: &SmallestSimulation,

@@ -37,10 +37,10 @@ use crate::store::size::print_hint;
 use crate::sweep::Nodes;
 use crate::sweep::{Next, Sweep};
 
-/// After Ctrl-C, a sweep's report is still rendered if it has at most this many runs. That takes well under a second.
+/// After Ctrl-C, skip the report if the sweep has more runs than this. Smaller reports render in well under a second.
 const MAX_QUICKLY_RENDERED_RUNS: u64 = 10_000;
 
-/// A sweep that lasts longer than this prints the smallest run as soon as it is found, and again in the summary.
+/// After this time, a sweep prints the smallest failing run as soon as it is known, as well as in the summary.
 const LONG_SWEEP: Duration = Duration::from_secs(2);
 
 /// Simulates many runs on all cores, and prints a summary
@@ -164,8 +164,8 @@ pub(super) fn sweep(
     if interrupt.is_requested() { Err(Error::Interrupted) } else { Ok(tally.exit_status()) }
 }
 
-/// Fails before the sweep starts if the nodes have a problem that would make every run fail. May return a note for the
-/// user, for example that the simulation runs the nodes in separate processes.
+/// Checks the nodes before the sweep starts, and fails if a problem would make every run fail. May return a note for
+/// the user, for example to say that the simulation will run the nodes in separate processes.
 fn check_nodes(
     nodes: &Nodes,
     options: &Options,
@@ -178,8 +178,8 @@ fn check_nodes(
         Nodes::Simulated(program) => {
             let (program, options, seeds) = (program.clone(), options.clone(), seeds.clone());
             interrupt.run(move || {
-                // `check_server` only finds problems in runs that kill a node. Not every seed's faults include a kill,
-                // so check twenty seeds, which is enough to find such a run.
+                // `check_server` can only find a problem with a seed that kills a node. Some seeds kill no node, so
+                // check twenty of them, which is enough in practice.
                 let notes =
                     seeds.take(20).map(|seed| Ok(check_server(&program, &options, seed)?.note));
                 notes.filter_map(Result::<_, Error>::transpose).next().transpose()
@@ -201,7 +201,7 @@ fn advice(
     // Warn if runs aren't deterministic, because their verdicts then mean little.
     let caveats = match Caveat::blocked(tally.slept()) {
         Some(blocked) => vec![blocked],
-        // Skip the determinism check if the first failing run has an unknown verdict, because rerunning it may be slow.
+        // The check reruns a seed. Skip it if the first failure has an unknown verdict, because such runs may be slow.
         None if tally.first_failing() != tally.first_invalid() => vec![],
         None => {
             let seed = tally.first_invalid().unwrap_or(options.seeds(1).start);
@@ -226,8 +226,8 @@ pub(super) fn check_determinism(
     interrupt.run(move || caveats(&program, &options, seed)).unwrap_or_default()
 }
 
-/// Writes each outcome to `runs.jsonl`, adds it to the tally, and offers it to `example`. After Ctrl-C, returns without
-/// waiting for the runs in progress.
+/// Writes each outcome to `runs.jsonl` and adds it to the tally. Also passes outcomes to `example`, which picks one
+/// failure to shrink. After Ctrl-C, returns without waiting for the runs in progress.
 fn tally(
     nodes: &Nodes,
     sweep: Sweep,

@@ -38,15 +38,15 @@ const AFTER_HELP: &str =
 
 const STAGE: &str = "A Rust stage, in a clone of the repository";
 
-/// Sweeps a program or a stage whenever it changes, and shows the smallest failing run on a local page
+/// Reruns a sweep whenever a program or stage changes, and shows the smallest failing run on a local web page
 #[derive(Args)]
 #[command(override_usage = USAGE, after_help = AFTER_HELP, args_override_self = true, allow_negative_numbers = true)]
 pub struct WatchArguments {
-    /// The name of the stage's folder or, with --bin, the program's arguments
+    /// The name of the stage's folder. With --bin, these words are the program's arguments instead
     #[arg(value_name = "STAGE")]
     words: Vec<String>,
 
-    /// The challenge to run [default: only the flags that you pass, or the stage's challenge]
+    /// The challenge to run. Without it, only your flags are used. With no flags, a stage runs its own challenge
     #[arg(long, value_name = "NAME")]
     challenge: Option<String>,
 
@@ -59,12 +59,12 @@ pub struct WatchArguments {
     #[arg(long, value_name = "NUMBER", default_value_t = 3001)]
     port: u16,
 
-    /// Another host name to serve the page under, for a proxy or a forwarded port
+    /// An extra host name that the page accepts, for use with a proxy or a forwarded port
     #[arg(long, value_name = "NAME")]
     allowed_host: Option<HostName>,
 
-    /// The program to run as each node. It is watched, as are the files that its arguments name. If one of these files
-    /// is a script, nearby scripts are watched too
+    /// The program to run as each node. The program and any files named in its arguments are watched. If one of these
+    /// files is a script, nearby scripts are watched too
     #[arg(long, value_name = "PROGRAM", conflicts_with_all = ["simulate", "open"], help_heading = PROGRAM)]
     bin: Option<PathBuf>,
 
@@ -75,15 +75,15 @@ pub struct WatchArguments {
     #[arg(long, requires = "bin", conflicts_with = "draw", help_heading = PROGRAM)]
     no_draw: bool,
 
-    /// The program that cargo builds from the example simulate-STAGE [default: in target/debug/examples]
+    /// The executable of the example simulate-STAGE [default: look in target/debug/examples]
     #[arg(long, value_name = "PROGRAM", help_heading = STAGE)]
     simulate: Option<PathBuf>,
 
-    /// Randomise the challenge's latency, rate and length for each seed [default with --bin]
+    /// Randomise the challenge's latency, request rate and run length for each seed. With --bin, this is the default
     #[arg(long, help_heading = STAGE)]
     draw: bool,
 
-    /// Open the page in a browser, and start in the lab
+    /// Open the page in a browser, and start in the lab, where you script a run by hand
     #[arg(long, help_heading = STAGE)]
     lab: bool,
 
@@ -97,7 +97,7 @@ pub struct WatchArguments {
     #[command(flatten)]
     flags: RunFlags,
 
-    /// The flags of a stage's runs or, with --bin, the program's arguments
+    /// The flags for a stage's runs. With --bin, these words are the program's arguments instead
     #[arg(last = true, value_name = "FLAGS")]
     rest: Vec<String>,
 }
@@ -189,8 +189,8 @@ impl WatchArguments {
                 "name a challenge, as in `--challenge broadcast-3c`: `workbench challenges` lists them".into(),
             ));
         }
-        // `watch` runs both sweeps and single runs, and they must use the same settings. By default, only a sweep
-        // randomises its settings (`--draw`). So decide here, and pass the flag explicitly.
+        // `watch` starts both sweeps and single runs, and a seed must give the same settings in both. But `--draw`,
+        // which randomises the settings, is the default only for sweeps. So decide here, and pass the flag explicitly.
         let is_implied = Goal::Sweep.implies_draw(has(&flags, "--seed"), has(&flags, "--scenario"));
         let draws = is_implied && !self.no_draw;
         if draws && self.challenge.is_none() {

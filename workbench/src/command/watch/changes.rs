@@ -69,7 +69,7 @@ struct Stamp {
 type SourceFiles = BTreeMap<OsString, Stamp>;
 
 impl FileChanges {
-    /// Starts to watch the crates in `folders`, and any other files that cargo builds `program` from.
+    /// Starts to watch the crates in `folders`, and any other files that cargo reads to build `program`.
     pub fn of_stage(folders: &[&str], program: &Path) -> FileChanges {
         let settings =
             SETTINGS.map(PathBuf::from).into_iter().chain([challenges_file(Path::new(""))]);
@@ -158,7 +158,7 @@ pub fn announcement(file: &Path) -> String {
     format!("{} has changed.", quoted(file.display()))
 }
 
-/// Whether `file` is a copy of the output of `watch`, recognised by the line that announces a change to `file` itself.
+/// Whether `file` is a copy of the output of `watch`. Such a file contains the line `FILE has changed.` about itself.
 fn is_transcript(file: &Path) -> bool {
     const MAX_BYTES: u64 = 10_000_000;
     let is_small = stamp_of(file).is_some_and(|stamp| stamp.length <= MAX_BYTES);
@@ -229,7 +229,7 @@ fn is_target_folder(path: &Path) -> bool {
     path.join("CACHEDIR.TAG").exists()
 }
 
-/// Whether a file is a manifest or Rust code. Hidden files and the tests that the lab writes don't count.
+/// Whether a file is a manifest or Rust code. Ignores hidden files and generated tests (`experiment-*.rs`).
 fn is_source(path: &Path) -> bool {
     let name = path.file_name().and_then(OsStr::to_str).unwrap_or_default();
     let is_rust =
