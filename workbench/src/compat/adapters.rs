@@ -31,7 +31,7 @@ use crate::report::operations::{ShownOperation, operations};
 use crate::run::FinishedRun;
 use crate::store::Store;
 
-/// Runs the cluster that `start` starts, judges it, and prints the summary. Returns the exit status.
+/// Calls `start` to create a cluster, runs and judges the cluster, and prints the summary. Returns the exit status.
 pub async fn bench(
     options: &Options,
     console: Arc<Console>,
@@ -50,13 +50,13 @@ impl RunInfo {
 }
 
 impl FinishedRun<'_> {
-    /// Writes the history, the nodes' states, any conflict between claims, and `run.json`.
+    /// Writes the history, the nodes' states and `run.json`. If nodes claimed conflicting values, also records that.
     pub fn write_record(&self, store: &Store) -> Result<(), Error> {
         self.write_record_with(PlanSource::inferred(&self.info), store)
     }
 }
 
-/// Writes a run's files, except its journal, and renders its report. Returns the summary to print.
+/// Writes a run's files, except the journal of its messages, and renders the report. Returns the summary to print.
 pub fn conclude_run(run: &FinishedRun, store: &Store, console: &Console) -> Result<String, Error> {
     conclude_with(run, PlanSource::inferred(&run.info), store, console)
 }

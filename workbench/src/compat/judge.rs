@@ -1,4 +1,4 @@
-//! The old API for judging a run. Its replacement, [`run`](crate::run), bundles a run's parts in a [`FinishedRun`].
+//! The old API for judging a run. The new API, [`run`](crate::run), takes one [`FinishedRun`] instead of several parts.
 
 use std::borrow::Cow;
 

@@ -1,5 +1,5 @@
-//! Paths and names from earlier releases, which keep old programs compiling. In this repository, only `tests/released`
-//! uses them. New code should import from `world`, `runner` or the item's current module.
+//! Keeps old programs compiling, by providing the paths and names of earlier releases. In this repository, only
+//! `tests/released` uses them. New code should import from `world`, `runner` or the item's current module.
 
 #![allow(missing_docs, reason = "each item is documented under its current name")]
 
@@ -29,7 +29,7 @@ use crate::simulation::stage::Stage;
 pub use crate::sweep::comparison;
 pub use crate::{shrink, sweep};
 
-/// The checks that workloads share, and the merging of their verdicts.
+/// Checks that are common to several workloads, and code that merges verdicts.
 pub mod checker {
     pub use world::checker::*;
     pub use world::workload::set::{
@@ -119,11 +119,11 @@ pub mod console {
 pub mod plan {
     pub use world::plan::*;
 
-    /// Plans from a file.
+    /// Scenarios, which are plans that are read from a file.
     pub mod scenario {
         pub use world::plan::scenario::*;
 
-        /// The flags that a scenario could set in the first release. All are still valid keys.
+        /// The flags that a scenario file could set in the first release. Scenario files still accept all of them.
         #[rustfmt::skip]
         pub const FLAGS: [&str; 15] = [
             "workload", "node-count", "nodes", "concurrency", "topology", "latency", "latency-dist", "loss", "duplicate",

@@ -14,7 +14,7 @@ use world::workload::Request;
 
 /// The names of a request enum's variants. Empty unless the enum has `#[serde(tag = "type")]`.
 ///
-/// Serde has no direct way to ask for these names. But it lists them when it rejects an unknown variant.
+/// Serde has no direct way to ask for these names. So deserialise an unknown variant: the error lists the valid names.
 pub fn operations_of<T: DeserializeOwned>() -> &'static [&'static str] {
     let unknown = MapDeserializer::<_, Variants>::new([("type", "")].into_iter());
     T::deserialize(unknown).err().map_or(&[], |Variants(names)| names)
@@ -41,7 +41,7 @@ impl fmt::Display for Variants {
 
 impl std::error::Error for Variants {}
 
-/// Converts a request to an operation. Null fields are omitted, because a scenario is TOML, which has no null.
+/// Converts a typed request to an untyped `Request`. Omits null fields, because scenarios are TOML, which has no null.
 pub fn encode_request<T: Serialize + DeserializeOwned>(request: &T) -> Request {
     let body = serde_json::to_value(request).expect("a workload's request must serialise to JSON");
     let f = operations_of::<T>().iter().find(|f| body["type"] == **f);

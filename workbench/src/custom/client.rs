@@ -15,7 +15,7 @@ use world::workload::{Client, ClientStep, FinalOperations, MalformedReply, Reque
 use super::bodies::{body, decode_request, decode_response, encode_request};
 use super::{Random, Workload};
 
-/// Probes (the requests of the liveness check) are numbered from here, far above any request of the main phase.
+/// The first number for *probes*, the requests that check liveness. It is far above the number of any ordinary request.
 const FIRST_PROBE: u64 = 1_000_000_000;
 
 /// How many requests `probe` generates to discover the workload's kinds of request.

@@ -15,8 +15,8 @@ pub trait Workload: Sized + 'static {
     /// The value of `--workload`: lower-case letters, digits and hyphens.
     const NAME: &'static str;
 
-    /// The bodies of the requests: an enum with `#[serde(tag = "type")]`. Each variant is a kind of operation. If
-    /// clients send a kind of operation, it must succeed at least once for the run to be valid.
+    /// The bodies of the requests: an enum with `#[serde(tag = "type")]`. Each variant is a kind of operation. A run is
+    /// only valid if every kind that clients sent has succeeded at least once.
     type Request: Serialize + DeserializeOwned;
 
     /// The bodies of the replies, except errors. If a reply can't be parsed, the operation's outcome is unknown.
@@ -29,14 +29,14 @@ pub trait Workload: Sized + 'static {
     fn generate(number: u64, random: &mut Random) -> Self::Request;
 
     /// Changes a planned request just before it is sent. `earlier` holds this client's responses so far, oldest first.
-    /// After an operation with an unknown outcome, the client is replaced, so `earlier` starts empty again.
+    /// If an operation's outcome is unknown, a new client takes over, and starts with an empty `earlier`.
     fn prepare(request: &mut Self::Request, earlier: &[Self::Response]) {
         let _ = (request, earlier);
     }
 
-    /// The next request of the final phase, which starts when the faults have ended and the nodes have had ten seconds
-    /// to recover. Each client sends requests until this returns `None`, up to 1,000 requests. `last` is the response
-    /// to the client's previous final request. A client gives up after three failed attempts in a row.
+    /// The next request of the final phase. This phase starts after the faults, once the nodes have had ten seconds to
+    /// recover. `last` is the response to the client's previous request in this phase. A client stops when this
+    /// function returns `None`, after 1,000 requests, or after three failed attempts in a row.
     fn final_request(last: Option<&Self::Response>) -> Option<Self::Request> {
         let _ = last;
         None

@@ -1,4 +1,4 @@
-//! The typed history that a user's checker reads, and the violation that it returns.
+//! The input and output of a user's checker: a typed history, and a violation.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
@@ -151,8 +151,8 @@ impl<W: Workload> History<W> {
         self.check_model_by_key(|_| (), initial, step)
     }
 
-    /// Like [`check_model`](Self::check_model), for independent objects, such as the keys of a map. `key` says which
-    /// object a request is for. Each object has its own state and its own search, which is much faster.
+    /// Like [`check_model`](Self::check_model), for independent objects, such as the keys of a map. `key` returns the
+    /// object that a request accesses. Each object has its own state, and is searched separately, which is much faster.
     pub fn check_model_by_key<Key: Ord, State: Clone + Hash + Debug>(
         &self,
         key: impl Fn(&W::Request) -> Key,

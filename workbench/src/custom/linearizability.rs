@@ -1,8 +1,8 @@
 //! Searches for a linearization: an order of the operations that respects real time, and that a model accepts.
 //!
 //! The search is depth-first, and visits the responses in order of arrival. An operation must take effect before its
-//! response, so at each response, the search first tries that response's operation. If the model rejects it, the search
-//! applies a concurrent operation, and tries again. In this example, a register starts at 0:
+//! response. So at each response, the search first tries the operation that has just ended. If the model rejects that
+//! operation, the search applies a concurrent operation, and tries again. In this example, a register starts at 0:
 //!
 //! ```text
 //! write 1   |------------------|
@@ -10,11 +10,11 @@
 //!                       ^ the first response. The model rejects the read, so the write is applied before it.
 //! ```
 //!
-//! Different orders often reach the same *configuration* (the applied operations and the model's state), which is
-//! explored only once. This is the just-in-time algorithm from Lowe, "Testing for linearizability" (2017).
+//! Different orders often reach the same *configuration*: the same applied operations and model state. The search
+//! explores it only once. This is the just-in-time algorithm from Lowe, "Testing for linearizability" (2017).
 //!
-//! An operation with an unknown outcome may be applied at any later time, or never, so leaving it unused keeps more
-//! options open. So a configuration is skipped if it differs from an earlier one only by using more such operations.
+//! An operation with an unknown outcome may be applied at any later time, or never. Applying it only removes options.
+//! So the search skips a configuration if an earlier one was the same, except that it applied fewer such operations.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -32,8 +32,8 @@ pub struct Call {
 /// The result of [`search`]. Operations are identified by their index in the list of calls.
 pub enum SearchResult<State> {
     Linearizable,
-    /// Every order fails at or before the response of the operation `rejected`. The other fields describe one order
-    /// that fails at that response: the model's `state` there, and the last few operations that changed the state.
+    /// No order gets past the response of the operation `rejected`. For one of the orders that get that far, `state` is
+    /// the model's last state, and `changes` lists the last few operations that changed the state.
     Stuck {
         changes: Vec<usize>,
         state: State,
@@ -57,7 +57,7 @@ struct Branch<State> {
     /// The operations with an unknown outcome that have been applied. Sorted.
     used: Vec<usize>,
     state: State,
-    /// The operation that led to this branch, if it changed the state.
+    /// The operation that was applied to reach this branch. `None` if that operation left the state unchanged.
     change: Option<usize>,
     /// How many of the candidates for the next operation have been tried.
     tried: usize,
@@ -85,7 +85,7 @@ pub fn search<State: Clone + Hash>(
     visited.insert(&Frontier::default(), fingerprint(&initial), &[]);
     let frontier = Frontier::default();
     let mut stack = vec![Branch { frontier, used: vec![], state: initial, change: None, tried: 0 }];
-    // The dead end that has passed the most responses.
+    // The dead end that is furthest into the history, with the number of responses before it.
     let mut furthest: Option<(usize, SearchResult<State>)> = None;
     while let Some(branch) = stack.last_mut() {
         let responses = branch.frontier.responses;
@@ -167,13 +167,13 @@ impl Timeline {
 /// The configurations that the search has reached, and the work that it has done.
 #[derive(Default)]
 struct Visited {
-    /// For each frontier and state hash, the `Branch::used` set of each recorded visit.
+    /// The visits to each pair of frontier and state hash. A visit is stored as its `Branch::used` set.
     used: BTreeMap<(Frontier, u64), Vec<Vec<usize>>>,
     work: u64,
 }
 
 impl Visited {
-    /// Records a visit and returns true, unless this frontier and state were already reached with a subset of `used`.
+    /// Records a visit. Returns false instead if this frontier and state were already reached with a subset of `used`.
     fn insert(&mut self, frontier: &Frontier, state: u64, used: &[usize]) -> bool {
         let earlier = self.used.entry((frontier.clone(), state)).or_default();
         let is_subset = |set: &Vec<usize>| set.iter().all(|one| used.binary_search(one).is_ok());

@@ -1,7 +1,7 @@
 //! The custom workloads that this process knows, by name.
 //!
-//! A workload is *defined* if its code is in this program. Commands such as `watch` and `report` don't need the code:
-//! they only run a stage's program or read stored runs. They *declare* the name instead, which creates a stand-in.
+//! A workload is *defined* if its code is in this program. Commands such as `watch` and `report` only run a stage's
+//! program or read stored runs, so they don't need the code. They *declare* a *stand-in*: a workload with only a name.
 
 use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet};
@@ -69,7 +69,7 @@ pub fn define<W: Workload>() {
     }
 }
 
-/// The custom workload called `name`, or a stand-in for it. `None` if no custom workload can have that name.
+/// Finds the custom workload called `name`, or creates a stand-in for it. Returns `None` if the name isn't allowed.
 pub fn declare(name: &str) -> Option<&'static KnownWorkload> {
     let name = is_usable(name).then(|| intern(name))?;
     let stand_in = || &*Box::leak(Box::new(KnownWorkload { name, code: None }));
@@ -92,7 +92,7 @@ pub fn workload_of<'a>(
     }
 }
 
-/// Whether `name` is allowed. It becomes a folder name in the store, so it must not clash with `sweep` or `latest`.
+/// Whether a workload may have this name. Runs are saved in `store/NAME`, so names such as `latest` are reserved.
 fn is_usable(name: &str) -> bool {
     let is_plain = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
     name.starts_with(|first: char| first.is_ascii_lowercase())
@@ -101,7 +101,7 @@ fn is_usable(name: &str) -> bool {
         && WorkloadKind::from_str(name, false).is_err()
 }
 
-/// Returns a `'static` copy of `name`, as a history requires. Each distinct name is allocated only once.
+/// Returns a `'static` copy of `name`, because a history stores `&'static str`. Allocates each distinct name only once.
 pub fn intern(name: &str) -> &'static str {
     static NAMES: Mutex<BTreeSet<&str>> = Mutex::new(BTreeSet::new());
     let mut names = NAMES.lock();
@@ -189,8 +189,8 @@ impl CustomWorkload for KnownWorkload {
     }
 }
 
-/// The session of a stand-in workload. It never runs, and only exists so that every flag and scenario is accepted here.
-/// The stage's program does the real validation.
+/// The session of a stand-in workload. It never runs. Its only job is to let this process accept any flag or scenario,
+/// which the stage's program validates later.
 struct StandInSession;
 
 impl Session for StandInSession {

@@ -67,7 +67,7 @@ impl Site {
         // Ignore write errors: the browser may no longer want the response.
         let sent = answer.send(stream, allowed, with_content);
         if sent.and_then(|()| stream.shutdown(Shutdown::Write)).is_ok() {
-            // Drain the input. Closing with unread input resets the connection, which could lose the response.
+            // Drain the input. Closing with unread input resets the connection, and the client could lose the response.
             Incoming::on(stream).ignore();
         }
     }

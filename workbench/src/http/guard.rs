@@ -69,8 +69,8 @@ impl Guard {
         Ok(())
     }
 
-    /// Whether the `Origin` header names this server: it must match either the `Host` header or the allowed name. The
-    /// second case is needed because some port forwarders rewrite `Host` to a local name but leave `Origin` unchanged.
+    /// Whether the `Origin` header names this server, by matching either the `Host` header or `allowed`. Comparing with
+    /// `Host` isn't enough, because some port forwarders rewrite `Host` to a local name but leave `Origin` unchanged.
     fn is_own_origin(&self, head: &RequestHead) -> bool {
         let &[origin] = head.all("Origin").as_slice() else { return false };
         let own = head.all("Host").first().and_then(|host| HostName::with_port(host));

@@ -48,7 +48,7 @@ impl HostName {
         HostName(format!("[{address}]"))
     }
 
-    /// Whether this name always means the local machine, so that no other site can have it.
+    /// Whether this name always means the local machine. No other website can own such a name.
     pub fn is_this_machine(&self) -> bool {
         ["localhost", "127.0.0.1", "[::1]"].contains(&self.0.as_str())
     }

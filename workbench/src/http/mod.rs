@@ -42,7 +42,7 @@ impl UnwindSafe for LocalServer {}
 impl RefUnwindSafe for LocalServer {}
 
 impl LocalServer {
-    /// Listens on `port`, or on any free port if that is 0. Requests wait until [`serve`](Self::serve) is called.
+    /// Listens on `port`. Port 0 selects any free port. Requests wait until [`serve`](Self::serve) is called.
     ///
     /// Fails if the port is taken, or not allowed.
     pub fn listen(port: u16) -> Result<LocalServer, Error> {
@@ -63,7 +63,7 @@ impl LocalServer {
 
     /// Accepts `host` as well as `localhost`, `127.0.0.1` and `[::1]`, for access through a port forwarder.
     ///
-    /// Fails if `host` is one of those three.
+    /// Fails if `host` is one of these three local names, which are always accepted.
     pub fn allow(mut self, host: Option<HostName>) -> Result<LocalServer, Error> {
         if let Some(host) = host.as_ref().filter(|host| host.is_this_machine()) {
             return Err(Error::Asked(format!(
@@ -84,8 +84,8 @@ impl LocalServer {
         &self.guard.token
     }
 
-    /// Handles `POST` requests to `path`. `change` receives the body, of at most 256 KiB. The page must send the
-    /// [token](Self::token):
+    /// Registers `change` as the handler of `POST` requests to `path`. It receives the body, which is at most 256 KiB.
+    /// The page must send the [token](Self::token):
     ///
     /// ```js
     /// fetch(path, { method: "POST", headers: { "X-Token": token }, body: JSON.stringify(what) })

@@ -12,8 +12,8 @@ use super::HttpResponse;
 /// How long a client may take to send a request, or to close the connection.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// The size limit for a request's head, in bytes. It is large because cookies are shared between ports, so a browser
-/// also sends us the cookies of every other server on this machine.
+/// The size limit for the request line and the headers, in bytes. It is large because cookies are shared between ports:
+/// a browser also sends us the cookies of every other server on this machine.
 const HEAD_LIMIT: usize = 32 << 10;
 
 const HEADERS: usize = 100;
@@ -44,7 +44,7 @@ impl RequestHead {
         let length = match lengths[..] {
             _ if !self.all("Transfer-Encoding").is_empty() => None,
             [] => Some(0),
-            // A length that overflows is over the limit too.
+            // Treat a number that doesn't fit into `usize` as over the limit.
             [length] if is_number(length) => Some(length.parse().unwrap_or(usize::MAX)),
             _ => None,
         };

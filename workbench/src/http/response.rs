@@ -7,8 +7,8 @@ use std::time::Duration;
 /// How long a write to the client may take.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Headers for every response. They turn off caching and content sniffing. They also isolate us from other sites, which
-/// can't see the referrer, load or frame a response, or keep a reference to one of our windows.
+/// Headers for every response. They turn off caching and content sniffing. They also stop other sites from seeing the
+/// referrer, from loading or framing our responses, and from keeping a reference to our windows.
 const HEADERS: &str = "\
 Cache-Control: no-store\r
 Connection: close\r

@@ -16,7 +16,7 @@ pub struct ImportedHistory {
     pub workload: WorkloadKind,
     pub nodes: NodeNames,
     pub history: History,
-    /// Sentences about what the file doesn't say, and what was assumed instead.
+    /// Notes for the user about information that the file omits, and about what was assumed instead.
     pub notes: Vec<String>,
 }
 
@@ -30,7 +30,7 @@ pub struct Survey {
     /// Whether any register operation has a plain value, rather than `[key value]`.
     has_unkeyed: bool,
     has_untimed: bool,
-    /// Whether any key is not an integer. The checkers need integer keys, so every key is then replaced with a number.
+    /// Whether there is a non-integer key. If so, all keys are numbered, because the checkers need integers.
     has_named_keys: bool,
     first_time: Option<i64>,
     /// Each process's node. If the history doesn't name the node, a name is made up, such as `p3` for process 3.
@@ -73,7 +73,7 @@ pub struct Converter {
     open: BTreeMap<u64, OperationId>,
     /// The key and the value of every write in a transaction.
     written: BTreeSet<String>,
-    /// If the history has no invocations, its completions are held here until the end, so that all operations overlap.
+    /// For a history without invocations: the completions. They are added at the end, so that all operations overlap.
     postponed: Vec<(OperationId, ForeignEvent)>,
     /// The number that replaces each key. Only used if the history has non-integer keys.
     keys: BTreeMap<String, usize>,
@@ -128,7 +128,7 @@ impl Converter {
                 if f == "txn" { self.transaction(&event.value)? } else { self.register(&event)? };
         }
         if is_alone {
-            // These operations overlap, and a process runs only one at a time, so give each operation a new process.
+            // Give each operation a new process, because all operations overlap, and a process runs only one at a time.
             let operation = self.invoke(&event, self.postponed.len() as u64)?;
             self.postponed.push((operation, event));
         } else if event.kind == Kind::Invoke {
@@ -202,7 +202,7 @@ impl Converter {
         self.imported.history.complete(operation, time, outcome);
     }
 
-    /// The event's time. If the first timestamp is a year or more, it is probably a date, so it becomes time zero.
+    /// The event's time. A first timestamp of a year or more is probably a date, so times are then measured from it.
     fn time(&mut self, event: &ForeignEvent) -> Time {
         const YEAR: i64 = 365 * 24 * 3_600 * 1_000_000_000;
         self.events += 1;
@@ -225,7 +225,7 @@ impl Converter {
         Ok(json!([key, argument]))
     }
 
-    /// The steps of a transaction, with their names as the checker spells them.
+    /// Converts a transaction's steps to the checker's format, such as `["r", key, result]` and `["w", key, value]`.
     fn transaction(&mut self, value: &Json) -> Result<Json, String> {
         let has_lists = self.imported.workload == TxnListAppend;
         let write = if has_lists { "append" } else { "w" };

@@ -1,7 +1,7 @@
 //! Parses a history in EDN, Clojure's data notation, into one JSON value per event.
 //!
 //! Keywords and symbols become strings, lists and sets become arrays, and tags are dropped. Existing EDN libraries
-//! reject the records that Jepsen prints, such as `#jepsen.history.Op{…}`, or don't report line numbers.
+//! don't suit us: they either report no line numbers or reject Jepsen's records, such as `#jepsen.history.Op{…}`.
 
 use serde_json::{Map, Value as Json, json};
 use world::text::{ID, cut};
@@ -24,7 +24,7 @@ pub fn for_each_event(
 
 struct EdnParser<'a> {
     rest: &'a str,
-    /// The position that an error would point to, stored as the input from there to the end.
+    /// The position to report in an error. Like `rest`, it is a suffix of the input.
     mark: &'a str,
 }
 
@@ -47,7 +47,7 @@ impl<'a> EdnParser<'a> {
         })
     }
 
-    /// An event in the format of `history.txt`. Any text after the value is the operation's error.
+    /// Parses a line of Jepsen's `history.txt`, such as `0 :ok :read 3`. Any text after the value is the error.
     fn line(&mut self) -> Result<Json, String> {
         let (line, rest) = self.rest.split_once('\n').unwrap_or((self.rest, ""));
         let mut columns = EdnParser { rest: line, mark: line };

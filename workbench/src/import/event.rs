@@ -62,7 +62,7 @@ impl ForeignEvent {
     }
 }
 
-/// The name of a keyword, without any colon. Empty if `json` is not a string.
+/// The name of an EDN keyword: `ok` for both `":ok"` and `"ok"`. Empty if `json` is not a string.
 pub fn keyword(json: &Json) -> &str {
     json.as_str().unwrap_or_default().trim_start_matches(':')
 }

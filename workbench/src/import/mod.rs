@@ -60,7 +60,7 @@ fn for_each_event(
     text: &str,
     take: &mut dyn FnMut(ForeignEvent) -> Result<(), String>,
 ) -> Result<(), String> {
-    // After an error, a JSON reader may pass the same item again to find its line number. So remember the error.
+    // Remember the first error: after an error, the JSON readers may pass the same item again to find its line number.
     let mut rejection = Ok(());
     let mut take = |json| {
         rejection.clone()?;

@@ -7,7 +7,7 @@
 use world::json::value::JsonValue;
 use world::record::claims::Conflict;
 
-/// What the lab says about a [`Conflict`]. None of the fields ends with a full stop.
+/// The description of a [`Conflict`]. The strings have no final full stop.
 pub struct ConflictWords {
     /// The guarantee that is broken.
     pub guarantee: String,

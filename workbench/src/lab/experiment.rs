@@ -21,7 +21,7 @@ use super::step::{Intervention, LabStep, Links, no_node, node_index, time};
 use super::{extra_steps, limits};
 use crate::options::{Concurrency, Options};
 
-/// A new experiment's latency, if the challenge sets none. With zero latency, no message would be seen in flight.
+/// The default latency of a new experiment. With zero latency, the page would never show a message in flight.
 const LATENCY: Duration = Duration::from_millis(100);
 
 /// The maximum number of nodes in a new experiment. With more nodes, messages overlap in the picture.
@@ -33,8 +33,8 @@ const NAME: &str = "the scenario";
 /// A cluster's settings, and the requests and faults that are applied to it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Experiment {
-    /// The scenario's top-level keys, with values as on a command line. The list also holds steps that don't fit into a
-    /// `LabStep`, such as clock changes (see `extra_steps`).
+    /// The scenario's top-level keys and their values, written as on a command line. This list also stores the steps
+    /// that `LabStep` can't represent, such as clock changes (see `extra_steps`).
     pub settings: Vec<(String, String)>,
     /// The order in which the clients start their final operations. By default, the seed decides.
     pub final_order: Option<Vec<usize>>,
@@ -50,12 +50,12 @@ impl Experiment {
         if options.latency.is_zero() {
             options.latency = LATENCY;
         }
-        // Keep at least one spare node, if the challenge has any.
+        // If some nodes start outside the cluster's membership, leave room for at least one of them.
         let nodes = NODES.max(options.added().initial_members.map_or(0, |members| members + 1));
         if options.nodes.count() > nodes {
             options.nodes = NodeNames::numbered(nodes);
         }
-        // Drop the cost targets, which only suit long runs. Don't count requests to a node that is down as failures.
+        // Drop the performance targets, which only suit long runs. Allow requests to fail while their node is down.
         let max_failures = options.targets.max_failures;
         options.targets = Targets { max_failures, excuse_outages: true, ..Targets::default() };
         options.remove_cost_limits();
@@ -105,7 +105,7 @@ impl Experiment {
         Ok(self.prepare(&self.cluster()?)?.text)
     }
 
-    /// The settings that become keys of the scenario file. This excludes the settings of `extra_steps`.
+    /// The settings to write as top-level keys of the scenario file. Omits the settings that store `extra_steps`.
     fn keys(&self) -> Vec<(String, String)> {
         let is_key = |name: &str| !extra_steps::SETTINGS.contains(&name);
         self.settings.iter().filter(|(name, _)| is_key(name)).cloned().collect()
@@ -155,7 +155,7 @@ pub(super) struct Prepared {
     pub text: String,
     pub options: Options,
     pub seed: u64,
-    /// The planned end of the main phase.
+    /// The planned end of the main phase, in which the steps happen.
     pub end: Time,
 }
 
@@ -168,7 +168,7 @@ enum ScenarioEntry {
 /// Translates between scenario actions and lab interventions. Steps must be passed to it in time order.
 struct Translator<'a> {
     options: &'a Options,
-    /// The links that are cut after the steps so far.
+    /// The links that are currently cut.
     cut: Links,
 }
 

@@ -1,8 +1,8 @@
 //! Three extra kinds of step in an experiment: a *clock step* changes a node's clock, a *hold* delays a link's messages
 //! until a given time, and a *reconfiguration* changes the members. Also stores the latencies of duplicated messages.
 //!
-//! Adding a field to `Experiment` or a variant to `Intervention` would break existing programs. So each kind is stored
-//! as a JSON list in one of the experiment's settings. The lab's web page shows these steps among the other steps.
+//! Each kind is stored as a JSON list in one of the experiment's settings, because a new field in `Experiment` or a new
+//! variant of `Intervention` would break the public API. The lab's web page shows extra steps like any other step.
 
 use std::time::Duration;
 
@@ -25,7 +25,7 @@ const HOLDS: &str = "holds";
 const RECONFIGURATIONS: &str = "reconfigurations";
 const DUPLICATE_LATENCIES: &str = "duplicate-latencies";
 
-/// The names of these settings. Unlike other settings, they are not keys of a scenario file.
+/// The names of the settings that store extra steps. Unlike other settings, they are not keys of a scenario file.
 pub const SETTINGS: [&str; 4] = [CLOCKS, HOLDS, RECONFIGURATIONS, DUPLICATE_LATENCIES];
 
 /// The latency of a duplicated message, as `(sender, receiver, position on the link, milliseconds)`.

@@ -1,4 +1,4 @@
-//! Size limits for experiments. They are needed because opening a URL runs whatever experiment the URL contains.
+//! Size limits for experiments (scripted runs). A URL can contain a huge experiment, and opening the URL would run it.
 
 use world::error::Error;
 use world::plan::scenario::Scenario;

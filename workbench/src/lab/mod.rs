@@ -3,7 +3,7 @@
 //! No simulation is kept running. Each click adds a step to an [`Experiment`], which becomes a scenario and
 //! is simulated from the start. Runs are deterministic, so everything before the new step stays the same.
 //!
-//! The page, in `page/`, sends a [`Question`] for each click. `make watch` forwards it to the stage's program.
+//! The web page (see `page/`) sends a [`Question`] for each click. `make watch` forwards it to the stage's simulator.
 
 mod conflict;
 mod experiment;

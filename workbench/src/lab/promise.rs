@@ -53,7 +53,7 @@ fn workload_guarantee(options: &Options) -> String {
     value.and_then(|value| value.get_help().map(ToString::to_string)).unwrap_or_default()
 }
 
-/// The extra guarantees that flags require, each with the findings that violate it.
+/// The extra guarantees that the flags turn on, each as `(names of its violations, description)`.
 fn optional_guarantees(options: &Options) -> Vec<(&'static [&'static str], String)> {
     let Options { workload, workload_options: flags, .. } = options;
     let takes = |flag| workload.flags().contains(&flag);

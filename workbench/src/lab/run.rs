@@ -43,7 +43,7 @@ pub struct LabRun {
     /// Each traced message's position on its link: 1 for the first message sent on that link, and so on. Scenarios use
     /// this position to identify a message. The position is 0 for a message that is not between two servers.
     nth: Vec<usize>,
-    /// The guarantee that the run broke or, if it broke none, every guarantee that was checked.
+    /// The guarantee that the run broke. For a run without violations, every guarantee that was checked.
     promise: String,
     operations: &'static [&'static str],
     /// When the main phase is planned to end.
@@ -80,7 +80,7 @@ struct LabReply {
 #[derive(Debug, Serialize)]
 struct LabReason {
     heading: String,
-    /// The heading rephrased as a statement, if it can serve as the verdict's headline.
+    /// The heading as a statement, for use as the verdict's headline. `None` if the heading only names a category.
     #[serde(skip)]
     violation: Option<String>,
     lines: Vec<String>,
@@ -135,14 +135,14 @@ pub(super) fn verdict(run: &FinishedRun) -> LabVerdict {
     LabVerdict { kind: sign.class.to_owned(), points, details }
 }
 
-/// A more specific headline than the report's, if the run has conflicting claims or missing values.
+/// A headline that names the nodes involved, if nodes disagree or are missing values. Otherwise returns `None`.
 fn plain_headline(run: &FinishedRun) -> Option<String> {
     let conflict = run.history.conflict().filter(|_| run.results.is_some());
     conflict.map(|conflict| ConflictWords::of(conflict).headline).or_else(|| missing_values(run))
 }
 
-/// If the run is invalid because nodes are missing values, returns a headline that lists the values, such as
-/// `n3 ends without value 0`. The report's headline only counts them.
+/// Returns a headline such as `n3 ends without value 0`, if the run is invalid because nodes are missing values. The
+/// report's headline only counts the missing values.
 fn missing_values(run: &FinishedRun) -> Option<String> {
     let workload = &run.results.as_ref()?.workload;
     let mut nodes = BTreeMap::<_, Vec<_>>::new();

@@ -1,4 +1,4 @@
-//! A step of an experiment in the lab, the web page on which the user scripts a run by hand.
+//! One step of an *experiment*: a run that the user scripts by hand on the lab's web page.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use world::time::Time;
 /// A set of directed links. Each link is a pair of node names: the sender and the receiver.
 pub type Links = BTreeSet<(String, String)>;
 
-/// An intervention and its time. Each click adds one step.
+/// A request or a fault, and its time. Each click adds one step.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct LabStep {
     /// The time in seconds. A `Message` step ignores it, and selects the `nth` message on its link instead.

@@ -1,4 +1,4 @@
-//! The current challenge of a watched stage or program, and the challenge that follows it.
+//! Tracks the current and the next *challenge* of a watched stage or program. A challenge is a named set of test flags.
 
 use std::path::Path;
 
@@ -18,7 +18,7 @@ use crate::options::words::without_flags;
 pub struct Curriculum {
     /// The name of the stage, or `None` for a program.
     pub stage: Option<String>,
-    /// The current challenge, or `None` if only `flags` were given. A stage's name means that stage's own challenge.
+    /// The challenge's name, or `None` if only `flags` were given. A stage's own challenge is named after the stage.
     pub challenge: Option<String>,
     /// Flags that the user added to the challenge's flags.
     pub flags: Vec<String>,
@@ -31,7 +31,7 @@ pub struct Curriculum {
 pub struct RoundSetup {
     /// The complete flags of the round's runs.
     pub flags: Vec<String>,
-    /// The name of the matching tutorial challenge, if any, plus any extra flags: `broadcast-3b with --loss 0.2`.
+    /// A label with the matching tutorial challenge, if any, and the extra flags: `broadcast-3b with --loss 0.2`.
     pub challenge: Option<String>,
     pub next: Option<NextChallenge>,
 }
@@ -39,7 +39,7 @@ pub struct RoundSetup {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NextChallenge {
     pub name: String,
-    /// The command that starts this challenge. `None` if the workload stays the same, so no new server is needed.
+    /// The command that starts this challenge. `None` if no new server is needed, because the workload is the same.
     pub command: Option<String>,
 }
 
@@ -65,9 +65,9 @@ impl Curriculum {
         let current =
             current.ok_or_else(|| Error::Asked(format!("there is no challenge `{name}`")))?;
         let listed = challenge_of(&challenges, &current.flags);
-        // Choose the challenge to name in commands that reproduce a run. Prefer an identical tutorial challenge,
-        // because the user may edit the stage's own challenge later. Equal flags are not enough: the stage must also
-        // refer to the tutorial challenge by name, because `--draw` doesn't vary flags that a stage spells out.
+        // Choose the challenge for commands that reproduce a run. The user may edit the stage's own challenge later, so
+        // prefer an identical tutorial challenge. The stage must refer to that challenge by name. A copy of its flags
+        // would give different runs, because `--draw` doesn't vary flags that a stage spells out.
         let is_same = |listed: &&Challenge| {
             listed.flags == current.flags && current.began_as.as_ref() == Some(&listed.name)
         };

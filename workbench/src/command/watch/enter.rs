@@ -9,7 +9,7 @@ use rustix::process::getpgrp;
 use rustix::termios::tcgetpgrp;
 use world::error::Error;
 
-/// While this process is in the background, how often it checks whether it has returned to the foreground.
+/// How often to check whether this process has returned from the background to the foreground.
 const FOREGROUND_POLL: Duration = Duration::from_secs(1);
 
 /// Calls `pressed` whenever somebody presses Enter, if stdin is a terminal.

@@ -1,5 +1,5 @@
-//! Handles Ctrl-C during a round, which is the work that `watch` does after each change. A round that is interrupted
-//! while shrinking still shows the smallest failing run so far.
+//! Handles Ctrl-C during a *round*: the work that `watch` does after each change. If the round is shrinking a failure,
+//! it still shows the smallest failing run that it has found.
 
 use std::cell::Cell;
 
@@ -14,7 +14,7 @@ pub struct Interruption {
 }
 
 impl Interruption {
-    /// Asks the round to end. Returns true if the round is shrinking, and so will still produce a result.
+    /// Asks the round to end. Returns true if the round is shrinking, in which case the caller should await its result.
     pub fn request(&self) -> bool {
         self.is_requested.set(true);
         self.notify.notify_one();

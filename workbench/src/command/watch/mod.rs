@@ -1,7 +1,7 @@
-//! `workbench watch`: whenever a stage's source or a program changes, tests it with many seeds and shows a run.
+//! `workbench watch` tests a stage or a program with many seeds whenever its files change, and shows one of the runs.
 //!
-//! Each change ends the current *round* and starts a new one. A round does its work in child processes (cargo, a
-//! stage's simulation, or the workbench itself), so it can be cancelled by killing them.
+//! Each change ends the current *round* of work and starts a new round. A round works in child processes: cargo, a
+//! stage's simulation, or the workbench itself. Killing these processes cancels the round.
 
 mod arguments;
 mod changes;

@@ -64,7 +64,7 @@ impl WatchedProgram {
         names.collect::<Vec<_>>().join(" ")
     }
 
-    /// The program, the files that its arguments name, and the paths of `--watch`. Some may not exist yet.
+    /// The paths to watch: the program, any files in its arguments, and the `--watch` paths. Some may not exist yet.
     pub fn paths(&self) -> Vec<PathBuf> {
         let arguments = self.node.arguments.iter().flat_map(|argument| files_in(argument));
         self.candidates().into_iter().chain(arguments).chain(self.watched.clone()).collect()
@@ -93,7 +93,7 @@ impl WatchedProgram {
         })
     }
 
-    /// The program's path. If the program is missing, returns every place to look for it, including on the PATH.
+    /// The program's path. If the file is missing, returns all paths where it may appear, including those on the PATH.
     fn candidates(&self) -> Vec<PathBuf> {
         let file = &self.node.file;
         let path = env::var_os("PATH").filter(|_| file.components().count() == 1);
@@ -102,15 +102,15 @@ impl WatchedProgram {
         all.iter().find(|path| path.is_file()).map(|found| vec![found.clone()]).unwrap_or(all)
     }
 
-    /// The store for the runs that the page shows.
+    /// The folder for the runs that the web page shows.
     pub fn store(&self) -> PathBuf {
         self.folder.join("store")
     }
 
-    /// Prepares for the next sweep by removing the `latest` link and the temporary files of killed commands. Stored
-    /// runs are kept, so that the user can run an earlier scenario against a fix.
+    /// Prepares for the next sweep. Removes the `latest` link, and any temporary files left by killed commands.
+    /// Keeps the stored runs, so that the user can test a fix with an earlier scenario.
     pub fn clean(&self) -> Result<(), Error> {
-        // Ignore the error, because the link doesn't exist before the first round.
+        // Ignore the error, because the link doesn't exist before the first sweep.
         let _ = fs::remove_file(self.store().join("latest"));
         let temporary = self.temporary();
         // This can fail if a dying node is still creating files. The next call then removes those files.
@@ -125,12 +125,12 @@ impl WatchedProgram {
     /// Builds the command `workbench NAME FLAGS --bin PROGRAM`.
     pub fn command(&self, name: &str, flags: &[String]) -> Command {
         let mut command = child::in_colour(&self.workbench);
-        // The child prints commands for the user to copy, so give it the program name that the user typed.
+        // The child prints `workbench` commands for the user to copy. Make it spell `workbench` as the user typed it.
         command.arg0(env::args_os().next().unwrap_or("workbench".into()));
         command.env("TMPDIR", self.temporary());
         command.arg(name).args(flags);
         if name == "outcomes" && !has(flags, "--draw") {
-            // `outcomes` implies `--draw`, but `test` and `shrink --seed` don't. All three must produce the same runs.
+            // `outcomes` implies `--draw`. Turn it off, so that a seed gives the same run as in `test` and `shrink`.
             command.arg("--no-draw");
         }
         command.arg("--bin").arg(&self.node.file);
@@ -147,8 +147,8 @@ impl Drop for WatchedProgram {
         for folder in [self.store(), self.temporary()] {
             let _ = fs::remove_dir_all(folder);
         }
-        // `remove_dir` deliberately fails if the smallest failing run's scenario was saved in this folder. The file
-        // must stay, because we have printed a command that uses it.
+        // This folder may still hold the scenario of the smallest failing run. We have printed a command that uses that
+        // file, so the file must stay. `remove_dir` ensures this, because it only removes an empty folder.
         let _ = fs::remove_dir(&self.folder);
     }
 }

@@ -1,7 +1,7 @@
 //! One *round*: the work that `watch` does after each change to a Rust stage or to a program given with `--bin`.
 //!
-//! A round sweeps until the first failure, reports and shrinks that failure, and then judges the remaining seeds. For a
-//! stage, the round first builds it and shows the run of one seed. For a program, the round starts with the sweep,
+//! A round *sweeps*: it runs many seeds. At the first failure, it pauses the sweep to shrink and report the failure.
+//! A stage's round first builds the stage and shows the run of one seed. A program's round starts with the sweep,
 //! because waiting for a single run of real processes would take too long.
 
 use std::fs;
@@ -127,8 +127,8 @@ impl<O: Observer> Round<'_, O> {
         .await
     }
 
-    /// Explains the sweep's failure, and then judges the remaining seeds. If a more severe failure turns up, explains
-    /// it too. `built` says how long the build took, and `warnings` are the compiler's warnings.
+    /// Shrinks and reports the sweep's failure, and then judges the remaining seeds. Does the same for any more severe
+    /// failure that turns up. `built` is a sentence about the build time, and `warnings` are the compiler's warnings.
     async fn explain_and_count(
         &self,
         mut swept: Swept,
@@ -163,7 +163,7 @@ impl<O: Observer> Round<'_, O> {
         })
     }
 
-    /// Reports a failure as soon as it is found, with the full text of the error if the run ended with one.
+    /// Reports a failure as soon as it is found. If the run ended with an error, includes the error's full text.
     fn announce(&self, failing: &SeedOutcome, took: &str) {
         let headline = failing.headline() + took;
         let mut details = format!("To reproduce it: {}\n", self.reproduce(failing.seed));
@@ -228,7 +228,7 @@ impl<O: Observer> Round<'_, O> {
         }
     }
 
-    /// Ends a program's round in which every run was valid. A sweep stores no runs, so this reruns a seed for a report.
+    /// Ends a program's round if no seed failed. Reruns one seed to get a report, because a sweep stores no runs.
     async fn show_valid_run(&self, swept: &Swept) -> Result<RoundOutcome, Error> {
         let (seed, took) = (self.first, format!("Swept in {:.0} s.", swept.took.as_secs_f64()));
         let without_run =
@@ -250,7 +250,7 @@ impl<O: Observer> Round<'_, O> {
     /// Continues a sweep until the number of judged seeds reaches `seeds`, or a failure needs explaining. Returns
     /// `Ok(Err(output))` if the sweep's process exits early.
     async fn sweep(&self, swept: &mut Swept, seeds: u64) -> Result<Result<(), String>, Error> {
-        // Resume at the first seed without an outcome. Some later seeds may have one already, because runs of real
+        // Resume at the first seed that has no outcome. Later seeds may have been judged already, because runs of real
         // processes finish in any order.
         let is_pending = |index: &u64| !swept.has(self.first.saturating_add(*index));
         let Some(done) = (0..seeds).find(is_pending).filter(|_| !swept.is_enough()) else {
@@ -309,7 +309,7 @@ impl<O: Observer> Round<'_, O> {
         Ok(RoundOutcome { report, ..RoundOutcome::of(kind, "", text) })
     }
 
-    /// The flags that make `test` or `shrink` run `seed`, and store the run where the round expects it.
+    /// The flags for running `seed` with `test` or `shrink`. They also set the folder in which the run is stored.
     fn flags_of_run(&self, seed: u64) -> Vec<String> {
         let store = self.subject.store().to_string_lossy().into_owned();
         [&self.setup.flags[..], &["--seed".into(), seed.to_string(), "--store".into(), store]]
@@ -365,7 +365,7 @@ fn verdict(command: &Finished) -> Option<Verdict> {
     Verdict::of_exit_status(command.status.code()?.try_into().ok()?)
 }
 
-/// The text to show for a run: its summary or, if it has no verdict, the error from its stderr.
+/// The text to show for a run. This is the run's summary, plus the error from stderr if the run has no verdict.
 fn story(shown: &Finished) -> String {
     let Finished { stdout, stderr, .. } = shown;
     let stdout = stdout.trim_start_matches('\n');
@@ -374,7 +374,7 @@ fn story(shown: &Finished) -> String {
     }
     // Skip the first paragraph, which only introduces the run.
     let why = stderr.split_once("\n\n").map_or(stderr.as_str(), |(_, why)| why);
-    // Omit the command that repeats the run. It needs a file that is removed by the next round or on Ctrl-C.
+    // Omit the command that reproduces the run, because it needs a file that the next round or Ctrl-C will remove.
     let why = why.rsplit_once(RUN_AGAIN).map_or(why, |(why, _)| why);
     let why = why.split_inclusive('\n').filter(|line| status_message(line).is_none());
     format!("{stdout}{}", why.collect::<String>())

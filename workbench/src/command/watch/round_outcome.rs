@@ -10,12 +10,12 @@ use world::text::counted;
 pub struct RoundOutcome {
     pub kind: RoundKind,
     pub headline: String,
-    /// The compiler's output, followed by a description of the smallest failing run. If all runs are valid, their costs
-    /// (messages and latencies) replace that description. May contain colour codes.
+    /// The compiler's output, followed by a description of the smallest failing run. If all runs are valid, the second
+    /// part gives their message counts and latencies instead. May contain colour codes.
     pub text: String,
     /// The HTML report of the run to show, if there is one.
     pub report: Option<Vec<u8>>,
-    /// The run's scenario, if the run is the smallest failing run.
+    /// The scenario of the smallest failing run. `None` unless this outcome shows that run.
     pub smallest: Option<String>,
     /// The challenge that the stage can continue to.
     pub next: Option<String>,
@@ -43,18 +43,18 @@ pub trait Observer {
     /// The stage has been built, and will run with these flags.
     async fn built(&self, flags: &[String]);
 
-    /// A run has a verdict, but no report yet. Called for the first seed and for each failure that will be explained.
+    /// There is a verdict but no report yet. Called for a valid first seed, a program's valid sweep, or a new failure.
     /// `details` are shown in the terminal, but not on the web page.
     fn judged(&self, kind: RoundKind, headline: &str, details: &str);
 
-    /// The page has something new to show, although the round is not over yet.
+    /// There is a new result for the web page, although the round is not over yet.
     fn found(&self, outcome: &RoundOutcome);
 
-    /// A failure has been explained. Both the page and the terminal show `outcome`.
+    /// A failure has been shrunk, if possible, and described. Both the web page and the terminal show `outcome`.
     fn explained(&self, outcome: &RoundOutcome);
 }
 
-/// The headline for a sweep of `seeds` seeds, of which `failed` are not valid. `first` is the first failing seed.
+/// The headline for a sweep with failures, such as `2 of 50 runs are not valid; the first is seed 7.`
 pub fn not_valid(failed: usize, seeds: u64, first: u64, took: Took) -> String {
     let are = if failed == 1 { "is" } else { "are" };
     let runs = counted(seeds, "run");

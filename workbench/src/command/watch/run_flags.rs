@@ -1,7 +1,7 @@
 //! Lets `workbench watch` accept the flags of `workbench test`.
 //!
-//! These flags can't be parsed into [`Options`] yet, because they extend a challenge's flags, and the challenge can
-//! change during `watch`. So clap only picks the flags out, and this module turns them back into command-line words.
+//! These flags are added to the flags of the current challenge, which can change during `watch`. Parsing them into
+//! [`Options`] must therefore wait. Clap only recognises the flags, and this module turns them back into words.
 
 use clap::builder::Resettable::Reset;
 use clap::parser::ValueSource;
@@ -23,8 +23,8 @@ impl Args for RunFlags {
     fn augment_args(command: Command) -> Command {
         // `watch` declares `--draw` itself, with a different help text.
         let flags = declared().into_iter().filter(|flag| flag.get_id() != "draw");
-        // Normally, a later `--nemesis` makes clap forget an earlier `--reset-nemesis`. Turn such overriding off,
-        // because `--reset-nemesis` must still clear the challenge's list of faults.
+        // Normally, clap forgets `--reset-nemesis` if `--nemesis` follows it. Turn that off, because we need both: the
+        // first flag clears the challenge's list of faults, and the second flag adds to the list.
         command.args(flags.map(|flag| flag.required(false).hide(true).overrides_with(Reset)))
     }
 

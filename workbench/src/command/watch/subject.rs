@@ -18,8 +18,8 @@ use crate::options::words::without_flags;
 /// The crate that every stage depends on.
 const COMMON: &str = "common";
 
-/// Holds a subfolder for each watched stage, with its latest runs. It can't be inside `store/`: Maelstrom's start page
-/// expects the run folders there to have timestamps as names, and would fail on a stage's name.
+/// The latest runs of each watched stage go into a subfolder here, named after the stage. This folder can't be inside
+/// `store/`, because Maelstrom's start page fails if a run folder there isn't named with a timestamp.
 pub(super) const STORE: &str = "target/watch";
 
 #[derive(Debug)]
@@ -66,7 +66,7 @@ impl WatchSubject {
         }
     }
 
-    /// Copies a scenario to a path that the next round doesn't delete, so that the user can run it against a fix.
+    /// Copies a scenario to a path that survives the next change, so that the user can test a fix with the scenario.
     /// Returns the command that runs the copy.
     pub fn keep_scenario(&self, scenario: &Path, flags: &[String]) -> Result<String, Error> {
         let kept = self.store().with_file_name(match self {
@@ -96,7 +96,7 @@ impl WatchSubject {
         }
     }
 
-    /// Starts to watch the subject's files. Also returns a phrase that tells the user when a round starts, such as
+    /// Starts to watch the subject's files. Also returns a phrase that tells the user when the tests rerun, such as
     /// `after every save in echo/ and common/`.
     pub fn watch(&self) -> (FileChanges, String) {
         match self {

@@ -1,5 +1,5 @@
-//! The state of the sweep that `watch` runs after a change. `watch` pauses the sweep to *explain* a failure, that is,
-//! to shrink it and report it.
+//! The state of the *sweep* (a test with many seeds) that `watch` runs after a change. `watch` pauses the sweep to
+//! *explain* a failure, which means shrinking and reporting it.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use crate::output::tally::Tally;
 pub struct Swept {
     pub tally: Tally,
     judged: BTreeSet<u64>,
-    /// The most severe failure so far. If several are equally severe, this is the earliest.
+    /// The most severe failure so far. In a tie, the earlier failure is kept.
     pub failure: Option<SeedOutcome>,
     is_unexplained: bool,
     pub took: Duration,
@@ -32,7 +32,7 @@ impl Swept {
         self.judged.contains(&seed)
     }
 
-    /// Whether to stop the sweep: a new failure needs explaining, or too many runs have stalled or had a message storm.
+    /// Whether to stop the sweep. True if a new failure needs explaining, or too many runs hung or flooded the network.
     pub fn is_enough(&self) -> bool {
         self.tally.says_enough() || self.is_unexplained
     }

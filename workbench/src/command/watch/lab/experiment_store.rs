@@ -1,4 +1,4 @@
-//! A stage's saved experiments: the scenarios in its `experiments` folder, and their tests.
+//! Stores the runs that the user scripts in the lab. Each is a scenario file in the stage's `experiments` folder.
 
 use std::fs::{self, File};
 use std::io::Write;
@@ -54,7 +54,7 @@ impl ExperimentStore {
         self.folder.join(format!("{name}.toml"))
     }
 
-    /// Saves a scenario and, if `as_test` is set, a test that runs it. Returns a message that names the file.
+    /// Saves a scenario. If `as_test` is set, also saves a test that runs it. Returns a message for the user.
     ///
     /// Fails without writing anything if one of the files already exists with different contents.
     pub fn save(&self, name: &str, scenario: &str, as_test: bool) -> Result<String, Error> {

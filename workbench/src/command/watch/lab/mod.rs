@@ -22,7 +22,7 @@ use crate::http::{HttpResponse, LocalServer};
 use crate::lab::Experiment;
 use crate::options::Options;
 
-/// The maximum number of requests that are simulated at once. Each runs in its own process.
+/// The maximum number of simulations that run at once for the page. Each simulation is a separate process.
 const MAX_PROCESSES: usize = 4;
 
 #[derive(Debug)]

@@ -1,4 +1,4 @@
-//! The page of `make watch`: a status line, and below it the run, the compiler's errors or the lab.
+//! The web page of `make watch`. Below a status line, it shows a run's report, compiler errors or the interactive lab.
 
 use std::sync::Arc;
 
@@ -44,11 +44,11 @@ struct Shown {
     text: Option<String>,
     /// The `version` at which the report last changed, or `None` if there is no report.
     report_version: Option<u64>,
-    /// The scenario of the run in the report, if that run is the smallest failing run.
+    /// The scenario of the smallest failing run. `None` unless the report shows that run.
     smallest: Option<String>,
     /// The command that runs `smallest` without the lab.
     run_smallest: String,
-    /// Whether the page has a lab. The lab needs a simulation, so a program given with `--bin` has none.
+    /// Whether the page has a lab. False for a program given with `--bin`, because the lab needs a simulation.
     has_lab: bool,
     /// Whether the page shows the lab at first.
     begins_in_lab: bool,
@@ -61,7 +61,7 @@ struct Shown {
 }
 
 impl WatchPage {
-    /// Serves the page. When the user asks to continue to the next challenge, the returned receiver gets its name.
+    /// Serves the page. The returned receiver gets the next challenge's name when the user asks to continue.
     ///
     /// Fails if a thread cannot be started.
     pub fn serve(
