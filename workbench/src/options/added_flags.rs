@@ -24,8 +24,8 @@ pub(super) const LIVENESS_WORKLOADS: &str = "lin-kv, txn-list-append and unique-
 /// The range of `--liveness`, in seconds. A shorter check could not try every kind of operation.
 const LIVENESS_SECONDS: std::ops::RangeInclusive<f64> = 1.0..=600.0;
 
-/// The smallest allowed `--max-downtime`. The check probes each node once per `PROBE_INTERVAL`. If only the leader
-/// accepts requests, successes are a whole interval apart, so even a healthy cluster would exceed a smaller limit.
+/// The smallest allowed `--max-downtime`. The check sends each node one request per `PROBE_INTERVAL`. If only the
+/// leader accepts requests, even a healthy cluster completes only one per interval, and would fail a smaller limit.
 const MIN_DOWNTIME_MILLIS: u64 = PROBE_INTERVAL.as_millis() as u64;
 
 /// The largest `--clock-skew`: an hour.
@@ -43,27 +43,27 @@ pub(crate) struct AddedFlags {
     pub churn: bool,
 
     /// With --churn, make a quarter of the seeds run a race: a planned interleaving of requests and faults.
-    /// --write-free-reads and --max-disk-overhead each add a race on another eighth of the seeds. In lin-kv, also
-    /// require that a read finds a key once it has been written. --consensus=false overrides a challenge (not in
-    /// Maelstrom)
+    /// --write-free-reads adds a race that tests reads, and --max-disk-overhead adds a race that tests snapshots; each
+    /// runs on an eighth of the seeds. In lin-kv, also forbid reads that report a written key as missing.
+    /// --consensus=false turns this off (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true", help_heading = FAULTS)]
     pub consensus: bool,
 
-    /// With --consensus, run the named races on another quarter of the seeds. Separate the names with commas (not in
+    /// With --consensus, run these races on an additional quarter of the seeds. Separate the names with commas (not in
     /// Maelstrom)
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = Name::<Race>::new(),
         conflicts_with = "scenario", hide_possible_values = true, help_heading = FAULTS)]
     #[serde(skip)]
     pub races: Vec<Race>,
 
-    /// Make only the first N nodes members. The workbench then keeps asking the cluster to change its members, until it
-    /// has used every other node, and destroys the nodes that are removed (not in Maelstrom)
+    /// Start with only the first N nodes as members of the cluster. The workbench then requests membership changes
+    /// until every spare node has been added. It destroys removed nodes (not in Maelstrom)
     #[arg(long, value_name = "N", value_parser = whole(1..=usize::MAX), help_heading = FAULTS)]
     pub initial_members: Option<usize>,
 
-    /// Allow a simulated node to be killed between two consecutive saves, as a real process can be. By default, saves
-    /// with no wait between them are atomic (not in Maelstrom)
+    /// Allow a simulated node to be killed between two consecutive saves to disk, as a real process can be. By default,
+    /// a kill keeps both saves or neither, unless the node waits between them (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true", help_heading = FAULTS)]
     pub separate_saves: bool,
@@ -74,20 +74,20 @@ pub(crate) struct AddedFlags {
         default_missing_value = "true", help_heading = NETWORK)]
     pub fifo: bool,
 
-    /// After the faults, connect only a bare majority, and require that it answers within this time. Operations before
-    /// this check need not succeed (not in Maelstrom)
+    /// After the faults, leave only a bare majority of the nodes connected, and require it to answer within this time.
+    /// Operations before this check may fail (not in Maelstrom)
     #[arg(long, value_name = "SECONDS", value_parser = liveness, help_heading = CHECKS)]
     #[serde(serialize_with = "settings::in_seconds")]
     pub liveness: Option<Duration>,
 
-    /// Make --liveness connect all nodes, allow twice the time, and require an answer from only one node. This lets a
-    /// cluster pass even if only its leader accepts requests (not in Maelstrom)
+    /// Make --liveness test one random node, with all nodes connected. That node has twice as long to answer. It is
+    /// excused if only the leader accepts requests (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true", help_heading = CHECKS)]
     pub probe_one_node: bool,
 
-    /// After --liveness, require that no disk holds more than twice the size of the clients' data plus this many bytes
-    /// (not in Maelstrom)
+    /// After --liveness, limit the size of each disk. The limit is twice the size of the clients' data, plus this many
+    /// bytes (not in Maelstrom)
     #[arg(long, value_name = "BYTES", value_parser = whole(0..=u64::MAX), help_heading = CHECKS)]
     pub max_disk_overhead: Option<u64>,
 
@@ -97,16 +97,16 @@ pub(crate) struct AddedFlags {
         default_missing_value = "true", help_heading = CHECKS)]
     pub write_free_reads: bool,
 
-    /// After --liveness, make the links of a minority of the nodes faulty. Once the majority has had time to recover,
-    /// allow at most this many milliseconds without a successful operation (not in Maelstrom)
+    /// After --liveness, disrupt the network links of a minority of the nodes, and give the majority time to recover.
+    /// Then allow at most this many milliseconds between successful operations (not in Maelstrom)
     #[arg(long, value_name = "MS", value_parser = whole(MIN_DOWNTIME_MILLIS..=u64::MAX), help_heading = CHECKS)]
     pub max_downtime: Option<u64>,
 
-    /// How the links fail for --max-downtime. By default, the seed chooses (not in Maelstrom)
+    /// How --max-downtime disrupts the minority's links. By default, the seed chooses (not in Maelstrom)
     #[arg(long, value_name = "KIND", help_heading = CHECKS)]
     pub minority_links: Option<MinorityLinks>,
 
-    /// Fail if a node calls a service, such as lin-kv. --no-services=false overrides a challenge (not in Maelstrom)
+    /// Fail if a node calls a service, such as lin-kv. --no-services=false turns this off (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true", help_heading = CHECKS)]
     pub no_services: bool,
@@ -115,13 +115,13 @@ pub(crate) struct AddedFlags {
     #[arg(long, value_name = "N", value_parser = whole(0..=u64::MAX), help_heading = CHECKS)]
     pub max_bytes_per_op: Option<u64>,
 
-    /// Of all bytes written to the key-value services, the maximum percentage that may go to one key. Not checked if
-    /// fewer than 40 operations succeed (not in Maelstrom)
+    /// One key may receive at most this percentage of all bytes written to the key-value services. Not checked if fewer
+    /// than 40 operations succeed (not in Maelstrom)
     #[arg(long, value_name = "PERCENT", value_parser = whole(1..=100_u64), help_heading = CHECKS)]
     pub max_key_share: Option<u64>,
 
-    /// Make each node's wall clock wrong by a constant offset of up to this many milliseconds. Ignored where clocks
-    /// can't be simulated, as for real processes (not in Maelstrom)
+    /// Shift each node's wall clock by a constant offset of up to this many milliseconds. Ignored if clocks can't be
+    /// simulated, for example with real processes (not in Maelstrom)
     #[arg(long, value_name = "MS", value_parser = whole(0..=MAX_SKEW_MILLIS), conflicts_with = "scenario",
         help_heading = FAULTS)]
     #[serde(skip)]
@@ -132,25 +132,25 @@ pub(crate) struct AddedFlags {
     #[serde(serialize_with = "settings::in_seconds")]
     pub recovery_time: Option<Duration>,
 
-    /// Send the reads of --final-reads only to the first node. The reads then don't contend with each other, but can't
-    /// show that nodes disagree. --one-final-reader=false overrides a challenge (not in Maelstrom)
+    /// With --final-reads, read only from the first node. This avoids contention between the reads, but can't detect
+    /// nodes that disagree. --one-final-reader=false turns this off (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true", help_heading = KEYS)]
     pub one_final_reader: bool,
 
-    /// In lin-kv, send only reads and writes, and require that a read finds a key once it has been written.
-    /// --no-cas=false overrides a challenge (not in Maelstrom)
+    /// In lin-kv, send only reads and writes. Also forbid reads that report a written key as missing. --no-cas=false
+    /// turns this off (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true", help_heading = KEYS)]
     pub no_cas: bool,
 
-    /// Make this share of the operations read-only, from 0 to 1, in lin-kv and the txn workloads (not in Maelstrom)
+    /// In lin-kv and the txn workloads, the fraction of operations that are read-only, from 0 to 1 (not in Maelstrom)
     #[arg(long, value_name = "FRACTION", value_parser = fraction, help_heading = KEYS)]
     #[serde(skip)]
     pub read_fraction: Option<f64>,
 
-    /// The real path of `--scenario`, if the typed path goes through a link such as `store/latest`. Printed commands
-    /// use the real path, because the next run moves the link
+    /// The path of `--scenario` with symlinks resolved. Printed commands use this path, because a symlink such as
+    /// `store/latest` points elsewhere after the next run
     #[arg(long, hide = true)]
     #[serde(skip)]
     pub resolved_scenario: Option<String>,
@@ -241,8 +241,8 @@ impl Options {
         plan
     }
 
-    /// Whether `--consensus` adds the rule that a read must find a key once it has been written. False with `--no-cas`,
-    /// because that flag enforces the same rule itself.
+    /// Whether `--consensus` adds its rule that a read must not report a written key as missing. False with `--no-cas`,
+    /// because that flag already enforces the same rule.
     pub(super) fn requires_keys(&self) -> bool {
         self.added().consensus && self.workload == WorkloadKind::LinKv && !self.added().no_cas
     }

@@ -1,9 +1,9 @@
 //! `--churn`: chooses each seed's settings for a *churn run*, which is a short run with frequent faults.
 //! `world::plan::churn` plans the run.
 //!
-//! No single setting finds every bug. At a high request rate, new entries overwrite the evidence of an old mistake.
-//! Without latency, no message overtakes another. With frequent faults, servers with long timeouts never elect a
-//! leader. So each seed picks its own combination, which is known as swarm testing.
+//! No single setting finds every bug. At a high request rate, new writes overwrite the evidence of a bug. Without
+//! latency, no message overtakes another. If faults are too frequent, servers with long timeouts never elect a leader.
+//! So each seed picks its own combination of settings. This is known as swarm testing.
 
 use std::time::Duration;
 
@@ -23,12 +23,12 @@ use super::sample::pick;
 /// The maximum number of operations and faults in a run. There is a limit because they are all planned in advance.
 pub(super) const MAX_STEPS: f64 = 1e6;
 
-/// One seed in this many runs the challenge unchanged, if the challenge limits messages, bytes or hot keys. Churn runs
-/// skip those limits, so they would otherwise never be checked.
+/// Churn runs don't check limits on messages, bytes or hot keys. If the flags set such a limit, one seed in this many
+/// is a normal run without churn, so that the limit is still checked.
 const SEEDS_PER_WHOLE_RUN: u64 = 200;
 
 impl Options {
-    /// Whether `--draw` produces churn runs. `--faults` overrides `--churn`, just as it overrides `--nemesis`.
+    /// Whether `--draw` produces churn runs. `--churn` is ignored if `--faults` is given.
     pub(super) fn draws_churn(&self) -> bool {
         self.added().churn && !self.has_fault_flag()
     }
@@ -89,7 +89,7 @@ impl Options {
         self.limit_nodes(with_spares.unwrap_or_else(|| pick(&[3, 3, self.nodes.count()], rng)));
     }
 
-    /// Keeps only the first `count` nodes, unless a flag after `--draw` has fixed the nodes.
+    /// Keeps only the first `count` nodes, unless `--nodes` or `--node-count` comes after `--draw`.
     pub(super) fn limit_nodes(&mut self, count: usize) {
         if self.may_draw("node_count") && self.may_draw("nodes") {
             let names: Vec<String> = self.nodes.iter().take(count).map(str::to_owned).collect();

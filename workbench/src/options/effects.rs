@@ -11,8 +11,8 @@ use crate::options::settings::given;
 use crate::options::{Drawing, MAX_WORKERS, Options};
 
 impl Options {
-    /// Fails if the scenario or a combination of flags is invalid. Some of the workbench's own flags are also rejected
-    /// if they would have no effect. Maelstrom's flags only get a note in that case.
+    /// Fails if the scenario or a combination of flags is invalid. Also rejects some workbench-only flags when they
+    /// have no effect. A Maelstrom flag that has no effect only gets a note: see [`Options::without_effect`].
     pub fn check(&self) -> Result<(), Error> {
         let scenario = self.scenario()?;
         self.check_added_flags(scenario.as_ref())?;

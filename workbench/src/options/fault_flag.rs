@@ -1,5 +1,5 @@
-//! Declares and parses `--faults`. It accepts the values of `FaultChoice`, and also `clock`, which can't be added to
-//! that enum without breaking existing programs.
+//! Declares and parses `--faults`. The flag accepts the values of `FaultChoice`, and also `clock`. Adding `clock` to
+//! that enum would break existing programs.
 
 use std::sync::LazyLock;
 

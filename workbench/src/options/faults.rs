@@ -1,4 +1,4 @@
-//! A run's faults: from `--nemesis`, or from `--faults`, which may choose them at random.
+//! A run's faults. They come from `--nemesis` or from `--faults`. `--faults any` chooses them at random.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use world::time::Time;
 use super::Options;
 use super::sample::pick;
 
-/// A fault that the nemesis can inject (`--nemesis`).
+/// A fault that the nemesis (the fault injector) can cause: a value of `--nemesis`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Fault {
     /// Repeatedly partition the network and heal it.
@@ -28,7 +28,7 @@ pub enum Fault {
 /// A value of `--faults`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum FaultChoice {
-    /// A random mix of the others except `clock`, different for each seed.
+    /// A different random mix of faults for each seed. Never includes `clock`.
     Any,
     /// Lose 10% of messages, or the fraction given by --loss.
     Loss,
@@ -93,7 +93,7 @@ impl Options {
         // limits on messages, bytes, hot keys and latency assume a healthy cluster, so remove them.
         self.targets.excuse_outages |= !self.outage_kinds().is_empty();
         self.remove_cost_limits();
-        // Skip the downtime check, because message loss lasts until the run ends and would fail even a correct server.
+        // Skip the downtime check. Message loss continues during that check, so even a correct server would fail it.
         if self.faults.contains(&FaultChoice::Loss) {
             self.remove_downtime_check();
         }
@@ -137,7 +137,7 @@ impl Options {
         self.added().has_clock_faults || self.scenario().ok().flatten().is_some_and(has_steps)
     }
 
-    /// The flag that adds clock faults to this run's faults, such as `FAULTS=partition,clock`.
+    /// The flag to suggest for adding clock faults. For a run with partitions, it is `FAULTS=partition,clock`.
     pub(crate) fn flag_for_clock_faults(&self) -> String {
         let nemesis = self.nemesis.iter().filter(|_| self.faults.is_empty());
         let values = nemesis.filter_map(ValueEnum::to_possible_value);

@@ -1,4 +1,4 @@
-//! Maelstrom's flags that have no effect here. They are accepted with a note, so that existing command lines work.
+//! Maelstrom flags that have no effect here. Passing one only prints a note, so Maelstrom command lines still work.
 
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, Error, FromArgMatches};

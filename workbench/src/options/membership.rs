@@ -12,7 +12,7 @@ use super::sample::pick;
 use super::{Drawing, Options};
 
 impl Options {
-    /// Whether there are spares: nodes that aren't members at first, but that a random plan adds later.
+    /// Whether there are spares: nodes that start outside the cluster and are added to it later.
     pub(super) fn has_spares(&self) -> bool {
         self.added().initial_members.is_some_and(|members| members < self.nodes.count())
     }
@@ -30,7 +30,7 @@ impl Options {
         plan.with_reconfigurations(reconfigurations(draw, initial, faults, self.latency, seed))
     }
 
-    /// Chooses how many nodes a churn run has. With few spares, a random fault is more likely to hit a member.
+    /// Chooses the node count for `--churn`. It often omits some spares, so that faults are more likely to hit members.
     pub(super) fn draw_node_count_with_spares(&self, rng: &mut StdRng) -> Option<usize> {
         let initial = self.added().initial_members?;
         Some(pick(&[initial + 2, 2 * initial, self.nodes.count()], rng))

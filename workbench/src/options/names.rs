@@ -1,4 +1,4 @@
-//! Parses a flag whose values are names. Gives advice if a name has capitals, or if a list isn't separated by commas.
+//! Parses flags whose values are names. Suggests a fix if a name has capitals, or if a list is missing its commas.
 
 use std::ffi::OsStr;
 use std::marker::PhantomData;

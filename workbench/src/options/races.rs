@@ -25,8 +25,8 @@ const SEEDS_PER_FEATURE_RACE: u64 = 8;
 /// If `seed % SEEDS_PER_RACE` has this value, the seed runs one of the races listed in `--races`.
 const NAMED_RACE_REMAINDER: u64 = 3;
 
-/// Seeds cycle through this list, so that even a short sweep includes every listed race. Some races are repeated to
-/// give them more chances: they find a bug only if they correctly guess the leader and its timeouts.
+/// Seeds cycle through this list, so that even a short range of seeds includes every listed race. Some races find a bug
+/// only if they happen to guess the leader and its timeouts. Those races are repeated, to give them more chances.
 const TURNS: [Race; 14] = [
     Blackout,
     Duel,
@@ -71,7 +71,7 @@ impl Options {
         }
     }
 
-    /// Picks the race for `turn` by cycling through `races`. Skips races that need kills if the run has no kills.
+    /// Picks the race for `turn` by cycling through `races`. If kills aren't enabled, skips the races that need them.
     fn race_in_turn(&self, races: &[Race], turn: u64) -> Option<Race> {
         let may_kill = self.outage_kinds().contains(&OutageKind::Killed);
         let races: Vec<&Race> = races.iter().filter(|race| may_kill || !race.has_kills()).collect();
@@ -93,7 +93,7 @@ impl Options {
     }
 
     /// Returns a note if other flags prevent a race in `--races` from running. This is not an error, because `--races`
-    /// may come from a challenge that the user is overriding on purpose.
+    /// may be one of a stage's default flags, and the user may have changed the other flags on purpose.
     pub(super) fn note_on_races(&self) -> Option<String> {
         let races = &self.added().races;
         if races.is_empty() || !self.draws_churn() || !self.is_drawing() {
@@ -113,7 +113,7 @@ impl Options {
         self.added_mut().probe_one_node |= race == Straggler;
         let guess = pick(&TIMEOUTS, &mut random::generator(seed, "race conditions"));
         // Times are in milliseconds. `timeout` is the assumed election timeout, and is passed to the race in
-        // `nemesis_interval`. `Duel` needs a high latency, so that a restart fits between two messages.
+        // `nemesis_interval`. `Duel` needs a high latency, so that a node has time to restart between two messages.
         let (latency, timeout, length) = match race {
             ConcurrentWrites | RestartedWriter => (10, 400, 4_000),
             Duel => (40, 400, 12_000),

@@ -9,7 +9,7 @@ use world::text::quoted;
 use super::words::{add_flags, has, without_flags};
 use super::{Drawing, Options};
 
-/// Flags that configure a sweep or `watch`. The command for a single run omits these flags and their values.
+/// Flags that configure a sweep (a search over many seeds) or `watch`. The command for a single run omits them.
 const SEARCH_FLAGS: [&str; 7] =
     ["--seed", "--seeds", "--jobs", "--test-count", "--watch", "--port", "--allowed-host"];
 
@@ -32,7 +32,7 @@ impl Options {
         }
     }
 
-    /// The command that opens a `make shrink` result in the lab. `None` for other runs, or if the lab can't show it.
+    /// The command that opens a `make shrink` result in the lab. `None` if this run isn't one, or has clock faults.
     pub(crate) fn lab_command(&self) -> Option<Invocation> {
         if self.has_clock_faults() {
             return None;

@@ -1,7 +1,7 @@
 //! `--draw`: each seed randomises a challenge's latency, rate, length and clients.
 //!
-//! A *challenge* is the baseline set of flags. The random choices must expose bugs without failing correct nodes, so
-//! they follow these rules:
+//! A *challenge* is the set of flags before randomisation. The random choices must expose bugs, but must not make a
+//! correct node fail. So they follow these rules:
 //!
 //! - A run is never longer than its challenge.
 //! - A run has more operations than its challenge only if operations cause no messages between nodes.
@@ -67,12 +67,12 @@ const FEW_OPERATIONS: f64 = 600.0;
 /// The factor by which a `Heavy` run multiplies the number of operations.
 const HEAVY: f64 = 12.0;
 
-/// A short run's length in seconds, mean latency in milliseconds, and latency distribution. Only a `Delayed` run uses
-/// the latency and the distribution.
+/// `(length in seconds, mean latency in milliseconds, latency distribution)` of a short run. An `Instant` run uses only
+/// the length.
 type ShortRun = (f64, u64, Distribution);
 
-/// Short runs for workloads whose requests may need many round trips. They last at most 2 s, so that no client times
-/// out and no read returns a value that is too stale.
+/// Short runs for workloads whose requests may need many round trips. The runs last at most 2 s. In a longer run, the
+/// added latency could cause client timeouts or excessively stale reads.
 const FOR_REQUESTS: [ShortRun; 5] =
     [(0.5, 5, Uniform), (1.0, 2, Exponential), (0.5, 2, Spiky), (1.0, 2, Spiky), (2.0, 2, Spiky)];
 
@@ -208,8 +208,8 @@ impl Options {
         }
     }
 
-    /// Sometimes allows only two writes per key. Final reads see only each key's last write, so fewer writes per key
-    /// means that a larger share of the writes is checked.
+    /// Sometimes allows only two writes per key. The final reads see only each key's last write, so they check a larger
+    /// share of the writes if each key has fewer.
     fn draw_writes_per_key(&mut self, rng: &mut StdRng) {
         if self.workload_options.final_reads && self.may_draw("max_writes_per_key") && rng.random()
         {
@@ -234,8 +234,8 @@ impl Options {
         }
     }
 
-    /// Whether a correct node must answer every request. Only then is it safe to shorten the run. Otherwise a short run
-    /// could fail just because a correct node rejected every request, for example during an election.
+    /// Whether every request to a correct node must succeed. Only then is it safe to shorten the run. Otherwise a
+    /// correct node might reject all of a short run's requests, for example during an election, and the run would fail.
     fn must_answer_all(&self) -> bool {
         let is_required =
             self.availability == Some(Availability::Total) || self.targets.max_failures == Some(0);

@@ -1,4 +1,4 @@
-//! Converts between a run's flags and the keys of its scenario file.
+//! Converts between a run's flags and the keys of a scenario file, which describes a run in TOML.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use world::plan::scenario::{DEFAULT_SEED, Scenario, ScenarioFile, render};
 
 use crate::options::{Drawing, Options, workload_flag};
 
-/// `--workload` is the only required flag, so adding these words lets any other flags be parsed on their own.
+/// Prepended to other flags so that they can be parsed. `--workload` is the only required flag.
 const ANY_WORKLOAD: [&str; 2] = ["--workload", "echo"];
 
 impl Options {
@@ -57,8 +57,8 @@ impl Options {
     pub(crate) fn settings(&self, seed: u64) -> Vec<(String, String)> {
         let seed = (seed != DEFAULT_SEED).then_some(seed);
         let mut options = Options { seed, ..self.clone() };
-        // In a scenario, the only effect of `--consensus` is to require that a read finds a key once it has been
-        // written. Keep the flag only if it adds that requirement.
+        // In a scenario, the only effect of `--consensus` is the rule that a read must not report a written key as
+        // missing. Keep the flag only if it adds that rule.
         options.added_mut().consensus = self.requires_keys();
         let mut given = given(&options);
         given.insert(workload_flag::NAME.into(), self.workload().name().into());

@@ -1,5 +1,5 @@
-//! The steady-state checks, which run after the liveness check: `--max-disk-overhead`, `--write-free-reads` and
-//! `--max-downtime`.
+//! The steady-state checks: `--max-disk-overhead`, `--write-free-reads` and `--max-downtime`. They run after the
+//! `--liveness` check has shown that the cluster recovered from the faults.
 
 use world::checker::Finding;
 use world::error::Error;

@@ -1,4 +1,4 @@
-//! Groups the failed and the passed runs of a sweep by what they have in common.
+//! Groups the runs of a sweep (one run per seed) by how they failed or, if they passed, by their faults.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -29,7 +29,7 @@ pub struct RunGroups {
     passed: BTreeMap<String, PassedRuns>,
     /// The runs with each warning, keyed by the finding's name.
     warned: BTreeMap<String, FailedRuns>,
-    /// Whether any valid run really tested a restart, with a kill that could have revealed lost state.
+    /// Whether any valid run tested a restart, that is, had a kill that could have revealed lost state.
     has_tried_restarts: bool,
     /// Whether partitions could explain all the missing values of the failed runs. `None` if no values were missing.
     blames_partitions: Option<bool>,
@@ -50,7 +50,7 @@ pub struct FailedRuns {
 
 const NO_PARTITION: &str = "no partition";
 
-/// Valid runs that had the same partition shapes. Runs with kills or pauses are grouped by kind of fault instead.
+/// Valid runs that had the same faults. Runs with only partitions must also have had the same partition shapes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PassedRuns {
     /// What the runs have in common, such as `majority and one`, `no partition` or `partitions and kills`.
@@ -184,7 +184,7 @@ impl RunGroups {
 }
 
 impl PassedRuns {
-    /// Describes the group's faults, to complete the phrase "runs with …": `the partition shape one`.
+    /// Describes the group's faults, as in `the partition shape majority`. This completes the phrase "runs with …".
     pub fn partitions(&self) -> String {
         let shapes = if self.with.contains(" and ") { "shapes" } else { "shape" };
         match self.with.as_str() {

@@ -12,8 +12,8 @@ use crate::store::Store;
 
 const MAX_SEARCHED: u64 = 10_000_000;
 
-/// The first panic or exception in each node's log, and how many more followed. An example is
-/// `n2: a background task panicked at src/lib.rs:31:18: no luck`.
+/// Describes the first panic or exception in each node's log, and counts any later ones. For example: `n2: a background
+/// task panicked at src/lib.rs:31:18: no luck`.
 pub fn panics(store: &Store, nodes: &NodeNames) -> Vec<String> {
     let of_node = |node| {
         let name = format!("node-logs/{node}.log");
@@ -33,7 +33,7 @@ pub(crate) fn panics_in_activity(activity: &[Activity], nodes: &NodeNames) -> Ve
     nodes.iter().zip(logs).filter_map(|(node, log)| first_panic(node, log)).collect()
 }
 
-/// The lines that a node logged during the run, as excerpts without colour codes.
+/// The lines that a node logged during the run. Truncates long lines and removes colour codes.
 pub(crate) fn log_lines(log: impl BufRead) -> impl Iterator<Item = String> {
     let lines = log.take(MAX_SEARCHED).split(b'\n').map_while(Result::ok);
     let lines = lines.map(|line| excerpt(without_colours(&line).trim_ascii_end()));
@@ -89,13 +89,13 @@ impl FatalException {
     }
 }
 
-/// Finds panics and exceptions in one node's log, by the stack traces that runtimes print.
+/// Finds panics and exceptions in one node's log, by recognising the stack traces of common languages.
 #[derive(Default)]
 pub(crate) struct PanicSearch {
     /// The last unindented line that isn't part of a stack trace. If a stack frame follows, this is the error message.
     previous: Option<String>,
     awaited: Option<Awaited>,
-    /// Whether Python's next traceback is chained to the previous traceback, and so doesn't count as a new exception.
+    /// Whether the next Python traceback is chained to the previous one. If so, it doesn't count as a new exception.
     is_chained: bool,
 }
 
@@ -136,7 +136,7 @@ impl PanicSearch {
         } else if text.ends_with("Traceback (most recent call last):") {
             self.awaited = Some(Awaited::Exception(indent));
         } else if indent > 0 && is_python_frame(text) {
-            // The start of a long traceback may have been cut off.
+            // A frame also starts a traceback, because the `Traceback` line may have been cut off.
             self.awaited = Some(Awaited::Exception(indent - 1));
         } else if text.contains(" terminated with exception") {
             self.awaited = Some(Awaited::NextLine);

@@ -43,8 +43,8 @@ impl PlanSource {
         }
     }
 
-    /// Infers the source from the run's one-line description. This is needed for runs that older versions stored, and
-    /// for older public functions that take no `PlanSource`.
+    /// Infers the source from the run's one-line description. Use this when the source is unknown: older versions
+    /// didn't store it, and older public functions don't take it as a parameter.
     pub fn inferred(info: &RunInfo) -> PlanSource {
         let is_scenario = upgrade::is_scenario(&info.introduction);
         if is_scenario { PlanSource::Scenario } else { PlanSource::Seed }

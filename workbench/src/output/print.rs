@@ -23,7 +23,7 @@ pub fn render_summary(
     render_summary_with(info, results, "", explanation, store, report, style)
 }
 
-/// Renders the summary, with extra `rows` after the rows about panics.
+/// Like [`render_summary`], but inserts `rows` after the list of panics.
 pub(crate) fn render_summary_with(
     info: &RunInfo,
     results: &Results,
@@ -49,7 +49,7 @@ pub(crate) fn render_summary_with(
     )
 }
 
-/// A sentence that says where a run without a verdict is stored, and where its report is, if it has one.
+/// For a run without a verdict, a sentence with the paths of the stored run and of its report, if any.
 pub fn render_places(store: &Path, report: Option<&str>) -> String {
     let report = report.map_or_else(String::new, |report| format!("; its report is {report}"));
     format!("The record is in {}{report}", store.display())

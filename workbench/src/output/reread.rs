@@ -98,7 +98,7 @@ pub(super) fn read_custom_history(file: impl BufRead, nodes: &NodeNames) -> io::
     read_events(file, nodes, PLACEHOLDER, &|name| Some(intern(name)))
 }
 
-/// `operation` looks up the name of an operation or a fault.
+/// `operation` converts the name of an operation or a fault to a `&'static str`, or returns `None` if it is unknown.
 fn read_events(
     file: impl BufRead,
     nodes: &NodeNames,

@@ -1,4 +1,4 @@
-//! `run.json`: a run's settings and outcome. The checks need only this file and `history.json`.
+//! `run.json`: a run's settings and outcome. This file and `history.json` are enough to check the run again.
 
 use std::io;
 
@@ -65,7 +65,7 @@ pub struct RunInfo {
     pub traffic: TrafficByKind,
     /// Lines of the nodes' stdout that are not valid messages.
     pub invalid_output: InvalidOutput,
-    /// Replies that matched no client's request. Replies that arrived after a timeout don't count.
+    /// Replies that matched no client's request. A late reply to a request that timed out is not included.
     pub unexpected_replies: InvalidOutput,
 }
 
@@ -126,7 +126,7 @@ impl RunInfo {
         .map_err(|error| store.unreadable("run.json", error))
     }
 
-    /// The run's title: its stage and challenge, if make started it.
+    /// The run's title, which names its stage and challenge. `None` unless `make` started the run.
     pub fn title(&self) -> Option<String> {
         Invocation::read(&self.reproduce)?.title()
     }

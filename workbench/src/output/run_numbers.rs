@@ -36,9 +36,9 @@ pub struct ValueNumbers {
     pub values: usize,
     /// The number of lost values.
     pub lost: usize,
-    /// The median time until a value appeared in all later reads, in milliseconds. `None` if no value ever did.
+    /// The median stable latency (the time until all later reads return a value) in milliseconds, if there is one.
     pub median_latency: Option<u64>,
-    /// The longest time until a value appeared in all later reads, in milliseconds.
+    /// The longest stable latency, in milliseconds.
     pub max_latency: Option<u64>,
 }
 

@@ -1,4 +1,4 @@
-//! `runs.jsonl`: the outcome of each seed of a sweep, one per line.
+//! `runs.jsonl`: the outcomes of a sweep, which runs many seeds. Each line describes one seed.
 
 use std::time::Duration;
 
@@ -27,7 +27,7 @@ pub struct SeedOutcome {
     /// classified, for example because the run stalled.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,
-    /// Each target that the run missed, with the measured value.
+    /// Each target (such as a limit on messages) that the run missed, with the measured value.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missed: Vec<String>,
     /// The names of the run's findings.
@@ -44,18 +44,18 @@ pub struct SeedOutcome {
     pub incomplete: usize,
     /// Messages per operation, including client messages.
     pub msgs_per_op: f64,
-    /// Messages per log, including client messages. `None` if the workload has no logs.
+    /// The number of messages, including client messages, divided by the number of Kafka logs. `None` without logs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub msgs_per_log: Option<f64>,
     /// How many compare-and-set requests failed because the value had changed.
     #[serde(default)]
     pub failed_comparisons: usize,
-    /// The longest time that a value took to reach every node, in milliseconds, measured from its broadcast or from the
-    /// end of the last partition or outage, whichever is later. `None` if there were no values, or some never arrived.
+    /// The longest time that a value took to reach every node, in milliseconds. The clock starts at the broadcast, or
+    /// when the last partition or outage ends, if that is later. `None` if there were no values, or one never arrived.
     pub converged_millis: Option<u64>,
-    /// The median time until a value appeared in all later reads, in milliseconds. `None` if no value ever did.
+    /// The median stable latency (the time until all later reads return a value) in milliseconds, if there is one.
     pub stable_median_millis: Option<u64>,
-    /// The longest time until a value appeared in all later reads, in milliseconds. `None` if no value ever did.
+    /// The longest stable latency in milliseconds. `None` if no value became stable.
     pub stable_max_millis: Option<u64>,
     /// The partitions.
     pub partitions: Vec<PartitionOutcome>,
@@ -65,12 +65,12 @@ pub struct SeedOutcome {
     /// How many times a node was paused.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub pauses: usize,
-    /// How long the nodes blocked the simulation, in real time. Zero unless they blocked it for almost the whole run.
+    /// The real time for which nodes blocked the simulation's thread. Zero unless it was nearly always blocked.
     #[serde(skip)]
     pub slept: Duration,
 }
 
-/// The [`SeedOutcome::failure`] of a run of real processes on an overloaded machine. Such a run's verdict is unknown.
+/// The value of [`SeedOutcome::failure`] when the machine was too overloaded to judge a run of real processes.
 pub(crate) const OVERLOAD: &str = "overload";
 
 /// The finding for a valid run that didn't really test restarts: none of its kills could have revealed lost state.
@@ -125,7 +125,7 @@ impl SeedOutcome {
         self.verdict.is_some() && self.values > 0
     }
 
-    /// Whether the run is not valid, for a reason other than an overloaded machine.
+    /// Whether the run failed. A run on an overloaded machine doesn't count.
     pub(crate) fn has_failed(&self) -> bool {
         !self.is_valid() && self.failure.as_deref() != Some(OVERLOAD)
     }
@@ -140,8 +140,8 @@ impl SeedOutcome {
         self.has_failed() && earlier.is_none_or(|earlier| self.severity() > earlier.severity())
     }
 
-    /// Ranks failures by how much they say about the nodes: 2 for a violation or a crash, 1 for failed operations, and
-    /// 0 for a run that can't be shrunk.
+    /// Ranks failures by how much they say about the nodes. A run that can't be shrunk ranks 0. A run whose only
+    /// problem is failed operations ranks 1. Any other failure, such as a crash or a lost value, ranks 2.
     pub(crate) fn severity(&self) -> u8 {
         if self.is_shrinkable() { 1 + u8::from(self.has_violation()) } else { 0 }
     }
@@ -173,14 +173,14 @@ impl SeedOutcome {
 
     /// Why the run is not valid, in a few words. Empty for a valid run.
     pub fn reason(&self) -> String {
-        // Omit failed operations if there is a violation, because under faults some operations fail in every run.
+        // If there is a violation, omit the `failures` finding. Under faults, some operations fail in every run.
         let is_reason = |name: &&str| *name != Finding::FAILURES.name() || !self.has_violation();
         let findings = self.findings.iter().map(String::as_str).filter(is_reason);
         self.details().unwrap_or_else(|| findings.collect::<Vec<_>>().join(", "))
     }
 
-    /// Details that the findings' names don't give: the error, the number of lost values, or the missed targets.
-    /// Returns `None` for any other violation, because these details would distract from it.
+    /// Details of the failure: the error, the number of lost values, or the missed targets. Returns `None` if the run
+    /// has a violation other than lost values, because those details would distract from the violation.
     pub fn details(&self) -> Option<String> {
         if let Some(error) = &self.error {
             return error.lines().next().map(str::to_owned);

@@ -55,7 +55,7 @@ pub fn outage_entry(outages: &[Outage]) -> String {
     summary.0.to_string()
 }
 
-/// The summary's rows about holds, the faults that delay a link's messages. Empty if there were none.
+/// The summary's rows about holds. A hold is a fault that delays the messages on a link. Empty if there were none.
 pub(crate) fn hold_entry(history: &History) -> String {
     let (mut summary, holds) = (Summary::default(), holds::describe(history));
     let labels = ["Holds"].into_iter().chain(std::iter::repeat(""));
@@ -134,7 +134,7 @@ impl Summary {
             );
         }
         let unanswered = results.stats.failures.get(&Failure::Timeout.name());
-        // Hint that the nodes may not be flushing their output, but only if no node has sent any message at all.
+        // If no node has sent any message, suggest that the nodes may not be flushing their output.
         if total.count() > unreachable.count()
             && results.verdict != Verdict::Valid
             && results.net.traffic.servers.messages == 0

@@ -1,4 +1,4 @@
-//! `sweep.json`: a sweep's settings and statistics. Each seed's outcome is in `runs.jsonl`.
+//! `sweep.json`: the settings and statistics of a sweep, which runs many seeds. Their outcomes are in `runs.jsonl`.
 
 use std::ops::Range;
 
@@ -33,7 +33,7 @@ pub struct SweepInfo {
     reproduce: String,
     /// The first seed.
     pub first_seed: u64,
-    /// How many seeds were requested. If the sweep was interrupted, fewer seeds were judged.
+    /// How many seeds were requested. An interrupted sweep may have run fewer.
     pub seeds: u64,
     /// The sweep's statistics.
     pub numbers: SweepNumbers,
@@ -100,7 +100,7 @@ impl SweepInfo {
         self.custom_workload.as_deref().unwrap_or(self.workload.name())
     }
 
-    /// The sweep's title: its stage and challenge, if make started it.
+    /// The sweep's title, which names its stage and challenge. `None` unless `make` started the sweep.
     pub fn title(&self) -> Option<String> {
         Invocation::read(&self.reproduce)?.title()
     }

@@ -27,10 +27,10 @@ pub struct SweepNumbers {
     pub findings: BTreeMap<String, u64>,
     /// Messages per operation.
     pub msgs_per_op: Option<Spread>,
-    /// For each run that converged, the longest time that a value took to reach every node, in milliseconds. It is
-    /// measured from the value's broadcast or from the end of the last partition or outage, whichever is later.
+    /// Each run's convergence time in milliseconds: the longest time that a value took to reach every node. The clock
+    /// starts at the broadcast, or when the last partition or outage ends, if that is later.
     pub converged_millis: Option<Spread>,
-    /// The number of runs that never converged.
+    /// The number of runs in which some value never reached every node. `converged_millis` omits these runs.
     pub never_converged: u64,
     /// Each run's median stable latency (the time until a value appears in all later reads), in milliseconds.
     pub stable_median_millis: Option<Spread>,

@@ -1,5 +1,5 @@
-//! The printed summary of a sweep: what failed and how often, the smallest failing run, and why
-//! other runs may have passed. The sweep's report has the details.
+//! The printed summary of a sweep over many seeds. It shows what failed and how often, the smallest failing run, and
+//! why other runs may have passed. The sweep's report has the details.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -185,7 +185,7 @@ impl Tally {
         rows
     }
 
-    /// The summary's closing rows: the costs or the valid runs, and then the warnings.
+    /// The summary's closing rows. They show the costs if all runs passed, or else the valid runs. Warnings come last.
     pub(crate) fn closing_rows(&self, reproduce: impl Fn(u64) -> String) -> String {
         let mut rows = Rows::default();
         let costs = if self.groups.failed().is_empty() {
@@ -197,7 +197,7 @@ impl Tally {
         format!("{costs}{rows}{}", self.warning_rows(reproduce))
     }
 
-    /// A row for each warning that runs reported, with a command that reproduces one such run.
+    /// A row for each kind of warning, with a command that reproduces a run with that warning.
     pub(crate) fn warning_rows(&self, reproduce: impl Fn(u64) -> String) -> Rows {
         let (mut rows, mut label) = (Rows::default(), "Warnings");
         for (words, group) in self.warnings().iter().zip(self.groups.warned()) {
@@ -213,7 +213,7 @@ impl Tally {
         groups.map(|group| format!("{} with {}", counted(group.runs, "run"), group.with)).collect()
     }
 
-    /// Adds a row about the valid runs and why they may have passed, but only if they all had the same kind of faults.
+    /// If all valid runs had the same kind of faults, adds a row about these runs and why they may have passed.
     fn passed(&self, rows: &mut Rows) {
         let (runs, _) = self.counts();
         if let [group] = self.groups.passed()[..] {

@@ -127,8 +127,8 @@ pub fn is_scenario(introduction: &str) -> bool {
     introduction.contains(": a scenario of ")
 }
 
-/// The required availability, parsed from the run's command. The command doesn't show a requirement that came from a
-/// challenge, so the fallback is a value that reproduces the verdict: `total` if the availability check failed.
+/// The required availability, parsed from `--availability` in the run's command. A `make` command may have set the flag
+/// implicitly. So if the flag is absent but the check failed, returns `total`, which reproduces that failure.
 fn demanded(command: &str, results: &FirstResults) -> Option<String> {
     let value = command
         .rsplit_once("--availability")
@@ -172,8 +172,8 @@ pub fn is_first_version(store: &Store) -> Result<bool, Error> {
     store.read("run.json", |file| Ok(is_first(&read_value(file)?)))
 }
 
-/// Upgrades a `history.json` by adding two fields that the first version didn't record: each read's count of
-/// never-broadcast values, and each malformed reply's kind.
+/// Upgrades a `history.json` by adding two fields that the first version didn't record. Each read gets the number of
+/// its values that were never broadcast. Each malformed reply gets a kind, which is a copy of its error text.
 pub fn history(file: impl BufRead) -> io::Result<String> {
     let mut events = vec![];
     let mut broadcast = 0;

@@ -13,7 +13,7 @@ use super::node_arguments::{check_node_arguments, make_variable};
 /// after `--` belong to the node, and are not checked.
 pub fn check_words(command: &Command, words: &[&str]) -> Result<(), Error> {
     let mut own = super::own(words).iter();
-    // For `watch`, reject make variables such as `SEED=1`, which it would mistake for the name of a stage.
+    // Reject make variables such as `SEED=1` for `watch`. It would otherwise read them as the name of a stage.
     let is_watch = command.get_name() == "watch";
     let variable = |word| make_variable(command, word).filter(|_| is_watch);
     match own.find_map(|word| mistake(word, |flag| has_flag(command, flag)).or(variable(word))) {
@@ -65,8 +65,8 @@ fn mistake_in_value(value: &str) -> Option<String> {
     }
     let edges = [value.chars().next(), value.chars().last()].into_iter().flatten();
     let mut odd_edges = edges.filter(|edge| is_unusual(*edge) && !is_dash(*edge));
-    // The shell doesn't split words at an unusual space, so a value and the next flag can arrive as one word. Skip this
-    // check if the value contains a plain space, because then the user quoted it on purpose.
+    // The shell doesn't split words at a non-breaking space, so a value and the next flag can arrive as one word. Skip
+    // this check if the value contains a plain space, which shows that the user quoted it on purpose.
     let hides_flag = !value.contains(' ') && plain.contains(" -");
     let odd = odd_edges.next().or_else(|| value.chars().find(|one| hides_flag && is_unusual(*one)));
     odd.map(|odd| instead(value, odd, &plain))

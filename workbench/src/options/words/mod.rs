@@ -16,7 +16,7 @@ pub(crate) fn has(words: &[impl AsRef<str>], flag: &str) -> bool {
     own(words).iter().any(|word| word.as_ref().split('=').next() == Some(flag))
 }
 
-/// Every value of a flag, in order, under any of its `spellings`.
+/// All values given to a flag, in order. `spellings` lists the flag's names, such as `-w` and `--workload`.
 pub(crate) fn values<'a>(words: &[&'a str], spellings: &[&str]) -> Vec<&'a str> {
     let words = own(words);
     let value_at = |index: usize, flag: &str| match words[index].strip_prefix(flag)? {

@@ -1,8 +1,8 @@
 //! Detects words that were meant for the workbench, but would become arguments of the node.
 //!
 //! As in Maelstrom, the node gets every word that is neither a flag nor a flag's value. So `--faults partition kill`
-//! would send `kill` to the node, and the run could pass without any kills. Whether such a word causes an error or a
-//! note depends on its position, and on whether it looks like one of the workbench's flags, values or make variables:
+//! would send `kill` to the node, and the run could pass without any kills. The table shows how such words are
+//! reported. A word "looks meant for the workbench" if it resembles a flag, a flag's value or a make variable.
 //!
 //! | position | looks meant for the workbench | any other word |
 //! |---|---|---|
@@ -17,7 +17,7 @@ use clap::{Arg, Command, Error};
 use workbench_make::{Goal, Variable};
 use world::text::{escape_control, quoted};
 
-/// Fails if a word would go to the node although it was meant for `command`, and says what to write instead.
+/// Fails if a word that was meant for `command` would go to the node. The error says what to write instead.
 pub(super) fn check_node_arguments(command: &Command, words: &[&str]) -> Result<(), Error> {
     let arguments = node_arguments(command, words);
     let mistake = arguments
@@ -34,7 +34,7 @@ pub(super) fn check_node_arguments(command: &Command, words: &[&str]) -> Result<
     Err(Error::raw(ErrorKind::UnknownArgument, message))
 }
 
-/// Detects a flag for the node that clap would misread as a short flag: `-host a` as `-h`, or `-name a` as `-n`.
+/// Detects a node's flag that clap would misread as one of our short flags: `-host a` as `-h`, or `-name a` as `-n`.
 /// Returns the flag with its value, and the error message.
 ///
 /// `-name` could also be a valid way to write `-n ame`. So it is rejected only if the caller has found another mistake
@@ -66,8 +66,8 @@ pub(crate) fn note_on_node_arguments(command: &Command, words: &[&str]) -> Optio
 /// Finds the first flag that `command` doesn't have, which may be meant for the node. Returns that flag and the
 /// following words, up to the next known flag.
 pub(crate) fn flags_for_node<'a>(command: &Command, words: &'a [&'a str]) -> Option<&'a [&'a str]> {
-    // Clap reads `-workers` as `-w orkers`. Treat such a word as ours only if the attached value is valid. That test
-    // can't work for `-n`, which accepts any value, so assume that a word like `-name` is for the node.
+    // Clap reads `-workers` as `-w orkers`. Treat such a word as ours only if the attached value is valid. Our `-n`
+    // accepts any value, so validity proves nothing there. Assume that a word like `-name` is for the node.
     let is_own = |word: &str| match flag_in(command, word) {
         Some((flag, Some(value))) if !word.starts_with("--") => {
             flag.get_value_delimiter().is_none() && accepts(flag, value)
@@ -92,7 +92,7 @@ enum WordPosition<'a> {
     Start,
     /// After this flag and its value. The value is empty if the flag is a switch.
     AfterFlag(&'a Arg, &'a str),
-    /// After `--bin` and this program.
+    /// After `--bin PROGRAM`. Holds the program.
     AfterProgram(&'a str),
     AfterDashes,
 }
