@@ -1,4 +1,4 @@
-//! Builds the missing `sweep.json` for a sweep in the oldest file format (the *first version*), from its `runs.jsonl`.
+//! Upgrades a sweep (one test, run with many seeds) from the oldest file format, which had no `sweep.json`.
 
 use std::io::{self, BufRead};
 
@@ -8,7 +8,7 @@ use world::json::file::read_lines;
 use super::seed_outcome::SeedOutcome;
 use super::tally::Tally;
 
-/// Builds a `sweep.json` from `runs.jsonl`. Returns `None` if `runs.jsonl` isn't from the first version.
+/// Builds a `sweep.json` from `runs.jsonl`. Returns `None` if `runs.jsonl` is empty or has a newer format.
 ///
 /// `runs.jsonl` doesn't record the sweep's flags, so the workload is guessed and the command is left empty.
 pub fn sweep(runs: impl BufRead) -> io::Result<Option<Json>> {

@@ -1,4 +1,4 @@
-//! Loads all of a stored run before anything is rendered, so that a damaged run produces no output.
+//! Loads a whole stored run before anything is rendered. A damaged run then causes an error instead of partial output.
 
 use serde::de::IgnoredAny;
 use world::checker::Finding;
@@ -14,8 +14,8 @@ use super::run_info::RunInfo;
 use super::run_numbers::RunNumbers;
 use crate::store::{JUDGEMENT, Store};
 
-/// The file with the run's first conflict, if it had one. Nodes log *claims*, such as who leads a term, and two claims
-/// conflict if they give the same key different values.
+/// The file that stores the run's first conflict, if any. Nodes log *claims*, such as "the leader of term 2 is n1". Two
+/// claims conflict if they give different values for the same key.
 pub(crate) const CONFLICT: &str = "conflict.json";
 
 /// Reads a stored run's settings and history, and checks that its journal (the log of all messages) is complete.
@@ -30,8 +30,8 @@ pub fn read_whole_run(store: &Store) -> Result<(RunInfo, History), Error> {
         None => read_stored_history(store, &info.nodes, info.workload)?,
     };
     let mut has_conflict = store.has(CONFLICT);
-    // Compare the history with the summary only if the summary is readable. The summary may be damaged, and a run
-    // without a verdict has none.
+    // Skip the comparison with `summary.json` if that file is damaged or missing. A run without a verdict has no
+    // summary.
     if let Ok(numbers) = RunNumbers::read(store) {
         let ended = history.operations().iter().filter(|operation| operation.completed.is_some());
         expect(numbers.operations as u64, ended.count() as u64, "operation")
@@ -42,7 +42,7 @@ pub fn read_whole_run(store: &Store) -> Result<(RunInfo, History), Error> {
     Ok((info, history.with_conflict(conflict.transpose()?).with_judgement(judgement)))
 }
 
-/// What the checker of the run's custom workload found. `None` if the workload is built in.
+/// Reads the result of a custom workload's checker. Returns `None` if the run's workload is built in.
 pub(crate) fn read_judgement(store: &Store) -> Result<Option<Judgement>, Error> {
     let (_, custom) =
         store.read("run.json", |file| custom_name::read::<IgnoredAny>(&read_text(file)?))?;

@@ -2,19 +2,19 @@
 //!
 //! Runs start in the order in which they were queued. The next run starts if the pool is idle, or if all of these hold:
 //!
-//! - **It fits.** The runs together stay within a budget of processors, memory, threads and open
-//!   files. Each run is charged for its usage in the latest half second. Until a run has been
-//!   measured, it is charged an estimate that is based on earlier runs.
+//! - **It fits.** The runs together stay within a budget of processors, memory, threads and open files. A run counts
+//!   against the budget with the resources that it used in the last half second. For a run that hasn't been measured
+//!   yet, the pool uses an estimate based on earlier runs.
 //! - **Few nodes are starting.** A program can need a hundred times more processor time to start than to run.
 //! - **Few runs are starved of processor time.** Starved runs show that other programs are loading the machine.
 //!
-//! With a budget of 1.2 processors, and runs that turn out to need 0.05 each:
+//! For example, suppose that the budget is 1.2 processors, and that each run really needs 0.05 processors:
 //!
 //! ```text
 //! 0.0 s   the first estimate is 0.3, so 4 runs start, one after the other
 //! 0.6 s   they have been measured, and the estimate falls: more runs start
 //! 3.0 s   24 runs fill the budget
-//! 5.0 s   the first runs only wait for their final reads, and use 0.01: more runs start
+//! 5.0 s   the first runs are idle until their final reads, and use only 0.01 each: more runs start
 //! ```
 
 use std::collections::BTreeMap;
@@ -28,7 +28,7 @@ const PROCESSOR_SHARE: f64 = 0.6;
 /// The share of the available memory, threads and files that runs may use. The rest is headroom, as usage may grow.
 const OTHER_SHARE: f64 = 0.5;
 
-/// The maximum number of runs per processor, however little they use.
+/// The maximum number of runs per processor, even if the runs are almost idle.
 const RUNS_PER_PROCESSOR: usize = 48;
 
 const STARTING_PER_PROCESSOR: usize = 5;
@@ -36,12 +36,12 @@ const STARTING_PER_PROCESSOR: usize = 5;
 /// How many processors a run is assumed to use, until the first run has been measured.
 const FIRST_ESTIMATE: f64 = 0.3;
 
-/// A run's estimated processor usage is capped at this share of the budget. A JVM keeps every processor busy at
-/// start-up, and then uses almost none. Without the cap, runs of JVM nodes could only execute one at a time.
+/// A run's estimated processor usage is capped at this share of the budget. A JVM uses every processor at start-up, and
+/// very little afterwards. An uncapped estimate would fill the budget, so JVM runs could never overlap.
 const MAX_ESTIMATED_SHARE: f64 = 0.6;
 
-/// A run is starved if one of its threads waits for a processor for at least this fraction of the time. The run's clock
-/// stops during such waits, so a starved run takes more real time.
+/// A run is starved if one of its threads spends at least this fraction of the time waiting for a processor. The run's
+/// clock stops while a thread waits, so a starved run takes more real time.
 const STARVED: f64 = 0.5;
 
 /// A run that reserves this share of the budget runs alone.
@@ -69,16 +69,16 @@ pub struct Admission {
 struct Estimate {
     /// Processors per run. The estimate rises at once after an expensive run, and falls gradually after cheaper runs.
     processors: f64,
-    /// The highest average memory per node, in bytes, that any run has used.
+    /// Memory per node, in bytes. This is the highest value measured in any run so far.
     memory_per_node: Option<f64>,
-    /// The highest average number of threads per node that any run has used.
+    /// Threads per node. This is the highest value measured in any run so far.
     threads_per_node: Option<f64>,
 }
 
 #[derive(Default)]
 struct Run {
     nodes: usize,
-    /// The run is charged at least this share of the processor budget, even if it uses less.
+    /// The run takes at least this share of the processor budget, even if its measured usage is lower.
     reserved: f64,
     is_set_up: bool,
     usage: Option<Usage>,
@@ -107,8 +107,8 @@ impl Admission {
         }
     }
 
-    /// The maximum number of concurrent runs. It also depends on the thread budget, because even a queued run occupies
-    /// one of the workbench's threads.
+    /// The maximum number of concurrent runs. The thread budget also limits this number, because each run occupies one
+    /// of the workbench's threads, even while the run is queued.
     pub fn max_runs(&self) -> usize {
         let [_, _, threads, _] = self.budget;
         (RUNS_PER_PROCESSOR * self.processors).min(threads as usize / 8).min(self.jobs).max(1)
@@ -118,14 +118,14 @@ impl Admission {
         self.running.len()
     }
 
-    /// Adds a run to the queue. `reserved` is the minimum share of the processor budget that the run will be charged.
+    /// Adds a run to the queue. Once admitted, it takes at least the share `reserved` of the processor budget.
     pub fn enqueue(&mut self, nodes: usize, reserved: f64) -> Ticket {
         self.next_ticket += 1;
         self.waiting.insert(self.next_ticket, Run { nodes, reserved, ..Run::default() });
         self.next_ticket
     }
 
-    /// Admits a waiting run if it is next and there is capacity. Otherwise, fails with the number of runs ahead of it.
+    /// Admits a queued run if it is next and there is capacity. Otherwise, `Err` holds the number of runs ahead of it.
     pub fn admit(&mut self, ticket: Ticket) -> Result<(), usize> {
         let ahead = self.waiting.range(..ticket).count();
         if ahead > 0 || !self.has_capacity_for(&self.waiting[&ticket]) {
@@ -151,7 +151,7 @@ impl Admission {
             || (fits && may_share && may_start && is_calm && self.running.len() < self.max_runs())
     }
 
-    /// The resources that a run is charged against the budget: measured if possible, and otherwise estimated.
+    /// How much of the budget a run takes. Uses measurements where they exist, and estimates otherwise.
     fn demand(&self, run: &Run) -> Resources {
         // Before the first measurement, assume that a node needs as much as a JVM.
         const FIRST_MEMORY: f64 = 50e6;
@@ -168,12 +168,12 @@ impl Admission {
         ]
     }
 
-    /// Records whether an admitted run's nodes are set up, and its latest measurement if there is a new one.
+    /// Records whether a run's nodes are set up. `usage` is the run's new measurement, if there is one.
     pub fn report(&mut self, ticket: Ticket, is_set_up: bool, usage: Option<Usage>) {
         let Some(run) = self.running.get_mut(&ticket) else { return };
         run.is_set_up = is_set_up;
         let Some(usage) = usage else { return };
-        // Estimate from the first measurement, which is taken in the main phase, when a run is most expensive.
+        // Update the processor estimate only from a run's first measurement, because runs are busiest early on.
         if run.usage.replace(usage).is_none() {
             self.estimate.add_processors(processors_wanted(usage));
         }
@@ -187,8 +187,8 @@ impl Admission {
     pub fn remove(&mut self, ticket: Ticket) {
         self.waiting.remove(&ticket);
         let ended = self.running.remove(&ticket);
-        // A run that ended before its first measurement counts as cheap, provided that measuring works on this system.
-        // We know that it works once any run has been measured.
+        // If a run ended before its first measurement, assume that it was cheap. Skip this until some run has been
+        // measured, because measuring may not work on this system.
         let can_measure = self.estimate.memory_per_node.is_some();
         if can_measure && ended.is_some_and(|run| run.is_set_up && run.usage.is_none()) {
             self.estimate.add_processors(0.0);

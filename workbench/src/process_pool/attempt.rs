@@ -25,10 +25,10 @@ use crate::simulation::memory_journal::InMemory;
 
 const MAX_LOG_BYTES: u64 = 4_000_000;
 
-/// Runs a seed on this thread, and judges the run. Fails if the nodes can't be started.
+/// Executes the run for `seed` on this thread, and checks its results. Fails if the nodes can't be started.
 ///
-/// Calls `observe` periodically with two arguments: whether the nodes are set up, and any new resource usage sample.
-/// If `observe` returns false, the run is interrupted.
+/// Calls `observe(is_set_up, usage)` periodically. `is_set_up` says whether the nodes are set up, and `usage` is a new
+/// measurement of resource usage, if there is one. If `observe` returns false, the run is interrupted.
 pub fn attempt(
     command: &NodeCommand,
     options: &Options,

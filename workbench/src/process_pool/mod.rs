@@ -1,4 +1,4 @@
-//! Many runs of real processes at once.
+//! Executes many test runs concurrently, with each node as a real process.
 //!
 //! Nodes mostly wait, so a machine can handle dozens of runs. Each run is executed on its caller's thread, and the pool
 //! decides when the run may start:
@@ -36,13 +36,13 @@ use crate::options::Options;
 /// How often a run checks for capacity, reports its usage, and checks whether it has been cancelled.
 const POLL: Duration = Duration::from_millis(20);
 
-/// The share of the machine that each retry of a spoiled run reserves. The last retry runs alone.
+/// How much of the machine a spoiled run reserves for its first and second retry. The second retry runs alone.
 const RESERVED_SHARES: [f64; 2] = [0.25, WHOLE_MACHINE];
 
-/// Runs many clusters of the same node program. Each clone is a *handle* to the same pool.
+/// A pool that runs many clusters of the same node program. Each clone is a *handle* to the same pool.
 ///
-/// The pool works only in the `workbench` executable, because each run starts a second copy of the current executable
-/// to clean up the run's processes.
+/// The pool works only in the `workbench` executable. That is because each run starts a copy of the current executable
+/// as a helper, which cleans up the run's processes.
 #[derive(Clone)]
 pub(crate) struct ProcessPool {
     command: Arc<NodeCommand>,
@@ -54,7 +54,7 @@ pub(crate) struct ProcessPool {
     scopes: Vec<Arc<Scope>>,
 }
 
-/// Runs that are cancelled together.
+/// A group of runs that can be cancelled together.
 #[derive(Default)]
 struct Scope {
     is_cancelled: AtomicBool,
@@ -79,12 +79,12 @@ impl ProcessPool {
         self.admission.lock().jobs = jobs;
     }
 
-    /// Makes each run of this handle wait until it is the only run.
+    /// Makes each run of this handle execute alone, with no other run in progress.
     pub fn exclusive(self) -> ProcessPool {
         ProcessPool { share: WHOLE_MACHINE, ..self }
     }
 
-    /// The maximum number of concurrent runs. Any further callers would only wait.
+    /// The maximum number of concurrent runs. Calling `run_seed` from more threads than this gains nothing.
     pub fn max_runs(&self) -> usize {
         self.admission.lock().max_runs()
     }
@@ -93,7 +93,7 @@ impl ProcessPool {
         self.admission.lock().running()
     }
 
-    /// Whether a node has sent a message to a service, in any run so far.
+    /// Whether any node in any run so far has sent a message to a built-in service, such as `lin-kv`.
     pub fn has_called_service(&self) -> bool {
         self.has_called_service.load(Ordering::Relaxed)
     }
@@ -128,8 +128,8 @@ impl ProcessPool {
 
     /// Starts one cluster and stops it right after set-up, to check that the program can start at all.
     ///
-    /// Fails if the set-up fails, or if `is_interrupted` returns true before the set-up has finished. A set-up error
-    /// quotes the node's last output.
+    /// Fails if the set-up fails, or if `is_interrupted` returns true before the set-up has finished. If a node's
+    /// set-up fails, the error includes that node's last output.
     pub fn check_start(
         &self,
         options: &Options,
@@ -144,7 +144,7 @@ impl ProcessPool {
         if has_started { Ok(()) } else { run.outcome.map(drop) }
     }
 
-    /// Waits for capacity, then runs a seed and judges it. Retries if the machine's load may have made the run fail.
+    /// Waits for capacity, then executes and checks the run for `seed`. Retries if load may have made the run fail.
     /// Returns an error if the program can't be started, or if the run is cancelled.
     pub fn run_seed(&self, options: &Options, seed: u64) -> Result<ProcessRun, Error> {
         let _counted: Vec<_> = self.scopes.iter().map(|scope| scope.runs.clone()).collect();

@@ -18,7 +18,7 @@ use crate::store::Store;
 /// A run's results, its journal (the log of all messages) and its nodes' logs, in memory.
 #[derive(Debug)]
 pub(crate) struct ProcessRun {
-    /// The run's options, including any that were chosen at random from the seed.
+    /// The run's options. Any randomised options have the values that were chosen for this seed.
     pub options: Options,
     pub seed: u64,
     pub recording: Recording,
@@ -33,7 +33,7 @@ pub(crate) struct ProcessRun {
 }
 
 impl ProcessRun {
-    /// Whether the run is not valid, for a reason other than load.
+    /// Whether the run failed or has no verdict. Returns false if the machine's load may be the cause.
     pub fn has_failed(&self) -> bool {
         let is_valid = self.outcome.as_ref().is_ok_and(|results| results.verdict == Verdict::Valid);
         !is_valid && !self.is_spoiled

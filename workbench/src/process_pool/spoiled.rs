@@ -1,16 +1,16 @@
-//! Decides whether the machine's load, rather than the nodes, may have made a run of real processes fail.
+//! Decides whether a run of real processes may have failed only because the machine was overloaded.
 //!
-//! A run is *delayed* if the workbench or a node could not execute for some time. The run's clock excludes that time,
-//! but the nodes' own clocks include it. After a long delay, a correct node may have timed out on its peers, failed
-//! some operations and sent retries. So availability, liveness and targets can't be judged. The workload's own check
-//! still applies: to a node, a delay looks like a slow network, and a slow network never excuses a wrong result.
+//! A run is *delayed* if the workbench or a node could not execute for some time. The run's clock stops during a delay,
+//! but the nodes' own clocks keep running. So even a correct node may time out on its peers, fail operations and send
+//! retries. Availability, liveness and performance targets then can't be judged. Safety can still be judged: to a node,
+//! a delay looks like a slow network, and a slow network never excuses a wrong result.
 //!
-//! A backlog of undelivered messages in the workbench is worse than such a delay, because the run's clock keeps
-//! running. Clients time out, and values that are still queued appear to be lost, so nothing can be judged.
+//! A *backlog* is a worse kind of delay: the workbench falls behind in delivering messages, and the run's clock keeps
+//! running. Clients time out, and values in queued messages appear to be lost, so nothing can be judged.
 //!
-//! Even a light load, which causes no such delay, raises latencies. So a missed latency target doesn't count if the
-//! time spent waiting for a processor could explain the miss. For example, suppose that the target is 400 ms and a
-//! thread waited 10% of the time. Load may then explain a latency of 440 ms, but not a latency of 500 ms.
+//! Even a light load raises latencies. So a missed latency target doesn't count if the time spent waiting for a
+//! processor could explain the miss. For example, suppose that the target is 400 ms and a thread waited 10% of the
+//! time. Load may then explain a latency of 440 ms, but not a latency of 500 ms.
 
 use std::io;
 
@@ -36,7 +36,7 @@ pub fn describe(delay: Delay) -> (String, &'static str) {
 
 /// Whether the delay alone may have made the run invalid.
 pub fn may_explain(delay: Delay, results: &Results) -> bool {
-    // Safety findings are listed before liveness findings, so if a liveness finding is first, safety wasn't violated.
+    // The checker lists safety violations first. So if the first finding is about liveness, safety wasn't violated.
     let is_only_slow = matches!(
         results.workload.findings().first(),
         Some(&Finding::NO_PROGRESS | &Finding::STALLED_RECONFIGURATION | &Finding::DOWNTIME)
@@ -46,7 +46,7 @@ pub fn may_explain(delay: Delay, results: &Results) -> bool {
     results.verdict == Verdict::Invalid && !is_conclusive
 }
 
-/// The error that replaces the verdict of a run that `delay` may have made invalid.
+/// The error to report instead of a verdict, when `delay` may have made the run invalid.
 pub fn withdrawn_verdict(delay: Delay) -> Error {
     let (delayed, cause) = describe(delay);
     cannot_judge(&format!("the {delayed}"), cause)
@@ -57,8 +57,8 @@ fn cannot_judge(what: &str, cause: &str) -> Error {
     Error::System { doing: "judge the run".into(), source: io::Error::other(why) }
 }
 
-/// If load may have caused `outcome`, returns an error to replace it. `starved` is the fraction of time that a thread
-/// waited for a processor, for the run's worst thread in its worst measurement interval.
+/// If load may have caused `outcome`, returns an error to report instead. `starved` is the largest fraction of time
+/// that any thread spent waiting for a processor, in any measurement interval.
 pub(super) fn by_load(
     outcome: &Result<Results, Error>,
     delay: Option<Delay>,
@@ -81,7 +81,7 @@ pub(super) fn by_load(
     }
 }
 
-/// Whether the run is invalid only because it missed latency targets, and waiting for a processor may explain that.
+/// Whether the run's only failures are missed latency targets that the wait for a processor could explain.
 fn is_barely_too_slow(results: &Results, starved: f64) -> bool {
     let checks = [results.workload.verdict(), results.stats.verdict, results.availability.verdict];
     let mut missed = results.targets.iter().filter(|target| target.verdict() == Verdict::Invalid);

@@ -1,13 +1,13 @@
 //! The happens-before relation of a run: which events can have led to a violation.
 //!
 //! An event can influence a later event only at the same node, or through a chain of messages. So each node has a
-//! *horizon*: the last moment at which it could still influence the violation. The events up to the horizons are the
-//! violation's *causal past*. Finding it takes one pass backwards through the messages, and no knowledge of a protocol:
+//! *horizon*: the last moment at which it could still influence the violation. The events up to the horizons form the
+//! violation's *causal past*. One backward pass through the messages finds the horizons, whatever the protocol:
 //!
 //! ```text
 //! n0  ──●───────────────x   the violation, at 5 s, which is n0's horizon
 //!        ╲           ╱
-//! n1  ────●─────────●───●   n1's horizon is 4 s: its next message goes elsewhere
+//! n1  ────●─────────●───●   n1's horizon is 4 s: its later message can't affect n0
 //!                        ╲
 //! n2  ────────────────────● n2 has no horizon, so nothing that it does matters
 //! ```
@@ -42,7 +42,7 @@ impl CausalPast {
         *horizon = time.max(*horizon);
     }
 
-    /// Whether an event at `endpoint` at that `time` happened before the violation.
+    /// Whether an event at `endpoint` and `time` is in the violation's causal past.
     pub fn contains(&self, endpoint: Endpoint, time: Time) -> bool {
         self.horizons.get(&endpoint).is_some_and(|horizon| time <= *horizon)
     }

@@ -1,5 +1,5 @@
-//! A diagram's time axis: ticks at round times, and a label for each widened instant. An instant with several events is
-//! drawn wider, to show their order.
+//! A diagram's time axis, with ticks at round times. If several events happen at the same instant, the diagram widens
+//! that instant to show their order, and the axis labels it with its time.
 
 use world::time::Time;
 
@@ -14,7 +14,7 @@ pub struct AxisTick {
 /// The minimum distance between two ticks.
 const APART: f64 = 64.0;
 
-/// The ticks for the window. Their interval is 1, 2 or 5 times a power of ten.
+/// The ticks for the time range that is shown. Their spacing is 1, 2 or 5 times a power of ten.
 pub fn ticks(layout: &Layout) -> Vec<AxisTick> {
     let window = layout.selection.window;
     let needed = APART / layout.moments.scale();

@@ -1,4 +1,4 @@
-//! Chooses the part of a run to draw by default.
+//! Chooses the *window* (time interval) of a run that a diagram shows by default.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -19,18 +19,18 @@ use crate::report::violation::{FirstViolation, Symptom, leading_messages};
 /// The approximate number of messages that a default diagram aims for.
 const MIN_MESSAGES: usize = 40;
 
-/// If a request has no reply, messages sent within this time after the request count as its effects.
+/// If a request gets no reply, assume that the node worked on it for this long.
 const UNANSWERED: Duration = Duration::from_millis(100);
 
-/// The maximum number of client requests and replies to show for a violation. This leaves room for its causes.
+/// The maximum number of client requests and replies shown, to leave room for the messages that caused a violation.
 const MAX_CLIENT_MESSAGES: usize = 24;
 
 /// Chooses the most informative window of a run. If only some messages matter, also returns a `Subject` to select them.
 ///
 /// - If a violation is about a broadcast value, the window shows the messages that carry the value.
-/// - For any other violation, it shows the operations, claims or crash involved, and the messages that led to them.
-/// - Without a violation, it starts at the first undelivered message. If there is none, it starts at the first
-///   message between servers, or else at the first request.
+/// - For any other violation, the window shows the failure, such as a wrong reply or a crash, and its causes.
+/// - Without a violation, the window starts at the first undelivered message. If all messages were delivered, it starts
+///   at the first message between servers. If servers sent each other nothing, it starts at the first request.
 ///
 /// `message_window` must cover the run from its start.
 pub fn busiest_window(
@@ -76,7 +76,7 @@ pub(crate) fn window_of(
     (Window { from: first, to: end(&messages, first) }, None)
 }
 
-/// The window for `messages`, which all concern one value. The slice must not be empty.
+/// Chooses the window for a violation about one value. `messages` are that value's messages, and must not be empty.
 ///
 /// The window always includes `turning_point`, the time at which the violation starts. If all the messages fit into one
 /// diagram, the window also includes `last`, the time of the last relevant event.
@@ -90,8 +90,8 @@ fn value_window(messages: &[DiagramMessage], turning_point: Time, last: Time) ->
     Window { from, to: if to < last { last + last.since(from) / 4 } else { to } }
 }
 
-/// Extends `subject` with the messages that led to a violation. Returns a window that contains all of the subject's
-/// messages, and the extended subject.
+/// Adds the messages that led to a violation to `subject`, the set of messages to draw. Returns a window that contains
+/// all of these messages, and the extended `subject`.
 fn with_causes(
     messages: &[DiagramMessage],
     violation: &FirstViolation,
@@ -110,7 +110,7 @@ fn with_causes(
         Some(Symptom { node, invoked: Some(request.sent), at })
     };
     let symptoms = violation.symptoms_with(own.iter().filter_map(symptom).collect());
-    // If the violation involves specific requests, omit other client messages. If not, any request may be the cause.
+    // If the violation is about specific requests, omit other client messages. Otherwise, any request may be the cause.
     let candidates =
         messages.iter().filter(|message| own.is_empty() || message.is_between_servers());
     let candidates: Vec<&Message> = candidates.map(|message| message.message).collect();
@@ -128,14 +128,14 @@ fn with_causes(
     (Window { from, to: last + margin(from, last) }, subject)
 }
 
-/// The time of the earliest kill that erased the first missing value in `explanation`. No message shows such a loss, so
-/// the caller must extend the window to include this time.
+/// Takes the first missing value in `explanation`, and returns the earliest time at which a kill may have erased it. A
+/// kill isn't a message, so a window that is chosen only from messages could miss it.
 fn fatal_kill(explanation: &Explanation) -> Option<Time> {
     let missing = *explanation.of::<MissingValue>().first()?;
     missing.lacking.iter().filter_map(|lacking| Some(lacking.kill.as_ref()?.from)).min()
 }
 
-/// Builds the subject for `focus`: the messages that the violation is about, and their requests and replies.
+/// Selects the messages to draw: the messages that `focus` describes, together with their requests and replies.
 fn subject(messages: &[DiagramMessage], nodes: &NodeNames, focus: &Focus) -> Subject {
     let Focus { words, messages: shown } = focus.clone();
     let value = if let FocusMessages::Value(value) = shown { Some(value) } else { None };
@@ -157,7 +157,7 @@ fn subject(messages: &[DiagramMessage], nodes: &NodeNames, focus: &Focus) -> Sub
     Subject { words, value, messages: chosen }
 }
 
-/// Whether a message is a reply to a client that matches one of `arrivals`, by node and time.
+/// Whether a message is one of the replies to clients in `arrivals`. Each entry is a sender and an arrival time.
 fn arrives(message: &DiagramMessage, nodes: &NodeNames, arrivals: &[(String, Time)]) -> bool {
     let Direction::Answer(Endpoint::Node(node)) = message.part else { return false };
     let is_this = |(name, time): &(String, Time)| {

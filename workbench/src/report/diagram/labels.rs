@@ -27,7 +27,7 @@ impl LabelPlacer {
         self.taken.push(Rectangle::around(centre, 2.0 * radius, 2.0 * radius));
     }
 
-    /// Registers a line, which the labels of other lines should avoid.
+    /// Registers a line so that labels can avoid it. A line's own label may still cover it.
     pub fn cross(&mut self, from: Point, to: Point) {
         self.lines.push((from, to));
     }

@@ -1,5 +1,5 @@
-//! The lanes of a diagram. A *lane* is the horizontal lifeline of a node or service. This module orders the lanes, and
-//! finds the *walls*, which are drawn between adjacent lanes that a partition separates.
+//! Orders the lanes of a diagram. A *lane* is the horizontal lifeline of a node or service. This module also finds the
+//! *walls*: a wall is a line between two adjacent lanes whose nodes are on different sides of a partition.
 
 use std::collections::BTreeSet;
 
@@ -17,8 +17,8 @@ pub struct Lanes<'a> {
 }
 
 impl<'a> Lanes<'a> {
-    /// Orders `nodes` so that each side of a partition stays together as far as possible. Without two-sided partitions,
-    /// a ring partition decides the order, if there is one. Services come last, because they are never partitioned.
+    /// Orders `nodes` so that nodes on the same side of a partition are adjacent where possible. If there is a ring
+    /// partition but no two-sided partition, uses the ring's order. Services are never partitioned, and come last.
     pub fn new(
         names: &'a NodeNames,
         nodes: &BTreeSet<usize>,
@@ -69,19 +69,19 @@ impl<'a> Lanes<'a> {
 }
 
 /// Whether the partition splits the nodes into two sides. `blocked` maps each node to the nodes that can't reach it.
-/// With two sides, each node maps to the opposite side, so there are two distinct sets that cover all the nodes.
+/// For the partition `a b | c`, it is `{a: [c], b: [c], c: [a, b]}`: two distinct lists that together cover all nodes.
 fn has_two_sides(partition: &PartitionRecord) -> bool {
     let sets: BTreeSet<&Vec<String>> = partition.blocked.values().collect_compact();
     let members = sets.iter().map(|set| set.len()).sum::<usize>();
     sets.len() == 2 && members == partition.blocked.len()
 }
 
-/// A node's sort key: one bit per partition, for the node's side. Two partitions sort the nodes by side in Gray code
-/// order (00, 01, 11, 10), which keeps each side together where possible.
+/// A node's sort key, with one bit per partition. The key keeps each side of a partition together where possible. For
+/// example, with two partitions whose sides are 0 and 1, the nodes are in Gray code order: 00, 01, 11, 10.
 fn place(node: &str, first: &str, partitions: &[&PartitionRecord]) -> Vec<bool> {
     let mut mirrored = false;
     let side = |partition: &&PartitionRecord| {
-        // Sides are relative to the cluster's first node, even if that node has no lane.
+        // Side 0 is the side of the cluster's first node, even if that node has no lane.
         let far = partition.cuts(node, first) != mirrored;
         mirrored = far;
         far
@@ -89,7 +89,7 @@ fn place(node: &str, first: &str, partitions: &[&PartitionRecord]) -> Vec<bool> 
     partitions.iter().map(side).collect()
 }
 
-/// The nodes in ring order, if `partition` is a ring in which each node receives from both neighbours.
+/// The nodes in ring order. `None` unless `partition` is a ring, where each node receives only from its two neighbours.
 fn ring(
     partition: &PartitionRecord,
     names: &NodeNames,

@@ -24,7 +24,7 @@ const RIGHT: f64 = 42.0;
 pub const HEADLINE: f64 = 17.0;
 /// The distance from the top of the lifeline area to the first lifeline.
 const FIRST: f64 = 36.0;
-/// A dropped message ends this far short of its receiver's lifeline, unless a wall stops it earlier.
+/// The gap between the end of a dropped message and its receiver's lifeline, if no wall is in the message's way.
 const GATE_WIDTH: f64 = 15.0;
 /// The minimum width of an outage's bar, so that even an instant restart is visible.
 const MIN_OUTAGE_WIDTH: f64 = 4.0;
@@ -45,7 +45,6 @@ pub struct Layout<'a> {
     gap: f64,
 }
 
-/// How a message is drawn.
 #[derive(Debug, Clone, Copy)]
 pub enum Shape {
     /// A client's request arrives at this point.
@@ -153,7 +152,7 @@ impl<'a> Layout<'a> {
         self.left() + self.moments.end(time)
     }
 
-    /// The outages in the window, each with the start and end of its bar on the node's lifeline.
+    /// The outages (kills and pauses) in the window. Each comes with the two ends of its bar on the node's lifeline.
     pub fn outages(&self) -> impl Iterator<Item = (&Outage, Point, Point)> {
         let (info, window) = (&self.selection.message_window.info, self.selection.window);
         let shown = info.outages.iter().filter(move |outage| outage.meets(window.from, window.to));
@@ -166,7 +165,7 @@ impl<'a> Layout<'a> {
         })
     }
 
-    /// The position and label of each node event in the picture: a crash, or a claim that conflicts with another claim.
+    /// The position and label of each node event: a crash, or a conflicting claim such as a second leader for a term.
     pub fn node_events(&self) -> Vec<(Point, String)> {
         let message_window = self.selection.message_window;
         let events = message_window
@@ -232,7 +231,7 @@ impl<'a> Layout<'a> {
         };
         let window = self.selection.window;
         let ended = message.fate.time().unwrap_or(window.to);
-        // If a window edge cuts the message off, interpolate its position there.
+        // If the message crosses an edge of the window, interpolate its y coordinate at that edge.
         let length = (ended.nanos() - message.sent.nanos()).max(1) as f64;
         let height = |time: Time| {
             source + (y - source) * (time.nanos() - message.sent.nanos()) as f64 / length
@@ -251,7 +250,7 @@ impl<'a> Layout<'a> {
         Shape::Line { from, to: Point { x, y }, end }
     }
 
-    /// The y coordinate at which a partition stops a message: the first wall in its way, or just before its receiver.
+    /// The y coordinate at which a dropped message ends: at the first wall in its way, or just before its receiver.
     fn stop(&self, number: usize, source: f64, target: f64) -> f64 {
         let walls = self.bands.iter().filter(|band| band.partition.number == number);
         let walls = walls.flat_map(|band| band.walls.iter().copied());

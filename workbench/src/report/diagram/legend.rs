@@ -12,7 +12,7 @@ use super::selection::{DiagramMessage, Direction};
 /// A symbol that may appear in a diagram. The legend lists them in this order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Sign {
-    /// A ring around a value that a client adds. The field is the operation's name, such as `broadcast`.
+    /// A ring around the value in a client's request. The field is the operation's name, such as `broadcast`.
     Value(&'static str),
     /// A small square.
     Request,
@@ -20,7 +20,7 @@ pub enum Sign {
     Answer,
     /// An arrow.
     Message,
-    /// An arrow labelled with the message's type. It replaces `Message` in workloads that don't spread values.
+    /// An arrow labelled with the message's type. Used instead of `Message` if the workload has no broadcast values.
     Typed,
     /// A thin dotted arrow.
     Reply,
@@ -44,7 +44,7 @@ pub enum Sign {
     Outage(OutageKind),
     /// A grey bar on a lifeline.
     Destroyed,
-    /// The shading of an instant that is drawn wide to show the order of its events.
+    /// Shading that marks a single instant. The diagram widens such an instant to show the order of its events.
     Wide,
 }
 

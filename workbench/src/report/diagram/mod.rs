@@ -32,13 +32,14 @@ pub const MAX_MESSAGES: usize = 60;
 /// Draws `message_window` as an SVG, with a lifeline for each of `nodes`, or for every node if
 /// `nodes` is empty. Unknown nodes are ignored.
 ///
-/// Time runs from left to right, to scale. A moment with several events is widened and shaded, and shows them in causal
-/// order. A partition is a shaded band with a dashed wall between its sides. Messages to and from nodes without a
-/// lifeline are omitted. Only the first [`MAX_MESSAGES`] messages are drawn, and the picture says how many are missing.
+/// Time runs from left to right, to scale. If several events happen at one instant, that instant is widened and shaded,
+/// and its events appear in causal order. A partition is a shaded band, with a dashed line between its sides. A message
+/// is omitted if it involves a node that has no lifeline. Only the first [`MAX_MESSAGES`] messages are drawn, and the
+/// picture says how many are missing.
 ///
-/// The SVG works as a standalone file, in light and dark mode. If a page embeds it, it follows that page's theme
-/// (`--fg`, `--bg` and mdBook's classes). It has no element IDs, so several diagrams on one page can't clash. It has no
-/// blank lines, which would end an HTML block in Markdown. The same window always produces the same bytes.
+/// The SVG works as a standalone file, in light and dark mode. When embedded, it follows the page's theme (`--fg`,
+/// `--bg` and mdBook's classes). It has no element IDs, so several diagrams on one page can't clash. It has no blank
+/// lines, because a blank line ends an HTML block in Markdown. The output is deterministic.
 pub fn diagram(message_window: &MessageWindow, nodes: &[usize]) -> String {
     svg::write(&Layout::new(Selection::new(message_window, nodes)))
 }

@@ -1,7 +1,8 @@
 //! Maps time to the x axis. The axis is to scale, except that moments with several events are widened.
 //!
-//! In a simulation without latency, a message arrives the instant it is sent, so a whole cascade can happen at one
-//! moment. Such a moment is widened into steps, with each effect to the right of its cause.
+//! In a simulation without latency, messages are *instantaneous*: they arrive at the moment they are sent. A whole
+//! chain of messages can then happen at one moment. Such a moment is divided into *steps*, with each effect in a later
+//! step than its cause. Within a step, *slots* keep events from overlapping.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,9 +13,9 @@ use world::time::Time;
 
 use super::selection::{DiagramMessage, Direction, Selection};
 
-/// The distance between two events at one node in the same step.
+/// The distance between two slots of a step.
 const SLOT: f64 = 20.0;
-/// The horizontal extent of an instant message's arrow. Without this slant, the arrow would be vertical.
+/// How far the arrow of an instantaneous message slants to the right. Without a slant, the arrow would be vertical.
 const SLANT: f64 = 44.0;
 const SLANT_ALONE: f64 = 20.0;
 /// The distance between two steps.
@@ -24,11 +25,10 @@ const EDGE: f64 = 15.0;
 const EDGE_NARROW: f64 = 9.0;
 /// The minimum width of the whole axis.
 const WHOLE: f64 = 860.0;
-/// Each gap around the moments adds `LEAST_EACH` to the minimum width of the to-scale part of the axis, up to `LEAST`.
+/// The to-scale part of the axis is at least `LEAST_EACH * (moments + 1)` wide. This minimum is capped at `LEAST`.
 const LEAST: f64 = 300.0;
 const LEAST_EACH: f64 = 80.0;
 
-/// Maps times to x offsets.
 pub struct Moments {
     from: Time,
     to: Time,
@@ -68,7 +68,7 @@ impl Moments {
         let (from, to) = (selection.window.from, selection.window.to);
         let length = (to.nanos() - from.nanos()).max(1) as f64;
         let least = LEAST.min(LEAST_EACH * (moments.len() + 1) as f64);
-        // If all messages are instant, nothing happens between the moments, so give the spare width to the moments.
+        // If all messages are instantaneous, the gaps between moments are empty, so the moments get the spare width.
         let spare = WHOLE - least - wide;
         if wide > 0.0 && spare > 0.0 && selection.messages.iter().all(DiagramMessage::is_instant) {
             moments.values_mut().for_each(|moment| moment.stretch(1.0 + spare / wide));
@@ -156,8 +156,8 @@ impl Moment {
         moment
     }
 
-    /// Assigns a slot to each message sent at this moment. Instant messages get slots side by side, grouped by sender,
-    /// because their arrows cross other lifelines and would otherwise overlap.
+    /// Assigns a slot to each message sent at this moment. Instantaneous messages get consecutive slots, grouped by
+    /// sender. Their arrows cross other lifelines, so two arrows in the same slot could overlap.
     fn take_slots(&mut self, selection: &Selection, mut slots: Slots) {
         let mut order: Vec<usize> = self.starts.keys().copied().collect();
         order.sort_compact_by_key(|&index| selection.messages[index].sender());
@@ -226,8 +226,8 @@ impl Moment {
 
 /// Guesses which of the `arrived` messages caused `message`, and returns the step of that cause.
 ///
-/// A client's request has no cause, and a reply is caused by its request. Any other message is caused by the first
-/// message that its sender received. If `message` carries broadcast values, its cause must share one of them.
+/// A client's request has no cause, and a reply is caused by its request. For any other message, the cause is the first
+/// message that arrived at its sender. If `message` carries broadcast values, the cause must carry one of them too.
 fn cause(message: &DiagramMessage, arrived: &[(usize, &DiagramMessage)]) -> Option<usize> {
     if matches!(message.part, Direction::Request(_)) {
         return None;
@@ -243,7 +243,7 @@ fn cause(message: &DiagramMessage, arrived: &[(usize, &DiagramMessage)]) -> Opti
     arrived.iter().filter(|(_, other)| may_be(other)).map(|&(step, _)| step).min()
 }
 
-/// Counts the taken slots of each step, separately for each link. Undelivered messages are counted under `None`.
+/// Counts the slots in use, per step and link (sender and receiver). The ends of undelivered messages have no link.
 #[derive(Default)]
 struct Slots(BTreeMap<(usize, Option<(Endpoint, Endpoint)>), usize>);
 
@@ -254,8 +254,8 @@ impl Slots {
         *taken - 1
     }
 
-    /// Takes a step's first free slot for a message from `from` to `to`. Client requests and replies (`from == to`) get
-    /// the first slots, because they are drawn on the sender's lifeline and would overlap the start of other messages.
+    /// Takes a step's first free slot for a message from `from` to `to`. For a client's request or a reply to a client,
+    /// `from == to`. These messages are drawn on the node's lifeline, so the node's other messages start after them.
     fn begin(&mut self, step: usize, from: Endpoint, to: Endpoint) -> usize {
         let still = self.0.get(&(step, Some((from, from)))).copied().unwrap_or_default();
         let behind = if from == to { 0 } else { still };

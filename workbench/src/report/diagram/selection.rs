@@ -38,9 +38,9 @@ pub struct DiagramMessage<'a> {
     /// The broadcast values that the message carries.
     pub values: Vec<usize>,
     pub kind: Option<String>,
-    /// The payload that a client sends or receives, in workloads whose labels show payloads.
+    /// The payload that a client sends or receives. `None` if the workload doesn't show payloads in diagrams.
     pub content: Option<JsonValue>,
-    /// If the message is a client's request that adds a value, the name of its operation.
+    /// The operation's name, such as `broadcast`, if this message is a client's request to add a value.
     pub hands_over: Option<&'static str>,
     msg_id: Option<u64>,
     in_reply_to: Option<u64>,
@@ -88,7 +88,7 @@ impl<'a> Selection<'a> {
         let found = messages.len();
         if found > MAX_MESSAGES {
             let next = messages[MAX_MESSAGES].message.sent;
-            // Cut between two instants rather than in the middle of one, unless too few messages would remain.
+            // Don't split a group of messages that were sent at the same instant, unless too few would remain.
             let whole = messages.partition_point(|message| message.sent < next);
             let is_whole = whole >= MAX_MESSAGES / 2;
             messages.truncate(if is_whole { whole } else { MAX_MESSAGES });
@@ -96,7 +96,7 @@ impl<'a> Selection<'a> {
             let to = if is_whole { next } else { last.map_or(next, |last| last.max(next)) };
             window.to = window.to.min(to);
         }
-        // Omit messages that are sent at the picture's right edge and end later: there is no room for their arrows.
+        // A message sent at the picture's right edge has no room for its arrow. Omit it unless it also ends there.
         let end = window.to;
         messages.retain(|message| {
             message.sent < end || message.fate.time().is_some_and(|time| time <= end)
@@ -117,7 +117,7 @@ impl<'a> Selection<'a> {
 }
 
 impl<'a> DiagramMessage<'a> {
-    /// The messages of a window, except any from one client to another.
+    /// All messages in `window`, except messages between two clients.
     pub fn all(window: &'a MessageWindow) -> impl Iterator<Item = DiagramMessage<'a>> {
         let workload = window.workload();
         window.messages.iter().filter_map(move |message| DiagramMessage::new(message, workload))
@@ -136,7 +136,7 @@ impl<'a> DiagramMessage<'a> {
             (from, to) if in_reply_to.is_some() => Direction::Reply { from, to },
             (from, to) => Direction::Forward { from, to },
         };
-        // Only some workloads have broadcast values. In the others, numbers are terms, indices and so on.
+        // Skip workloads without broadcast values. Their numbers mean something else, such as a Raft term.
         let values = if workload.values().is_some() { values_in(&message.body) } else { vec![] };
         let is_request = matches!(part, Direction::Request(_));
         let hands_over = workload

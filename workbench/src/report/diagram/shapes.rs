@@ -6,7 +6,6 @@ use super::layout::Point;
 const HEAD_LENGTH: f64 = 9.0;
 const HEAD_HALF_WIDTH: f64 = 3.8;
 
-/// The radius of a ring around `label`.
 pub fn radius(label: &str) -> f64 {
     (width(label) / 2.0).max(10.5)
 }
@@ -15,7 +14,7 @@ pub fn line(from: Point, to: Point) -> String {
     format!("M{:.1} {:.1}L{:.1} {:.1}", from.x, from.y, to.x, to.y)
 }
 
-/// `count` arrowheads in a row, with the first tip at `to`.
+/// The heads of an arrow from `from` to `to`. If `count` is more than 1, they are drawn one behind another.
 pub fn heads(from: Point, to: Point, count: usize) -> String {
     let (x, y) = (to.x - from.x, to.y - from.y);
     let length = (x * x + y * y).sqrt().max(1e-9);

@@ -102,8 +102,8 @@ impl Picture {
         put!(self, "<path class=\"{class}\" d=\"{path}\"/>");
     }
 
-    /// Draws the background: partitions, lifelines, the shading of widened instants (see `moments`), and the time axis.
-    /// `axis` is the time axis's y coordinate.
+    /// Draws the background: partitions, lifelines and the time axis. Also shades each instant that is widened to show
+    /// the order of its events. `axis` is the y coordinate of the time axis.
     fn ground(&mut self, layout: &Layout, axis: f64) {
         let (left, right, top, bottom) =
             (layout.left(), layout.right(), layout.top(), layout.bottom());
@@ -304,7 +304,7 @@ impl Picture {
         }
     }
 
-    /// Labels a dropped message with its receiver's name, just beyond the cross that ends its line, if there is room.
+    /// Writes the receiver's name next to the cross that marks a dropped message, if there is room.
     fn receiver(
         &mut self,
         layout: &Layout,

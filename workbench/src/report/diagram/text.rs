@@ -11,7 +11,7 @@ use crate::output::run_info::RunInfo;
 
 const LABEL: usize = 20;
 
-/// Lines that say what the picture shows and what it omits.
+/// The lines above the picture, which say what it shows and what it omits.
 pub fn headline(selection: &Selection) -> Vec<String> {
     let (info, window) = (&selection.message_window.info, selection.window);
     let mut lines = vec![
@@ -40,11 +40,11 @@ pub fn headline(selection: &Selection) -> Vec<String> {
     lines
 }
 
-/// A message's label: the client's payload if it has one, or else its broadcast values, or else its type. Messages to
+/// A message's label is the first of these that it has: a client's payload, broadcast values, or a type. Messages to
 /// and from services have their own format: see `service_label`.
 ///
-/// More than three values are abbreviated: `3 5 +4` means 3, 5 and four more. `value` is the broadcast value that the
-/// diagram is about. If the message carries it, the abbreviation shows only that value, as in `17 +5`.
+/// A list of more than three values is abbreviated: `3 5 +4` means 3, 5 and four more. If the diagram is about one
+/// broadcast value, pass it as `value`. An abbreviated list that contains `value` shows only that value, as in `17 +5`.
 pub fn label(message: &DiagramMessage, value: Option<usize>) -> String {
     if message.service().is_some() {
         return service_label(message);

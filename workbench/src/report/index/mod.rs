@@ -1,4 +1,4 @@
-//! `store/index.html`: every run and every sweep in a store, the newest first.
+//! `store/index.html`: a page that lists every stored run and sweep (one test, run with many seeds), newest first.
 //!
 //! Every update takes a lock, and rebuilds the page from the summary files of all folders.
 //! Concurrent writers therefore need no other coordination: the last writer sees every run.

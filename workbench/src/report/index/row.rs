@@ -1,4 +1,4 @@
-//! A row of the index. Each row describes a run or a sweep, and is built without reading the large files in its folder.
+//! A row of the index page, which describes one run or sweep. Building a row doesn't read the run's large files.
 
 use std::io::{BufRead, ErrorKind};
 use std::path::Path;
@@ -31,7 +31,7 @@ pub struct IndexRow {
     pub introduction: String,
     /// The command that reproduces the run. Empty if it is unknown.
     pub command: String,
-    /// Operations, messages per operation, stable latency and lost values.
+    /// One number for each column in `LABELS`.
     pub numbers: [Number; 4],
 }
 
@@ -146,8 +146,8 @@ fn seed_to_show(store: &Store, info: &SweepInfo) -> Option<u64> {
     Some(first.ok()??.seed)
 }
 
-/// Summarises a run's findings. Failed operations are normal under faults, so the summary usually omits them. It
-/// mentions them only if the run is not valid and its flags set a limit on failures.
+/// Lists a run's findings (the problems that the checks found). Omits failed operations, which are normal under faults.
+/// The exception is a run that isn't valid and that had a limit on failures, because the limit may be the reason.
 fn why(info: &RunInfo, findings: &[String]) -> String {
     let is_valid = info.outcome == RunOutcome::Valid;
     let limits_failures = info.availability.is_some() || info.targets.max_failures.is_some();

@@ -70,28 +70,28 @@ pub struct MessageWindow {
     pub subject: Option<Subject>,
     /// The recorded state of simulated nodes: their disks, their logs, and the state that their servers expose.
     pub(crate) states: Vec<NodeTrack>,
-    /// The run's conflict, if any. In a conflict, nodes have logged two different values for the same key.
+    /// The run's conflict, if any: nodes logged two different values for one key, such as two leaders for one term.
     pub(super) conflict: Option<Conflict>,
     /// The result of the custom workload's checker. `None` for a built-in workload.
     judgement: Option<Judgement>,
     /// The changes to the cluster's membership. Empty if the membership is fixed.
     pub(super) membership: Vec<(Time, MembershipEvent)>,
-    /// The parts of the run's first violation that a replay highlights.
+    /// The evidence for the run's first violation. The replay (the run's animation) highlights it.
     pub(super) evidence: Evidence,
-    /// What a read would have returned at each node over time. This comes from a second simulation that makes extra
-    /// reads, so it is empty if the run was simulated only once.
+    /// For each node, what a read would have returned at each moment. A second simulation of the run makes these reads.
+    /// Empty if the run was simulated only once.
     pub(crate) held: Vec<(usize, Track)>,
     /// The state of services and nodes, reconstructed from the run's messages.
     pub(crate) revealed: Revealed,
-    /// The limit on the messages that are kept. Later messages are omitted.
+    /// The limit on the number and total size of the messages to keep. Messages beyond the limit are omitted.
     limit: Volume,
-    /// The volume of all messages in the window, including those that are not kept.
+    /// The number and total size of all messages in the window, including omitted messages.
     volume: Volume,
     /// When the first omitted message was sent.
     left_out_from: Option<Time>,
 }
 
-/// What a picture is about, such as a value, an ID or an echo, and the related messages.
+/// The topic of a picture, such as one broadcast value, and the messages that relate to that topic.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Subject {
     /// A description, such as `what happened to value 17`.
@@ -102,8 +102,8 @@ pub struct Subject {
     pub messages: BTreeSet<u64>,
 }
 
-/// How far broadcast values had spread before a window, and which log entries clients had seen.
-/// Empty for workloads that have neither values nor logs.
+/// The state before a window: how far broadcast values had spread, and which entries of a Kafka-style log clients had
+/// seen. Empty if the workload has neither broadcast values nor such logs.
 #[derive(Debug, Clone, Default)]
 pub struct StateBefore {
     /// The values that clients had sent.
@@ -111,7 +111,7 @@ pub struct StateBefore {
     /// For each node, all numbers in the messages that it had received. A number is a broadcast value only if it is
     /// also in `values`.
     pub told: Vec<BTreeSet<usize>>,
-    /// The earlier messages to and from clients, in workloads that have logs.
+    /// The earlier messages to and from clients. Kept only if the workload has Kafka-style logs.
     pub with_clients: Vec<Message>,
 }
 
@@ -160,8 +160,8 @@ impl MessageWindow {
         MessageWindow { evidence: evidence.unwrap_or_default(), ..self }
     }
 
-    /// Like [`MessageWindow::of`], but reads only a journal, so the result has no disks or node states. Fails as
-    /// [`read_messages`] does.
+    /// Like [`MessageWindow::of`], but reads only a journal (the record of all messages), so the result has no disks or
+    /// node states. Fails if [`read_messages`] fails.
     pub fn read(
         info: RunInfo,
         window: Window,
@@ -236,13 +236,13 @@ impl MessageWindow {
         true
     }
 
-    /// Any conflicting claims, and any node crash that ended the run, whether or not they are in the window.
+    /// The two sides of the run's conflict and the crash that ended the run, if any. They may be outside the window.
     pub(super) fn node_events(&self) -> Vec<NodeEvent> {
         node_events(&self.info, self.conflict.as_ref())
     }
 
-    /// The time of the last known event. This may be after the history's last event, because nodes can still send
-    /// messages, log claims and crash after the last operation.
+    /// The time of the last known event. This may be after the last client operation, because nodes can still send
+    /// messages, write to their logs or crash after that.
     pub(super) fn end(&self) -> Time {
         /// Pictures round times down, so this margin keeps the last event inside the window.
         const MARGIN: Duration = Duration::from_millis(1);
@@ -265,7 +265,7 @@ impl MessageWindow {
         Window { from, to: self.left_out_from.map_or(to, |sent| sent.min(to)) }
     }
 
-    /// Extracts a smaller window for a diagram, without node state. `None` if some of its messages may be missing.
+    /// Extracts `window` for a diagram, without node state. `None` if `self` may not have all messages in `window`.
     pub(super) fn part(&self, window: Window) -> Option<MessageWindow> {
         let is_inside = self.window.from <= window.from && window.to <= self.window.to;
         if !is_inside || self.left_out_from.is_some_and(|sent| sent <= window.to) {

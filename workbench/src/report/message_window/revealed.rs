@@ -36,7 +36,7 @@ pub(crate) struct Revealed {
 struct Seen {
     contents: Contents,
     track: Track,
-    /// The times of the node's kills that `add` has not reached yet, latest first.
+    /// The times at which the node is killed, latest first. `add` removes each time once it has processed that kill.
     kills: Vec<Time>,
 }
 
@@ -124,7 +124,7 @@ impl Revealed {
     }
 }
 
-/// The track of a service that has not received any request yet.
+/// A service's initial contents, before it has received any request.
 fn initial(service: Service) -> Track {
     let mut track = Track::default();
     if service != Service::LinTso {

@@ -31,7 +31,7 @@ struct BarRow {
     top: f64,
     left: f64,
     width: f64,
-    /// The x coordinate of the moment that is marked on the bar, if any.
+    /// The x coordinate of the dot that marks when the operation took effect, if there is such a moment.
     moment: Option<f64>,
 }
 

@@ -9,7 +9,7 @@ use crate::report::operations::ShownOperation;
 
 const ROWS: usize = 50_000;
 
-/// The approximate budget for all values, replies and errors on the page, in characters.
+/// The approximate limit on the total length of all values, replies and errors in the table, in characters.
 const CHARACTERS: usize = 1_000_000;
 
 /// The maximum length of a value. With many rows, values are cut shorter to stay within `CHARACTERS`.
@@ -19,7 +19,7 @@ const MAX_TEXT_CHARS: usize = 600;
 pub struct HistoryTable {
     /// The rows, as JSON that is safe in a script element.
     pub json: String,
-    /// The number of operations, including nemesis actions.
+    /// The number of operations, including the actions of the nemesis, which injects faults.
     pub operations: usize,
     /// How many operations were omitted from the table.
     pub left_out: usize,

@@ -77,7 +77,7 @@ pub struct Content<'a> {
     pub traffic: &'a Traffic,
     /// The plots.
     pub plots: &'a [Plot],
-    /// The messages that the replay shows.
+    /// The messages for the replay, the page's animation of the run.
     pub message_window: &'a MessageWindow,
     /// The replay player's input: `message_window` encoded as JSON.
     pub trace: &'a str,
@@ -90,7 +90,7 @@ pub struct Content<'a> {
 pub struct Diagram<'a> {
     /// The time interval that the diagram shows.
     pub window: Window,
-    /// If the diagram shows only selected messages, this describes what they are about.
+    /// The diagram's topic, such as `what happened to value 17`. `None` if its messages aren't filtered by topic.
     pub subject: Option<String>,
     /// The picture.
     pub svg: &'a str,
@@ -132,8 +132,9 @@ pub fn page(content: &Content) -> io::Result<String> {
     page_with(content, &History::new(), &Rejections::default(), None)
 }
 
-/// Renders the page, with `rejections` below the verdict and `story` below the explanations. `history` is used for the
-/// replay's captions about membership changes and *holds* (faults that delay a link's messages).
+/// Renders the page with extra content. `rejections` (messages that nodes rejected) appear below the verdict. `story`
+/// (a list of the run's events) appears below the explanations. `history` supplies the replay's captions for membership
+/// changes and for delayed links.
 pub(super) fn page_with(
     content: &Content,
     history: &History,
@@ -199,7 +200,7 @@ fn truncated_box(TextBox { title, lines, arrow }: &TextBox) -> TextBox {
     }
 }
 
-/// The replay player's HTML, with captions for faults, conflicting claims and a crash.
+/// The replay player's HTML. Its captions announce faults, crashes, and conflicts such as two leaders for one term.
 pub(super) fn player(
     info: &RunInfo,
     history: &History,

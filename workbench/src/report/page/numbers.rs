@@ -80,7 +80,7 @@ pub fn tables(
     tables
 }
 
-/// Operations by name: how they ended, and how long clients waited.
+/// A table with a row for each operation name, such as `read`. It shows the outcomes and the latencies.
 fn by_name(operations: &[ShownOperation]) -> Table {
     #[derive(Default)]
     struct Group {
@@ -120,7 +120,7 @@ fn messages(net: &NetResults, traffic: &Traffic) -> Table {
     let TrafficByKind { all, clients, servers } = &net.traffic;
     let kinds = [("all", all), ("with clients", clients), ("between servers", servers)];
     let rows = kinds.into_iter().zip(traffic.undelivered).map(|((words, counts), undelivered)| {
-        // Like Maelstrom, report no messages per operation for clients.
+        // Like Maelstrom, omit the `per op` figure for client messages.
         let rate = net.messages_per_operation(counts).filter(|_| words != "with clients");
         let rate = rate.map_or("–".to_owned(), |rate| format!("{rate:.2}"));
         let counts = [counts.sent, counts.received, undelivered].map(|count| count.to_string());

@@ -57,7 +57,7 @@ fn points(results: &Results) -> Vec<String> {
     }
     let values = results.workload.values();
     let mut missing = values.and_then(|values| incomplete(&values.incomplete));
-    // If nodes were down, failed operations are expected, so list the missing values before the failures.
+    // If nodes were down, failed operations are expected. Missing values then matter more, so list them first.
     points.extend(missing.take_if(|_| stats.unreachable.count() > 0));
     points.extend(failures(results));
     points.extend(missing);
@@ -79,7 +79,7 @@ fn points(results: &Results) -> Vec<String> {
     points
 }
 
-/// Describes how many operations failed. If the availability check failed, the numbers match that check's numbers.
+/// Describes how many operations failed. If the availability check failed, counts them the way that check does.
 fn failures(results: &Results) -> Option<String> {
     let (stats, operations) = (&results.stats, results.net.operations);
     let (failed, excused, judgement) = if results.availability.verdict == Verdict::Invalid {
@@ -97,7 +97,7 @@ fn failures(results: &Results) -> Option<String> {
     (failed > 0).then(|| format!("{failed} of {all} did not succeed{judgement}{outages}"))
 }
 
-/// Describes how many values were missing from which nodes' final reads.
+/// Lists the nodes whose final read was incomplete, and how many values each node is missing.
 fn incomplete(incomplete: &[(String, Vec<usize>)]) -> Option<String> {
     let nodes = incomplete
         .iter()

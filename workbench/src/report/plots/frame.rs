@@ -35,7 +35,7 @@ const LEGEND: i32 = 18;
 /// The approximate width of a character.
 const LETTER: f64 = 6.4;
 
-/// The font size of ordinary text. The factor compensates for plotters, which divides font sizes by 1.24 in an SVG.
+/// The font size of ordinary text. The `plotters` crate divides SVG font sizes by 1.24, so this multiplies by 1.24.
 const TEXT: f64 = 12.0 * 1.24;
 
 pub struct Frame<'a> {
@@ -45,7 +45,7 @@ pub struct Frame<'a> {
     pub note: String,
     /// The label of the vertical axis, with its unit.
     pub unit: &'a str,
-    /// The ticks of the vertical axis, which ends at the last tick.
+    /// The ticks of the vertical axis. The axis ends at the last tick.
     pub ticks: Vec<Tick>,
     pub legend: Vec<(Mark, String)>,
     pub content: Vec<Item>,
@@ -77,7 +77,7 @@ impl Across<'_> {
         }
     }
 
-    /// The shaded bands, for each kind of fault that occurred.
+    /// The bands to shade, grouped by kind of fault. Kinds that didn't occur are omitted.
     fn shades(&self) -> Vec<Shade> {
         let Across::Time(info) = self else { return vec![] };
         let partitions = info.partitions.iter().map(|partition| (partition.from, partition.until));

@@ -1,4 +1,4 @@
-//! A histogram of one statistic over the runs of a sweep.
+//! A histogram of one statistic over the runs of a sweep (one test, run with many seeds).
 
 use std::io;
 

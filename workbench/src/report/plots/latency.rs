@@ -32,7 +32,7 @@ pub fn plot(info: &RunInfo, operations: &[ShownOperation]) -> io::Result<Plot> {
     let axis = axis(highest);
     let (width, top) = (duration(info), end(&axis));
     let (mut all, mut content, mut legend) = (0, vec![], vec![]);
-    // Take a custom workload's operation names from the history. If there are more names than marks, reuse the marks.
+    // A built-in workload declares its operation names. For a custom workload, use the names that occur in the run.
     let mut names: Vec<&str> = groups.keys().map(|(f, _)| *f).collect();
     names.dedup();
     if names.iter().all(|f| info.workload.operation(f).is_some()) {
@@ -73,7 +73,7 @@ pub fn plot(info: &RunInfo, operations: &[ShownOperation]) -> io::Result<Plot> {
 
 const OUTCOMES: [&str; 3] = ["ok", "fail", "info"];
 
-/// The mark for each kind of operation (rows, in the workload's order) and each outcome (columns).
+/// The plot symbols: one row per kind of operation, one column per outcome. Rows are reused if there are more kinds.
 const MARKS: [[Mark; 3]; 4] = [
     [
         Mark { shape: MarkShape::Dot, colour: colour::BLUE },
@@ -108,8 +108,8 @@ pub fn height(millis: f64) -> f64 {
     libm::log10(millis.max(SHORTEST) / SHORTEST)
 }
 
-/// The ticks of the latency axis, one at each power of ten. They end just above `highest`, a result of [`height`]. The
-/// top tick is at least 1 ms and at most 100 s.
+/// The ticks of the latency axis, one at each power of ten. `highest` is the [`height`] of the largest latency. The top
+/// tick is the first tick above `highest`, but is at least 1 ms and at most 100 s.
 pub fn axis(highest: f64) -> Vec<Tick> {
     let labels = ["≤ 0.01 ms", "0.1 ms", "1 ms", "10 ms", "100 ms", "1 s", "10 s", "100 s"];
     let count = (highest.floor() as usize + 2).clamp(3, labels.len());
