@@ -4,7 +4,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use hmac_sha256::Hash;
 
-/// A policy that forbids all network requests, and allows only `scripts`, which it identifies by their hashes.
+/// Builds a policy that forbids all network requests and lets only `scripts` run. It lists the scripts by hash.
 pub fn policy(scripts: &[&str]) -> String {
     let hash =
         |script: &&str| format!(" 'sha256-{}'", STANDARD.encode(Hash::hash(script.as_bytes())));

@@ -25,7 +25,7 @@ pub(crate) fn round_up(number: f64) -> f64 {
     round.unwrap_or(10.0 * power)
 }
 
-/// About five ticks, from 0 to at least `most`.
+/// About five ticks, starting at 0. The last tick is at or above `most`.
 pub fn ticks(most: f64) -> Vec<Tick> {
     let step = round_up(most / 6.0);
     let count = (most / step - 1e-9).ceil().max(1.0) as usize;
@@ -39,7 +39,7 @@ pub fn whole_ticks(most: u64) -> Vec<Tick> {
     (0..=count).map(|index| tick(index, step)).collect()
 }
 
-/// About five ticks, from 0 to at most `most`.
+/// About five ticks, starting at 0. The last tick is at or below `most`.
 pub fn ticks_within(most: f64) -> Vec<Tick> {
     let step = round_up(most / 7.0);
     let count = (most / step + 1e-9) as usize;

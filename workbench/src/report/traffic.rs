@@ -118,8 +118,8 @@ impl Traffic {
         }
     }
 
-    /// Finds the earliest time from which all messages up to `at` fit into `limit`. Returns the start of an interval.
-    /// If even the interval around `at` exceeds the limit, returns `at`.
+    /// Goes back from `at`, one interval at a time, for as long as the total of the messages fits into `limit`. Returns
+    /// the start of the earliest interval that fits, or `at` if even the interval containing `at` is too large.
     pub(super) fn shortly_before(&self, at: Time, limit: Volume) -> Time {
         let index = ((at.seconds() / self.stretch) as usize).min(self.stretches - 1);
         let volumes = self.volumes[..=index].iter().enumerate().rev();
@@ -131,7 +131,7 @@ impl Traffic {
             .map_or(at, |first| Time::from_millis((first as f64 * self.stretch * 1e3) as i64))
     }
 
-    /// The value that a message adds, if it is a client's request to add one, such as `broadcast`.
+    /// If `message` is a client's request to add a value, such as `broadcast`, returns that value.
     fn added_value(&self, message: MessageRef) -> Option<usize> {
         let Endpoint::Client(_) = message.src else { return None };
         self.workload.values()?.value_in(message.body)

@@ -30,12 +30,11 @@ pub(crate) struct FirstViolation {
     pub start: Time,
     /// The events at nodes that are part of the violation: two conflicting claims, a crash, or both.
     pub events: Vec<NodeEvent>,
-    /// The node and start time of each operation that the explanation relies on, including operations outside `focus`.
+    /// The operations that the violation's explanation relies on, as `(node, start time)`. Some may be outside `focus`.
     suspects: Vec<(String, Time)>,
 }
 
-/// A part of a violation that is neither an operation nor a message. It is either a crash or a claim (a node's
-/// statement that a key has a certain value).
+/// A crash or a claim that is part of a violation. A *claim* is a node's statement that a key has a certain value.
 #[derive(Debug)]
 pub(crate) struct NodeEvent {
     pub node: usize,
@@ -147,7 +146,7 @@ impl FirstViolation {
     }
 
     /// What a replay highlights. Normally, that is the violation's symptoms. If a value was lost, the replay instead
-    /// highlights the nodes' last reads that are missing the value.
+    /// highlights each node's last read, provided that the value is missing from that read.
     pub fn evidence(&self, info: &RunInfo, history: &History) -> Evidence {
         let FocusMessages::Value(value) = self.focus.messages else {
             let reveals = |&(operation, invoked, completed): &Pair| {
@@ -178,7 +177,7 @@ impl FirstViolation {
         [self.start, ends.fold(self.start, Time::max)]
     }
 
-    /// Adds the violation's claims or crash to the symptoms in `operations`, and sorts them all by time.
+    /// Appends a symptom to `operations` for each claim or crash in the violation, and sorts the result by time.
     pub fn symptoms_with(&self, mut operations: Vec<Symptom>) -> Vec<Symptom> {
         let of_event =
             |&NodeEvent { node, at, .. }: &NodeEvent| Symptom { node, invoked: None, at };
@@ -214,9 +213,9 @@ pub(crate) fn crash(info: &RunInfo) -> Option<NodeEvent> {
 
 /// The IDs of at most `max` messages that led to the symptoms. `messages` must be in sending order.
 ///
-/// The search goes backwards in time from each symptom. At first, only the symptom's node is involved. Another node
-/// becomes involved if its message reached an involved node in time to cause the symptom. The search collects the
-/// messages to and from the involved nodes.
+/// The search goes backwards in time from each symptom. It collects the messages to and from a set of *involved* nodes.
+/// At first, the set has only the symptom's node. A sender joins the set if its message reached an involved node in
+/// time to cause the symptom.
 pub(crate) fn leading_messages(
     messages: &[&Message],
     symptoms: &[Symptom],
@@ -247,8 +246,8 @@ pub(crate) fn leading_messages(
             };
             let ids: Vec<u64> =
                 instant.iter().filter(is_relevant).map(|message| message.id).collect();
-            // Showing only some of the messages that were sent at one instant would mislead. So if they don't all fit,
-            // stop here, unless that would leave the symptom without any messages.
+            // Showing only some of the messages that were sent at one instant would mislead. So stop if they don't all
+            // fit. The exception is a symptom with no messages yet, which takes as many as fit.
             let capacity = limit - chosen.len();
             if ids.len() > capacity && chosen.len() > before {
                 break;

@@ -1,9 +1,9 @@
 //! Messages that a node rejected or could not send.
 //!
 //! A client's failed request appears in the history, but a failure between nodes does not. If a node rejects an RPC,
-//! the sender gets an error reply, which it may ignore. A message from `Node::send` can't be answered, because it has
-//! no `msg_id`, so `common` only logs its rejection. This module recognises those replies and log lines, so that the
-//! summary of a failing run can show them. Real and simulated nodes log the same text.
+//! the sender gets an error reply, which it may ignore. A message from `Node::send` has no `msg_id` and gets no reply.
+//! If such a message is rejected, `common` (the node library) only writes a log line. This module recognises those
+//! replies and log lines, so that a failing run's summary can show them. Real and simulated nodes log the same text.
 
 use common::{ErrorCode, excerpt};
 use serde::Deserialize;
@@ -35,7 +35,7 @@ pub(crate) struct Rejection {
 }
 
 impl Rejection {
-    /// The rejection that a line of a node's log reports, if any.
+    /// Parses a line of a node's log as a rejection. Returns `None` if the line is about something else.
     pub(crate) fn logged(line: &str) -> Option<Rejection> {
         let (is_outgoing, message, error) = if let Some(rest) =
             line.strip_prefix("no usable msg_id, so ")
@@ -55,7 +55,7 @@ impl Rejection {
         Some(Rejection { is_outgoing, message, reason: reason.to_owned() })
     }
 
-    /// Parses an error reply from one node to another as a rejection. Also returns its code.
+    /// Parses a node's error reply to another node. Returns the error code and the rejection.
     pub(crate) fn replied(reply: MessageRef, nodes: &NodeNames) -> Option<(ErrorCode, Rejection)> {
         #[derive(Deserialize)]
         #[serde(tag = "type", rename_all = "lowercase")]
@@ -85,7 +85,7 @@ impl Rejection {
         format!("{node} {verb} {}: {}", self.message, self.reason)
     }
 
-    /// The reason without the values that it quotes, which differ from one message to the next.
+    /// A key for grouping similar rejections: the reason without its quoted values, which vary between messages.
     fn kind(&self) -> String {
         let unquoted = self.reason.split('"').step_by(2).flat_map(str::chars);
         unquoted.filter(|character| character.is_alphabetic()).collect()
@@ -98,7 +98,7 @@ pub(crate) struct Rejections {
     groups: Vec<SimilarRejections>,
     /// Whether some kinds of rejection did not fit into `groups`.
     has_more: bool,
-    /// The nodes that loaded a torn write.
+    /// The nodes that loaded a torn write: data that was only partly written to disk before a kill.
     torn: Vec<String>,
     lost_topology: Option<String>,
 }

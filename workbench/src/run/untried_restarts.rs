@@ -6,7 +6,7 @@ use world::record::outages::{Outage, OutageKind};
 
 use super::FinishedRun;
 
-/// Returns a caveat if the run is valid and has kills, but no kill could have revealed that a node loses its state.
+/// Returns a caveat for a valid run with kills, if none of the kills could have revealed a loss of state.
 ///
 /// A kill can reveal lost state only if the node had state to lose, and answers a client after its restart. A node is
 /// assumed to have state if it answered a client before the kill. If the servers exchange messages, they may share

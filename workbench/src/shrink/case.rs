@@ -1,4 +1,4 @@
-//! A case: the flags, seed and scenario of a run, with methods that return edited copies.
+//! A *case* is a run's flags, seed and scenario (its script of operations and faults). Methods return edited copies.
 
 use std::collections::BTreeSet;
 
@@ -29,11 +29,11 @@ pub struct Case {
     pub scenario: Scenario,
 }
 
-/// Fault steps that are kept or removed together: a partition and its heal, or one kill, start, pause or resume.
+/// Fault steps that shrinking treats as a unit: a partition with its heal, or a single kill, start, pause or resume.
 pub type Span = Vec<Step>;
 
 impl Case {
-    /// Builds the case for `options` and `seed`, by writing out the generated plan as a scenario.
+    /// Builds the case for `options` and `seed`. The operations and faults that the seed generates become the scenario.
     pub(super) fn of_seed(options: &Options, seed: u64) -> Result<Case, Error> {
         let options = Options { drawing: Drawing::Off, ..options.for_seed(seed) };
         Ok(Case { scenario: options.whole_plan(seed)?, options, seed })
@@ -161,8 +161,8 @@ impl Case {
         case
     }
 
-    /// Removes the node `gone`, and gives its operations to the next node. Returns `None` if `gone` is the only node
-    /// or the only initial member, or if an operation is assigned to a worker.
+    /// Removes the node `gone`, and gives its operations to the next node. Returns `None` if `gone` is the only node or
+    /// the only initial member, or if an operation is assigned to a worker rather than a node.
     pub fn without_node(&self, gone: usize) -> Option<Case> {
         let nodes = &self.options.nodes;
         let left = nodes.count() - 1;
@@ -204,7 +204,7 @@ impl Case {
         }
         case.options.nodes = nodes;
         case.options.added_mut().initial_members = initial_members;
-        // No operation is assigned to a worker, so worker i belongs to node i and is renumbered in the same way.
+        // `final_order` lists workers. Here, worker i belongs to node i, so workers are renumbered like nodes.
         let order = case.scenario.final_order.take();
         case.scenario.final_order = order.map(|order| order.into_iter().filter_map(kept).collect());
         let cuts = |span: &Span| match &span[0].action {
@@ -228,7 +228,7 @@ impl Case {
         )
     }
 
-    /// Splits the timeline into the steps of one kind of fault, and all other steps.
+    /// Splits the timeline in two: the steps for faults of this `kind`, and all other steps.
     pub(super) fn split_off(&self, kind: FaultKind) -> (Vec<TimedStep>, Vec<TimedStep>) {
         self.scenario.timeline().into_iter().partition(|step| step.fault_kind() == Some(kind))
     }
@@ -243,7 +243,7 @@ impl Case {
         self.with_operations_of(|node| node != gone).without_node(gone)
     }
 
-    /// Keeps only one node and its operations. Returns `None` if an operation is assigned to a worker.
+    /// Keeps only one node and its operations. Returns `None` if [`Case::without_node`] can't remove the other nodes.
     pub(super) fn with_only_node(&self, kept: usize) -> Option<Case> {
         let mut others = (0..self.options.nodes.count()).rev().filter(|node| *node != kept);
         let case = self.with_operations_of(|node| node == kept);
@@ -278,7 +278,7 @@ impl Case {
         case
     }
 
-    /// Removes the faults of messages that were never sent in `recording`, which is a run of this case.
+    /// Removes each message fault whose message was never sent in `recording`. The recording must come from this case.
     pub(super) fn without_unused_faults(
         &self,
         Recording { faults, delays, .. }: &Recording,
@@ -299,7 +299,7 @@ impl Case {
         Case { scenario, ..self.clone() }
     }
 
-    /// Makes the partition at this index isolate `node`. Returns `None` for any other step.
+    /// Replaces the partition at this index with a partition that isolates `node`. Returns `None` for any other step.
     pub fn with_one_cut_off(&self, index: usize, node: usize) -> Option<Case> {
         let mut case = self.clone();
         let Action::Partition(partition) = &mut case.scenario.steps[index].action else {

@@ -46,14 +46,14 @@ impl FailureKind {
         [Finding::NEVER_OK, Finding::FAILURES].map(FailureKind::Found).contains(&self)
     }
 
-    /// Whether the failure is a bug however slow the network is. Failed requests and a lack of progress are not: with
-    /// enough latency, a correct server has them too.
+    /// Whether the failure indicates a bug even on a very slow network. This is false for failed requests and for a
+    /// lack of progress, because high latency causes both in a correct server too.
     pub(super) fn is_independent_of_latency(self) -> bool {
         !self.is_statistical() && !self.is_after_faults()
     }
 
-    /// Whether the failure disappears when the run is judged as a scenario. The checks for a scenario are more lenient,
-    /// and shrinking uses them, so such a run can't be shrunk. `as_scenario` must return the results of those checks.
+    /// Whether the failure disappears under the more lenient checks for scenarios (scripted runs). If so, the run can't
+    /// be shrunk, because shrinking uses those checks. `as_scenario` must return the results of the lenient checks.
     pub(crate) fn is_excused_in_scenario(self, as_scenario: impl FnOnce() -> Results) -> bool {
         self.is_statistical() && FailureKind::of(&as_scenario()).is_none()
     }

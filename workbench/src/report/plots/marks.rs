@@ -1,4 +1,4 @@
-//! The marks of a plot, which differ in shape and in colour.
+//! The marks that show a plot's data points. Each mark has a shape and a colour.
 
 use std::collections::BTreeSet;
 
@@ -6,8 +6,8 @@ use plotters::element::DynElement;
 use plotters::prelude::*;
 use world::compact::CollectCompact;
 
-/// A plot's colours. In dark mode, a style sheet replaces them: see [`super::frame`]. All except the three greys are
-/// from Okabe and Ito's colour-blind-safe palette.
+/// A plot's colours. In dark mode, a style sheet replaces them: see [`super::frame`]. Apart from the three greys, the
+/// colours come from Okabe and Ito's colour-blind-safe palette.
 pub mod colour {
     use plotters::style::RGBColor;
 
@@ -78,9 +78,9 @@ impl Mark {
 /// A plot with more marks than this is slow to open, and no clearer.
 const MAX_MARKS: usize = 1_200;
 
-/// Merges overlapping marks, if there are too many. The plot is divided into a grid, and each cell that contains a
-/// point gets one mark, at its centre. The grid is as fine as `MAX_MARKS` allows. `width` and `height` are the ranges
-/// of the axes.
+/// Merges overlapping marks, if there are too many. The plot is divided into a grid, and all points in a cell become
+/// one mark at the cell's centre. The grid is as fine as `MAX_MARKS` allows. `width` and `height` are the ranges of the
+/// axes.
 pub fn thinned(points: Vec<(f64, f64)>, width: f64, height: f64) -> Vec<(f64, f64)> {
     if points.len() <= MAX_MARKS {
         return points;

@@ -22,7 +22,7 @@ use crate::output::run_info::RunInfo;
 /// A plot, and the name of its file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Plot {
-    /// The name of the plot's file in the store.
+    /// The name of the plot's file in the folder of the run or sweep.
     pub file: &'static str,
     /// The plot's description, for screen readers.
     pub label: &'static str,

@@ -67,7 +67,7 @@ pub fn plot(info: &RunInfo, operations: &[ShownOperation]) -> io::Result<Plot> {
     Ok(Plot { file: "latency-quantiles.svg", svg: frame.draw()?, label: frame.title })
 }
 
-/// Ends a line by moving its points into `content`. This leaves a gap in the plot where an interval has no operations.
+/// Moves the points of `line` into `content`. The next point starts a new line, so an empty interval leaves a gap.
 fn end_line(content: &mut Vec<Item>, mark: Mark, line: &mut Vec<(f64, f64)>) {
     if line.len() > 1 {
         content.push(Item::Line(mark.colour, line.clone()));

@@ -12,7 +12,7 @@ use crate::report::message_window::MAX_BODY_BYTES;
 /// JavaScript represents every integer with up to this many digits exactly.
 const DIGITS: usize = 15;
 
-/// A field of a shape: its name, and its value if all bodies of the shape share it.
+/// A field of a shape: a name and an optional value. Only `type` has its value stored in the shape.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Field(String, Option<String>);
 
@@ -28,8 +28,8 @@ impl Serialize for Field {
 
 /// Splits a body into its shape and its remaining values.
 ///
-/// The value of `type` is part of the shape. Some bodies can't be split: those that are too long, aren't objects, are
-/// empty or repeat a field. Such a body gets an empty shape, and its text is its only value.
+/// The value of `type` is part of the shape. A body can't be split if it is too long, isn't an object, is empty or has
+/// a duplicate field. Such a body gets an empty shape and a single value: the body's text.
 pub(super) fn shape(body: &RawValue) -> (Vec<Field>, Vec<Cow<'_, RawValue>>) {
     let Some(fields) = fields(body) else { return (vec![], vec![Cow::Owned(text(body))]) };
     let (mut shape, mut open) = (vec![], vec![]);
@@ -55,8 +55,8 @@ fn fields(body: &RawValue) -> Option<Fields<'_>> {
     (fields.repeated().is_none() && fields.iter().next().is_some()).then_some(fields)
 }
 
-/// Protects a value that JavaScript would alter when parsing it, by wrapping it as `{"": "its text"}`. Also wraps a
-/// value that could be mistaken for such a wrapper. Other values are returned unchanged.
+/// Wraps a value as `{"": "its text"}` if JavaScript would alter the value. For example, `1.0` would become `1`. Also
+/// wraps a value that already looks like such a wrapper. Other values are returned unchanged.
 fn exact(value: &RawValue) -> Cow<'_, RawValue> {
     let text = value.get();
     let looks_like_text = text.starts_with('{') && text.contains(r#""":"#);

@@ -1,4 +1,4 @@
-//! The Kafka-style logs in a trace: which entries nodes have returned to clients, and in which message.
+//! The Kafka-style logs in a trace (the replay player's input), reconstructed from the nodes' replies to clients.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,13 +13,13 @@ use crate::report::message_window::{Message, MessageWindow};
 
 const MAX_CONTENT_CHARS: usize = 12;
 
-/// The entries that clients were shown, by log name. Only the first reply with each `(node, offset, content)` counts.
+/// The entries that clients saw, by log name. If a node shows an entry repeatedly, only its first reply is recorded.
 pub(super) type TraceLogs = BTreeMap<String, Vec<Shown>>;
 
 /// A log entry that a reply showed, as `(message, node, offset, content)`:
 ///
 /// - `message` is the reply's index, or -1 if the reply came before the window (the trace's time interval).
-/// - `node` is the node that replied, or -1 if the reply only acknowledges a send.
+/// - `node` is the node that replied, or -1 if the reply only acknowledges a `send` request.
 /// - `content` is `None` for a committed offset.
 type Shown = (i64, i64, i64, Option<String>);
 

@@ -14,8 +14,8 @@ pub mod trace;
 
 pub use trace::trace;
 
-/// The player's scripts, except the script that defines its HTML element. The lab (the workbench's interactive page)
-/// reuses these scripts, but defines its own element.
+/// All of the player's scripts except `element.js`, which defines the player's HTML element. The lab (the workbench's
+/// interactive page) reuses these scripts, but defines a different element.
 macro_rules! player_parts {
     () => {
         $crate::report::replay::player_parts!(
@@ -81,7 +81,7 @@ impl Replay<'_> {
         if let Some(clock) = self.clock {
             put(&mut html, format_args!(r#" clock="{}""#, Escaped(clock)));
         }
-        // JSON has `<` only inside strings, so escaping it doesn't change the data.
+        // In JSON, `<` can only occur inside a string, where `\u003c` means the same character.
         let trace = self.trace.trim().replace('<', "\\u003c");
         put(&mut html, format_args!(r#"><script type="application/json">{trace}</script>"#));
         if !self.captions.is_empty() {

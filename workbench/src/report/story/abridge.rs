@@ -8,9 +8,9 @@ pub enum Part<'a, T> {
     Gap(usize),
 }
 
-/// Shortens `lines` to at most `max` parts. First, gaps replace the middle of each sequence of non-notable lines,
-/// keeping as many lines as `max` allows. If that isn't enough, the middle of the whole list is omitted too, including
-/// any notable lines there.
+/// Shortens `lines` to at most `max` parts. First, each sequence of non-notable lines has its middle replaced by a gap.
+/// The gaps are as small as `max` allows. If the list is still too long, one more gap replaces the middle of the whole
+/// list, including any notable lines there.
 pub fn abridge<T>(lines: &[T], max: usize, is_notable: impl Fn(&T) -> bool) -> Vec<Part<'_, T>> {
     let keeping = |ends: usize| {
         let mut parts = vec![];

@@ -19,7 +19,7 @@ use crate::output::run_info::RunInfo;
 use crate::report::message_window::{Message, MessageWindow};
 use crate::run::rejections::Rejection;
 
-/// A plain story shows disk values as JSON if none of them is longer than this.
+/// A [`Style::Plain`] story shows disk values as JSON if none of them is longer than this.
 const MAX_JSON_CHARS: usize = 120;
 
 /// Returns a function that gives an activity's position in the story: a time, and a rank that breaks ties.
@@ -70,7 +70,7 @@ pub fn disk_lines(
         writes.map(|((index, entry), _)| (incarnation(entry), *index)).collect();
     let (mut shown, mut omitted, mut has_written) = (vec![], 0, BTreeSet::new());
     for ((index, entry), repeats) in folded {
-        // Two things are notable: the last write before a kill, and what the node loads after restarting.
+        // Every story style shows the last write before a kill, and what the node loads after restarting.
         let is_notable = if is_write(entry) {
             has_written.insert(incarnation(entry));
             let kill = kills(info, entry.node).nth(entry.incarnation);
@@ -93,7 +93,7 @@ pub fn disk_lines(
     let lines = shown.into_iter().map(|(entry, repeats, importance)| {
         let whole = disk_value(entry).unwrap_or_default();
         let previous = previous_values.insert(incarnation(entry), whole);
-        // The last write before a kill is shown whole, because it will be compared with what the node loads.
+        // Show the last write before a kill whole, so that readers can compare it with what the node loads next.
         let previous = previous.filter(|_| is_write(entry) && importance == Importance::Ordinary);
         let changes = previous.and_then(|previous| quoter.quote_changes(previous, whole));
         let value = changes.unwrap_or_else(|| quoter.quote(whole));
@@ -156,7 +156,7 @@ fn disk_value(activity: &Activity) -> Option<&str> {
     }
 }
 
-/// The time of the kill that ended `entry`'s incarnation, if any.
+/// When the process that produced `entry` was killed. `None` if it was never killed.
 fn killed(info: &RunInfo, entry: &Activity) -> Option<Time> {
     kills(info, entry.node).nth(entry.incarnation).map(|kill| kill.from)
 }
@@ -165,13 +165,13 @@ fn is_write(activity: &Activity) -> bool {
     matches!(activity.kind, ActivityKind::Saved(_) | ActivityKind::Wrote(_))
 }
 
-/// The kills of a node, in order. Kill number `i` ends incarnation `i`.
+/// The kills of a node, in order. Kill `i` ends incarnation `i`, which is the node's process after `i` restarts.
 pub fn kills(info: &RunInfo, node: usize) -> impl Iterator<Item = &Outage> {
     let is_kill = |outage: &&Outage| outage.kind == OutageKind::Killed;
     info.outages.iter().filter(is_kill).filter(move |kill| kill.node == info.nodes[node])
 }
 
-/// Whether nodes call a key-value service. They may keep their state there, so an unused disk isn't worth mentioning.
+/// Whether nodes call a key-value service. If so, it may hold their state, and an unused disk isn't worth mentioning.
 pub fn stores_in_service(message_window: &MessageWindow) -> bool {
     let is_store = |end| matches!(end, Endpoint::Service(service) if service != Service::LinTso);
     message_window.messages.iter().any(|message| is_store(message.dest))

@@ -1,7 +1,7 @@
-//! Filters the calls to key-value services, if the story of a transaction anomaly has too many of them.
+//! Shortens the story (the list of events) of a transaction anomaly, by omitting some calls to key-value services.
 //!
 //! A transaction that locks its keys in a service makes dozens of calls, and most of them only read or wait. The
-//! successful writes decide its outcome, so they are the last to be omitted:
+//! successful writes decide the transaction's outcome, so they are the last calls to be omitted:
 //!
 //! ```text
 //! cas key:7 to:{lock:3}            the violation is about key 7
@@ -9,7 +9,7 @@
 //! write key:txn-3 value:committed  the bug
 //! ```
 //!
-//! This module doesn't know how a node names its keys. It relies only on the numbers that appear in them.
+//! This module doesn't know how a node names its keys. It relates keys only by the numbers in their names and values.
 
 use std::collections::BTreeSet;
 
@@ -19,7 +19,7 @@ use world::workload::Paragraph;
 
 use crate::report::message_window::Message;
 
-/// Which kinds of service call a story shows for the keys that are involved in a violation.
+/// The kinds of service call to show. Every level omits calls about keys that are unrelated to the violation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CallDetail {
     All,
@@ -50,8 +50,8 @@ pub struct CallFilter<'a> {
 }
 
 impl<'a> CallFilter<'a> {
-    /// A filter for the calls among `messages`. `txn_keys` are the keys of the violation's transactions, such as `7`.
-    /// Nodes may store their data under other keys in the service, such as `txn-3`.
+    /// A filter for the calls among `messages`. `txn_keys` are the keys that the violation's transactions use, such as
+    /// `7`. In the service, nodes may store their data under different keys, such as `txn-3`.
     ///
     /// A service key is relevant if its name or its value mentions one of `txn_keys`. If the value of a relevant key
     /// refers to a second key, the second key is relevant too.
@@ -94,7 +94,7 @@ pub fn key(message: &Message) -> Option<&str> {
     Some(Fields::read(message.body.get()).ok()?.get("key")?.get())
 }
 
-/// The keys that the explanation of a transaction anomaly names.
+/// Extracts the keys that are mentioned in the explanation of a transaction anomaly, such as `7` from `key 7`.
 pub fn keys_named_in(paragraph: &Paragraph) -> Vec<String> {
     let rests = paragraph.lines.iter().flat_map(|line| line.split("key ").skip(1));
     let keys = rests.map(|rest| rest.chars().take_while(char::is_ascii_digit).collect::<String>());

@@ -12,7 +12,7 @@ use world::time::Time;
 use super::line::{Importance, Line, Rank};
 use super::quote::unquoted;
 
-/// The lines for a run's claims. `position` gives the time and rank of an activity in the story.
+/// The lines for a run's claims. `position` places an activity in the story, by a time and a rank that breaks ties.
 pub fn lines(
     activity: &[Activity],
     conflict: Option<&Conflict>,
@@ -45,8 +45,8 @@ pub fn lines(
     lines
 }
 
-/// The lines for the two conflicting claims. Each line comes with its claim's key and value, formatted to match the
-/// activity log. The lines keep the quotation marks of values, so that `1` and `"1"` look different.
+/// The lines for the two conflicting claims. Each line comes with its claim's key and value, in the same format as in
+/// `ActivityKind::Claimed`. String values stay quoted in the lines, so that `1` and `"1"` look different.
 fn conflicting(conflict: &Conflict) -> Vec<((String, String), Line)> {
     let [first, _] = &conflict.claims;
     let details =

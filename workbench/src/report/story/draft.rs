@@ -1,4 +1,4 @@
-//! Puts the lines of a story together, in the most detailed style that fits.
+//! Assembles a *story*: a run's events as lines of text. Uses the most detailed style that fits the line limit.
 
 use std::io;
 
@@ -37,15 +37,15 @@ use crate::report::violation::{FirstViolation, Symptom, crash, leading_messages}
 /// The maximum number of events in a story.
 const MAX_LINES: usize = 40;
 
-/// The maximum number of events in a [`Style::Folded`] story. This is higher than `MAX_LINES`, because a single leader
-/// election takes several events.
+/// The maximum number of events in a [`Style::Folded`] story, which merges repeated events into one line. This is
+/// higher than `MAX_LINES`, because a single leader election takes several events.
 const MAX_FOLDED_LINES: usize = 60;
 
-/// Abridging always keeps this many messages before a *symptom* (an event in which the violation becomes visible).
-/// Only the last few symptoms keep their messages, and this is also the number of those symptoms.
+/// A *symptom* is an event in which the violation becomes visible. For each of the last N symptoms, abridging always
+/// keeps the N messages before the symptom. This constant is N.
 const ESSENTIAL_MESSAGES: usize = 3;
 
-/// The maximum length of the text for a crash or a fault. A partition of very many nodes can exceed it.
+/// The text for a crash or a fault is cut off at this length. A partition of very many nodes can have a longer text.
 const MAX_FAULT_CHARS: usize = 300;
 
 struct Source<'a> {
@@ -56,8 +56,8 @@ struct Source<'a> {
     /// The operations that are part of the violation, identified by the indexes of their invocation events.
     failing: Vec<usize>,
     symptoms: Vec<Symptom>,
-    /// Whether the violation is a missing value. If so, the story doesn't highlight the messages just before the
-    /// symptoms, because the cause is an undelivered message that may be much earlier.
+    /// Whether the violation is a missing value. If so, the cause is an undelivered message, which may be much older
+    /// than the symptoms. The story then doesn't highlight the messages just before the symptoms.
     is_about_value: bool,
     /// The events that can have led to the symptoms. `None` if any event may matter.
     past: Option<CausalPast>,
@@ -100,8 +100,8 @@ pub fn story(message_window: &MessageWindow, history: &History) -> String {
     story
 }
 
-/// Checks an invalid run again, to recover its results. The lenient rules for scenarios are tried first. If they find
-/// no violation, the stricter rules for runs generated from a seed are used.
+/// Checks an invalid run again, to recover its results. The lenient rules for scripted runs are tried first. If they
+/// find no violation, the stricter rules for runs generated from a seed are used.
 fn failing_results(info: &RunInfo, history: &History) -> Results {
     let input = info.input(history);
     let results = PlanSource::Scenario.check(&input);
@@ -134,7 +134,7 @@ impl<'a> Source<'a> {
         let is_about_value = violation
             .as_ref()
             .is_some_and(|violation| matches!(violation.focus.messages, FocusMessages::Value(_)));
-        // For a missing value or a measurement such as downtime, the cause need not be in the symptoms' causal past.
+        // Any event may explain a missing value or a measurement such as downtime, so `past` isn't used for these.
         let has_past = !symptoms.is_empty() && !is_about_value && period.is_none();
         Source {
             message_window,
@@ -183,7 +183,7 @@ impl<'a> Source<'a> {
     fn draft(&self, style: Style, detail: Option<CallDetail>) -> Draft {
         let Source { message_window, history, failing, symptoms, .. } = self;
         let info = &message_window.info;
-        // A folded story has many events, so its operations are marked as notable, to survive abridging.
+        // A folded story has many events and may be abridged. Mark its operations as notable, so that they are kept.
         let (folding, end, max_lines, importance) = match style {
             Style::Plain => (Folding::Identical, Time::MAX, MAX_LINES, Importance::Ordinary),
             Style::Folded(folding) => {
@@ -192,8 +192,8 @@ impl<'a> Source<'a> {
         };
         let mut lines = faults(info, history, style);
         self.interruptions.make_essential(&mut lines);
-        // At the lowest level of detail, space is short, and writes to the service matter most. So operations outside
-        // the violation lose their notable status.
+        // At the lowest level of detail, space is short, and writes to the service matter most. To make room for those
+        // writes, operations that aren't part of the violation are no longer notable.
         let is_crowded = detail == Some(CallDetail::AppliedWrites);
         let importance = if is_crowded { Importance::Ordinary } else { importance };
         lines.extend(operations::lines(message_window, history, |invoked| {
@@ -252,8 +252,8 @@ impl<'a> Source<'a> {
         rules: &FoldRules,
     ) -> (Vec<Line>, Option<String>) {
         let (all, nodes) = (&self.messages, &self.message_window.info.nodes);
-        // A symptom is an operation, a conflicting claim or a crash. If the story already lists every message before
-        // the final phase, highlight only the messages that led to a conflicting claim or a crash.
+        // A symptom is an operation, a conflicting claim or a crash. Normally, the messages that led to any symptom are
+        // highlighted. But if all messages before the final phase are listed anyway, only claims and crashes count.
         let is_listed = messages::listed_until(all, self.history).is_some();
         let mut symptoms = if self.is_about_value { vec![] } else { self.symptoms.clone() };
         symptoms.retain(|symptom| !is_listed || symptom.invoked.is_none());
@@ -298,8 +298,8 @@ impl<'a> Source<'a> {
     }
 }
 
-/// The time after which no event is relevant to an invalid run. This is the time of the second conflicting claim or,
-/// without a conflict, the end of the last operation. For other runs, it is `Time::MAX`.
+/// The end of the relevant part of an invalid run. If two claims conflict, this is the time of the second claim.
+/// Otherwise, it is the end of the last operation. Returns `Time::MAX` for a run with any other outcome.
 fn end_of_failure(info: &RunInfo, history: &History) -> Time {
     let ends =
         history.pairs().map(|(_, _, completed)| completed.map_or(Time::MAX, |event| event.time));
@@ -319,7 +319,7 @@ fn sides_or_links(
     const MAX_LINKS: usize = 8;
     let pairs = blocked.iter().flat_map(|(to, senders)| senders.iter().map(move |from| (from, to)));
     let pairs = pairs.filter_map(|(from, to)| nodes.place(from).zip(nodes.place(to)));
-    // Each link covers at most two pairs, one for each direction. So `2 * MAX_LINKS + 1` pairs are enough to tell
+    // A link stands for at most two blocked pairs, one per direction. So `2 * MAX_LINKS + 1` pairs are enough to tell
     // whether there are more than `MAX_LINKS` links.
     let links = describe_links(&pairs.take(2 * MAX_LINKS + 1).collect_compact(), nodes);
     match sides.contains('|') || links.len() > MAX_LINKS {

@@ -1,8 +1,8 @@
-//! Folds the messages of nodes that communicate constantly, so that only changes remain.
+//! *Folds* (merges) repeated messages in a story, the list of a run's events, so that only changes remain.
 //!
-//! An *exchange* is a message together with its reply, if there is one. An exchange is only counted, not shown, if it
-//! repeats the previous exchange of its type on its link. If a node sends the same message to several nodes, the copies
-//! are shown as one event:
+//! An *exchange* is a message together with its reply, if there is one. An exchange is a repeat if it matches the
+//! previous exchange of the same type on the same link. Repeats are counted instead of shown. If a node sends the same
+//! message to several nodes, the copies are shown as one event:
 //!
 //! ```text
 //! 0.450 s  n0 -> n1, n2 heartbeat term:1
@@ -105,8 +105,8 @@ fn pair<'a>(messages: &[&'a Message]) -> Vec<Exchange<'a>> {
     exchanges
 }
 
-/// Folds each exchange that repeats the previous exchange of the same type on the same link. Calls
-/// to a service are folded separately for each key, because a node may poll several keys in turn.
+/// Folds each repeat into the previous exchange of the same type on the same link. Calls to a service are folded
+/// separately for each key, because a node may poll several keys in turn.
 fn fold<'a>(exchanges: Vec<Exchange<'a>>, rules: &FoldRules) -> Vec<Exchange<'a>> {
     let overtaken = overtaken(&exchanges);
     let latency = |message: &Message| Some(message.delivered()?.since(message.sent));
@@ -128,8 +128,8 @@ fn fold<'a>(exchanges: Vec<Exchange<'a>>, rules: &FoldRules) -> Vec<Exchange<'a>
     folded.into_iter().map(|(exchange, repeats)| Exchange { repeats, ..exchange }).collect()
 }
 
-/// The IDs of the requests that were overtaken: on the same link, a different request was sent later but arrived
-/// earlier. An overtaken request may be stale, so it is never folded.
+/// The IDs of the overtaken requests. A request is overtaken if a later request with different content arrives first on
+/// the same link. An overtaken request may be stale, so it is never folded.
 fn overtaken(exchanges: &[Exchange]) -> BTreeSet<u64> {
     let mut arrivals: Vec<&Message> = exchanges.iter().map(|exchange| exchange.request).collect();
     arrivals.retain(|request| request.delivered().is_some());

@@ -1,4 +1,4 @@
-//! Folds events that repeat, such as heartbeats, into the first of them.
+//! *Folds* repeated events, such as heartbeats: the first event is shown, and its repeats are only counted.
 //!
 //! A fold never spans an operation or a fault, because the same message may mean something else afterwards.
 
@@ -8,7 +8,7 @@ use world::compact::SortCompact;
 use world::text::{counted, cut};
 use world::time::Time;
 
-/// Detecting a counter takes at least this many events that are identical apart from their numbers.
+/// How many similar events are needed to recognise one of their numbers as a counter, such as a sequence number.
 const MIN_SAMPLES: usize = 6;
 
 /// The difference between a fold's first and last event is truncated to this many characters.
@@ -19,7 +19,7 @@ const MAX_DIFFERENCE_CHARS: usize = 60;
 pub enum Folding {
     Identical,
     /// Also folds events that differ only in counters. A counter is a number that changes nearly every time, such as a
-    /// heartbeat's sequence number. A change in a normally stable number, such as a term, ends the fold.
+    /// heartbeat's sequence number. A change in any other number, such as a Raft term, ends the fold.
     Similar,
 }
 
@@ -28,8 +28,8 @@ pub enum Folding {
 pub struct Repeats {
     pub count: usize,
     until: Time,
-    /// The words that have changed since the first event, such as `round:8`. They come from the latest repeat that
-    /// isn't identical to the first event. `None` if there is no such repeat.
+    /// The words in which a repeat differs from the first event, such as `round:8`. If several repeats differ, the
+    /// latest one is used. `None` if all repeats are identical to the first event.
     difference: Option<String>,
 }
 
@@ -86,8 +86,8 @@ impl FoldRules {
             blank_counters(described.iter().map(|(stream, ..)| stream), &mut essences);
         }
         let mut folded: Vec<(T, Repeats)> = vec![];
-        // Each stream's latest fold: its index in `folded`, the text of its first event, and the key that a later
-        // event must match to count as a repeat.
+        // Maps each stream to its latest fold. The tuple holds the fold's index in `folded`, the text of the fold's
+        // first event, and a key. A later event is a repeat if it has the same key.
         let mut latest = BTreeMap::<&K, (usize, &str, _)>::new();
         for ((event, (stream, time, text)), essence) in
             events.into_iter().zip(&described).zip(essences)
@@ -123,8 +123,8 @@ fn is_number(token: &str) -> bool {
     token.starts_with(|character: char| character.is_ascii_digit())
 }
 
-/// Replaces counters with empty tokens, so that comparisons ignore them. Events of one stream that differ only in their
-/// numbers form a group. A counter is a number that changes between more than 75% of a group's consecutive events.
+/// Replaces counters with empty tokens, so that comparisons ignore them. A stream's events are grouped by their text
+/// without numbers. Within a group, a number is a counter if more than 75% of the events change it.
 fn blank_counters<K: Ord>(streams: impl Iterator<Item = K>, events: &mut [Vec<&str>]) {
     let mut groups = BTreeMap::<_, Vec<usize>>::new();
     for (index, (stream, tokens)) in streams.zip(events.iter()).enumerate() {

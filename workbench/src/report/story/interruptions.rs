@@ -1,4 +1,4 @@
-//! Finds the kills and pauses that matter most: those that hit a node during one of the violation's operations.
+//! Finds the *outages* (kills and pauses) that hit a node while it was executing an operation involved in a violation.
 
 use world::compact::SortCompact;
 use world::record::history::{History, Kind};
@@ -12,8 +12,8 @@ use crate::report::violation::{FirstViolation, Symptom};
 
 /// How the outages of a run relate to its violation.
 pub(crate) struct Interruptions<'a> {
-    /// The outages that interrupted the violation's operations. Only the first outage of each operation counts. The
-    /// outages of operations with an unknown outcome are listed first.
+    /// The outages that interrupted the violation's operations. Only the first outage during each operation counts.
+    /// Outages come first in the list if the interrupted operation has an unknown outcome.
     pub outages: Vec<&'a Outage>,
     symptoms: Vec<Symptom>,
     info: &'a RunInfo,
@@ -37,7 +37,7 @@ impl<'a> Interruptions<'a> {
         Interruptions { outages, symptoms, info }
     }
 
-    /// Marks the lines in `faults` that describe these outages as essential, so that abridging keeps them.
+    /// Marks each line in `faults` as essential if it describes one of these outages. Essential lines are never cut.
     pub(super) fn make_essential(&self, faults: &mut [Line]) {
         for line in faults {
             if self.outages.iter().any(|outage| outage.from == line.time) {
@@ -47,11 +47,11 @@ impl<'a> Interruptions<'a> {
     }
 
     /// The kills that may explain the violation, since a killed node keeps only what is on its disk. Each kill is
-    /// returned as a node's index and the number of its killed incarnation. The result is the first of these lists that
-    /// isn't empty:
+    /// returned as a node's index and the kill's index among that node's kills. The result is the first of the
+    /// following lists that isn't empty:
     ///
     /// 1. The kills that interrupt one of the violation's operations.
-    /// 2. For each node involved in the violation, its last kill before the violation (failing that, its first kill).
+    /// 2. For each node involved in the violation, its last kill before the violation, or else its first kill.
     /// 3. The same for each of the other nodes.
     pub fn relevant_kills(&self) -> Vec<(usize, usize)> {
         let nodes = 0..self.info.nodes.count();

@@ -13,7 +13,7 @@ const MAX_CHARS: usize = 66;
 /// A story's level of detail.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Style {
-    /// One line for each listed message and for each disk write.
+    /// Shows messages and disk writes individually, one per line.
     Plain,
     /// Pairs requests with replies, shows disk operations only around kills, and stops at the failure.
     Folded(Folding),
@@ -26,7 +26,7 @@ pub enum Rank {
     Fault,
     BeforeOperations,
     Operation,
-    /// Shared by the message with this ID and any node activity that the message causes.
+    /// The rank of the message with this ID. Any node activity that the message causes has the same rank.
     Message(u64),
 }
 
@@ -60,7 +60,7 @@ impl Line {
         Line { importance: Importance::Notable, ..Line::new(time, rank, text) }
     }
 
-    /// Folds lines that have the same text, such as an event that a timer repeats many times.
+    /// Merges lines with the same text into one line with a count. A timer, for example, can cause many such lines.
     pub fn counted(lines: Vec<Line>, rules: &FoldRules) -> Vec<Line> {
         let folded = rules.fold(lines, |line| (line.text.clone(), line.time, String::new()));
         folded.into_iter().map(|(line, repeats)| Line { repeats, ..line }).collect()

@@ -1,4 +1,4 @@
-//! The story's lines from nodes' logs. Some nodes log every message, so only the lines nearest to the violation remain.
+//! Selects log lines for a story (the list of a run's events). Prefers the lines that are nearest to the violation.
 
 use std::time::Duration;
 
@@ -17,11 +17,11 @@ use crate::report::violation::Symptom;
 /// How many log lines are shown even if the story is full.
 const MIN_LINES: usize = 12;
 
-/// A log line still counts if it is read up to this long after the story's end. Stderr and stdout are separate pipes,
-/// so a line that a process logged just before a reply may be read slightly after the reply.
+/// A log line is still included if it arrives at most this long after the story's end. Stderr and stdout are separate
+/// pipes, so a line that a process logged just before a reply may be read slightly after the reply.
 const PIPE_DELAY: Duration = Duration::from_millis(5);
 
-/// The nodes' log lines up to the end of the story, with repeated lines folded.
+/// The nodes' log lines up to the end of the story, with repeats merged into one line.
 pub struct LogLines<'a>(Vec<((&'a Activity, &'a str), Repeats)>);
 
 impl<'a> LogLines<'a> {
@@ -34,7 +34,7 @@ impl<'a> LogLines<'a> {
     }
 
     /// Returns the most relevant lines, and a note about the omitted lines. The limit is `max_lines` or `MIN_LINES`,
-    /// whichever is higher. `position` gives an entry's time and rank.
+    /// whichever is higher. `position` places a line in the story, by a time and a rank that breaks ties.
     pub fn lines(
         self,
         max_lines: usize,

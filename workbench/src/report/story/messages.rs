@@ -1,4 +1,4 @@
-//! The story's lines about individual messages. For nodes that send messages constantly, see `exchanges`.
+//! Describes single messages for a story (the list of a run's events). For nodes that send constantly, see `exchanges`.
 
 use std::collections::BTreeSet;
 
@@ -20,9 +20,9 @@ use super::quote::{Quoter, unquoted};
 use crate::report::message_window::{Message, MessageWindow};
 use crate::run::rejections::Rejection;
 
-/// A story lists every message between servers if there are at most this many before the final phase. With more
-/// messages, a plain story lists only the undelivered ones, the duplicates, and the last ones before the violation.
-/// Slow messages (1 ms or more in flight) are listed too, unless their number also exceeds this limit.
+/// If servers send at most this many messages before the final phase, a story lists all of those messages. Otherwise, a
+/// [`Style::Plain`] story lists only undelivered messages, duplicates, and the last messages before the violation. It
+/// adds the slow messages (1 ms or more in flight) if there are at most this many of them.
 pub const MAX_MESSAGES: usize = 12;
 
 /// A plain story shows message bodies as JSON if none of them is longer than this.
@@ -105,7 +105,7 @@ pub fn rejections(
     let mut lines = vec![];
     for &&Message { id, src, dest, sent, fate, duplicate, ref body } in messages {
         let reply = MessageRef { id, src, dest, sent, fate, duplicate, body };
-        // "Try again later" is a normal reply, and a folded story already shows it.
+        // `TemporarilyUnavailable` is a normal reply, and a `Style::Folded` story already shows it with its request.
         if let Some((code, rejection)) = Rejection::replied(reply, nodes)
             && (style == Style::Plain || code != ErrorCode::TemporarilyUnavailable)
         {
@@ -116,7 +116,7 @@ pub fn rejections(
     Line::counted(lines, rules)
 }
 
-/// The lines that point out that a restarted node gets `init` again, but no topology.
+/// A line for each restart, as a reminder that the node gets `init` again, but no topology.
 pub fn restarts(MessageWindow { info, messages, .. }: &MessageWindow) -> Vec<Line> {
     let is_restart = |message: &&Message| {
         info.workload.has_topology() && message.sent > Time::ZERO && is_request(message, "init")

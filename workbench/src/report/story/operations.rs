@@ -30,8 +30,8 @@ pub fn lines(
     let quoter = Quoter::new(events.map(words));
     let first_probe = probes(history).next().map_or(usize::MAX, |(_, invoked, _)| invoked.index);
     let mut lines: Vec<Line> = vec![];
-    // Repeated final operations share one line, and so do repeated failures of a probe (a request from the liveness
-    // check). For each shared line, this map holds the line's index and the times of the repeats.
+    // Identical final operations share one line. So do probes (requests from the liveness check) that fail in the same
+    // way. For each shared line, this map holds the line's index and the times of the repeats.
     let mut repeats = BTreeMap::<(bool, String), (usize, Vec<Time>)>::new();
     let mut requests: Vec<&Message> = message_window.messages.iter().collect();
     requests.retain(|message| message.src.is_client());

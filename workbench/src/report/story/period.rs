@@ -1,8 +1,8 @@
-//! Limits a story (the step-by-step account of a run) to the relevant period. This applies if the run fails a check
-//! that follows the main phase, such as the downtime check.
+//! Limits a story (the step-by-step account of a run) to the relevant period. This applies only to failures of the
+//! checks that run after the main phase, such as the downtime check.
 //!
-//! Such a check sends extra requests, called *probes*. Shrinking can't remove them, so even the smallest run has up to
-//! a hundred operations. The story omits most probes, and keeps the main phase, all faults, and the violation.
+//! Such a check sends extra requests, called *probes*. Shrinking can't remove probes, so even a fully shrunk run may
+//! have a hundred operations. The story omits most probes, and keeps the main phase, all faults, and the violation.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -16,7 +16,7 @@ use world::time::Time;
 use super::line::{Importance, Line, Rank};
 use crate::report::violation::Symptom;
 
-/// How much of a downtime is shown. This is long enough to include a leader election.
+/// A story shows only this much of the cluster's downtime, which is enough to include a leader election.
 const DOWNTIME_SHOWN: Duration = Duration::from_secs(1);
 
 /// The parts of a run that a story shows.

@@ -1,7 +1,7 @@
 //! Shortens long values without hiding the differences between them.
 //!
 //! A small object or list keeps all its elements. A large object, a large list or a long text keeps only its start and
-//! its end, plus the first position at which it differs from each similar value in the story:
+//! its end. If a similar value is quoted too, both values also keep the first position at which they differ:
 //!
 //! ```text
 //! [0, 1, … 15 more, 17, … 30 more, 48, 49]
@@ -63,8 +63,8 @@ impl Quoter {
         cut(self.shorten(value, 0), MAX_QUOTE_CHARS)
     }
 
-    /// Quotes only what changed between two versions of a long object. Returns `None` if their field names differ, or
-    /// if this would save little space. Example: `{"term":2, "log":[… 3 as before, 7], … the rest as before}`.
+    /// Quotes only what changed between two versions of a long object. Returns `None` if the versions have different
+    /// fields, or if little space is saved. Example: `{"term":2, "log":[… 3 as before, 7], … the rest as before}`.
     pub fn quote_changes(&self, old: &str, new: &str) -> Option<String> {
         // Values that have been truncated may only look equal.
         let fields = |json| parts(json).filter(|_| json.starts_with('{') && !json.contains('…'));

@@ -1,5 +1,5 @@
-//! `story.txt`: the story of a small run that is invalid or ends in a crash. The story is saved because it can't be
-//! rebuilt later: it needs the nodes' activity, which isn't stored.
+//! Writes `story.txt`, a short list of events, for a small run that is invalid or ends in a crash. The story can't be
+//! rebuilt later, because it needs the record of the nodes' activity, and that record isn't stored.
 
 use std::io::Write;
 
@@ -16,7 +16,7 @@ use crate::store::Store;
 
 const STORY: &str = "story.txt";
 
-/// A run that exceeds either limit gets no story (a short list of its events), because few of its events would fit.
+/// A run that exceeds either limit gets no story, because a story would have room for only a few of its events.
 const MAX_OPERATIONS: usize = 150;
 const MAX_MESSAGES: u64 = 20_000;
 

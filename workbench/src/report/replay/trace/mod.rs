@@ -11,24 +11,24 @@
 //! | `names` | the nodes' names, unless they are n0, n1, … |
 //! | `services` | the names of the services that send or receive a message, if any |
 //! | `from`, `to` | the window |
-//! | `partitions` | objects with `number`, `shape`, `sides` (as text), `from`, `until` (`null`: never healed), `blocked`: for each node, the nodes that it can't receive from |
-//! | `outages` | if nodes were killed or paused: objects with `node`, `kind` (`killed` or `paused`), `from`, `until` (`null`: to the end), and `destroyed` if the node never returns |
+//! | `partitions` | objects with `number`, `shape`, `sides` (as text), `from`, `until` (`null` if never healed) and `blocked` (for each node, the nodes that it can't receive from) |
+//! | `outages` | if nodes were killed or paused: objects with `node`, `kind` (`killed` or `paused`), `from`, `until` (`null` if the outage never ends), and `destroyed` if the node never returns |
 //! | `standings` | if the cluster's membership can change: a list of `[time, letters]`; see `standings.rs` |
-//! | `shapes` | the shapes of message bodies. A shape lists the fields in order, each as `[name]`, or as `[name, value]` if all bodies of the shape share the value |
+//! | `shapes` | the shapes of message bodies. A shape lists a body's fields in order. A field is `[name]`, or `[name, value]` if its value is the same in all bodies with that shape |
 //! | `routes` | `[src, dest, shape]`: nodes are numbered from 0, `services` follow the last node, and clients c0, c1, … are -1, -2, … |
 //! | `route` | for each message, ordered by end time: the index of its route |
 //! | `ended` | for each message: when it was delivered, dropped or lost; differences |
 //! | `flight` | for each message: how long it was in flight |
 //! | `fate` | one letter per message; see below |
-//! | `duplicates` | the messages that are second copies (`--duplicate`); differences |
+//! | `duplicates` | the indexes of the duplicate messages that `--duplicate` added; differences |
 //! | `fields` | the field values of all message bodies in one list, except the values that are in `shapes` |
 //! | `values` | the values that clients had broadcast by the end; differences |
 //! | `told` | for each node: the values that it had received before the window; differences |
 //! | `copies` | for each value: the indexes of the messages that carry it to a node; differences |
 //! | `logs` | the Kafka-style logs that clients have seen, if any; see `TraceLogs` in `../logs.rs` |
 //! | `states` | the known state of nodes, disks and services, if any: objects with `of` (a node or a service, as in `routes`), `kind`, `changes` and `after`; see `states.rs` |
-//! | `violation` | the run's first violation, if its last symptom is in the window; see `violation.rs` |
-//! | `left_out` | how many later messages were omitted |
+//! | `violation` | the run's first violation, if the last event that reveals it is in the window; see `violation.rs` |
+//! | `left_out` | how many messages were cut off the end to limit the trace's size |
 //!
 //! A `fate` is `d` (delivered), `p` (dropped by a partition), `l` (lost through `--loss`), `m` (missed by a node that
 //! was down) or `u` (still under way when the run ended). A `u` message ends when the trace ends.
@@ -123,7 +123,7 @@ struct TraceOutage {
 /// A message's sender, its receiver, and the index of its shape.
 type Route = (i64, i64, usize);
 
-/// The messages of a window, in the order in which its trace numbers them.
+/// A window's messages, sorted by end time. The trace refers to a message by its index in this list.
 pub(crate) fn in_order(message_window: &MessageWindow) -> Vec<&Message> {
     let mut messages: Vec<&Message> = message_window.messages.iter().collect();
     // With real processes, messages may be recorded slightly out of order. Messages still in flight come last.
@@ -149,7 +149,7 @@ pub fn trace(message_window: &MessageWindow) -> String {
     let services: BTreeSet<Service> = services.collect_compact();
     let number = |end| match end {
         Endpoint::Node(index) => index as i64,
-        // A node may send to a client that doesn't exist, whose number may not fit into an `i64`.
+        // A node may address a client that doesn't exist, so the number may be too large for an `i64`.
         Endpoint::Client(number) => i64::try_from(number).map_or(i64::MIN, |number| -1 - number),
         Endpoint::Service(service) => {
             (info.nodes.count() + services.range(..service).count()) as i64

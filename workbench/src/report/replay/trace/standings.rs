@@ -1,4 +1,4 @@
-//! The `standings` of a trace: which nodes are members at each moment.
+//! The `standings` field of a trace (the replay player's input): which nodes are cluster members at each moment.
 
 use world::membership::{Membership, Standing};
 use world::names::NodeNames;

@@ -1,15 +1,15 @@
-//! The `states` of a trace: what nodes, disks and services hold over time.
+//! The `states` field of a trace (the replay player's input): the state of nodes, disks and services over time.
 //!
-//! A *track* is the history of one such value. Its `changes` are pairs of an absolute time and the new value. The first
-//! change may be before the window (the trace's time interval). `null` means that the value is absent or unknown, as
-//! after a kill.
+//! A *track* is the history of one piece of state. Its `changes` are pairs of an absolute time and the new value. The
+//! first change may be before the window (the trace's time interval). `null` means that the value is absent or unknown,
+//! as after a kill.
 //!
 //! | kind | value |
 //! |---|---|
 //! | `shown` | the state that a server exposes; `role` is in lower case, and `log` has a term and a label per entry |
 //! | `held` | what a read would return: an array for a set, a number for a sum, or an object of keys |
-//! | `seen` | like `held`, but only as far as the node's replies to clients reveal it |
-//! | `disk` | the disk's contents or an excerpt as `text`, and whether it is `synced` or `torn` |
+//! | `seen` | like `held`, but inferred from the node's replies to clients, so it may be incomplete |
+//! | `disk` | `text` (the disk's contents, or an excerpt), and whether the contents are `synced` or `torn` |
 //! | `logged` | one more line of the node's log; `null` if later lines are omitted |
 //! | `service` | an object of keys, or the last timestamp of `lin-tso` |
 //!
@@ -30,10 +30,10 @@ use world::time::Time;
 use super::units::units;
 use crate::report::message_window::{Message, MessageWindow};
 
-/// The tracks of one kind share this many bytes equally. A track that exceeds its share ends with an unknown value.
+/// The size limit for all tracks of one kind, split equally among them. A track that exceeds its share ends in `null`.
 const MAX_BYTES_PER_KIND: usize = 2 * 1024 * 1024;
 
-/// The entry in `after` for a change that comes before all messages of its instant.
+/// The value in `after` if a change happened before the node read any message in that instant.
 const NO_MESSAGE: i64 = -1;
 
 #[derive(Serialize)]
@@ -80,7 +80,7 @@ pub(super) fn states(
     for (node, track) in held {
         add(*node, "held", track, &[]);
     }
-    // Fall back to the state that replies to clients reveal, for nodes that have no better source.
+    // If there is no better source for a node's state, infer the state from the node's replies to clients.
     let is_shown = states.iter().any(|track| track.kind == StateKind::Shown);
     let is_held = |node| held.iter().any(|(of, track)| *of == node && track.last() != UNKNOWN);
     for node in (0..nodes).filter(|node| !is_shown && !is_held(*node)) {
@@ -127,8 +127,8 @@ impl TraceTrack {
     /// Adds a change, unless the value stays the same. Returns how many bytes it has added.
     fn push(&mut self, time: i64, after: Option<i64>, json: String) -> usize {
         let is_same_instant = self.changes.last().is_some_and(|(last, _)| *last == time);
-        // Never let `after` decrease within an instant, because that would reorder the changes. It could otherwise drop
-        // to -1, if the window omits the message that caused this change.
+        // `after` is -1 if the window omits the message that caused this change. That would put this change before
+        // earlier changes of the same instant, so never let `after` decrease within an instant.
         let after = after.max(self.after.last().copied().filter(|_| is_same_instant));
         if self.kind != "logged" {
             if is_same_instant && after == self.after.last().copied() {
