@@ -1,8 +1,8 @@
 //! Shrinks runs that end with a liveness check, which tests that the cluster makes progress after the faults end.
 //!
-//! If the liveness check or a later check failed, the case keeps that check. The check's steps are not part of the
-//! scenario: the event loop generates them in each attempt, so shrinking can't remove them. If the run failed for any
-//! other reason, the check is converted to ordinary steps, which can be removed one by one.
+//! If the liveness check or a later check failed, the case (the run that is being shrunk) keeps the failed check. The
+//! simulator generates that check's steps in each attempt, so shrinking can't remove them. If the run failed for any
+//! other reason, the checks are converted to ordinary scenario steps, which can be removed one by one.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -23,7 +23,7 @@ use super::case::Case;
 use super::failure::FailureKind;
 
 impl FailureKind {
-    /// Whether the liveness check failed, or a check that follows it.
+    /// Whether the failure comes from the liveness check or from a later check.
     pub(super) fn is_after_faults(self) -> bool {
         let findings = [
             Finding::NO_PROGRESS,
@@ -40,8 +40,8 @@ impl FailureKind {
 const MIN_NODES: usize = 3;
 
 impl Case {
-    /// Keeps only those checks after the main phase that `failure` needs. If it needs none, the checks are replaced
-    /// with ordinary steps, whose requests are copied from `history`. Returns `None` if nothing changes.
+    /// Removes the end-of-run checks that aren't needed to detect `failure`. If no such check is needed, they all
+    /// become ordinary steps, whose requests are copied from `history`. Returns `None` if nothing changes.
     pub(super) fn with_fewer_checks(
         &self,
         failure: FailureKind,
@@ -54,7 +54,7 @@ impl Case {
         // Set the kind of link failure explicitly, so that the scenario file records it.
         case.options.added_mut().minority_links =
             self.options.downtime_check(self.seed).map(|check| check.links());
-        // The `WRITES_ON_READ` check reports `NO_PROGRESS` if every read was rejected. If so, keep that check.
+        // The `WRITES_ON_READ` check can report `NO_PROGRESS` too, if every read was rejected. It must then be kept.
         let has_rejected_reads =
             finding == Finding::NO_PROGRESS && DiskWrites::find(history).is_some();
         case.options.keep_steady_state_check(Some(if has_rejected_reads {
@@ -74,7 +74,7 @@ impl Case {
             let members: Vec<_> =
                 membership.last_members().iter().filter_map(|name| nodes.place(name)).collect();
             check = check.among(&members);
-            // The check waits for a pending change.
+            // The liveness check starts only after the last membership change has finished.
             start = start
                 .max(membership.changes.last().and_then(|change| change.until).unwrap_or(start));
         }
@@ -105,7 +105,7 @@ impl Case {
             .map_or(start, |step| step.at + Duration::from_millis(1))
             .max(start + check.length());
         let steps = self.scenario.steps.iter().cloned().chain(faults).chain(later);
-        // The main phase gets longer. Clamp the old steps' times, so that no messages are held back beyond its old end.
+        // The main phase gets longer. Clamp the old steps to `faults_end`, so that no delay extends into the check.
         let mut case = self.retimed(|time| time.min(faults_end)).with_steps(steps.collect());
         case.scenario.time_limit = Some(end);
         case.options.remove_liveness_check();
@@ -130,9 +130,8 @@ impl Case {
 
     /// The longest outage that shrinking may produce, or `None` if there is no limit.
     ///
-    /// A limit applies if `failure` is about failed requests, and the run has a liveness check. In such a run every
-    /// outage ends, so a correct server may wait for a node to return. If shrinking made an outage longer, requests to
-    /// that correct server would fail too.
+    /// A limit applies if the run has a liveness check and too many requests failed. In such a run every outage ends,
+    /// so a correct server may wait for a node to return. A longer outage would make even that server fail requests.
     pub(super) fn max_outage(&self, failure: FailureKind) -> Option<Duration> {
         let applies = failure == FailureKind::Found(Finding::FAILURES)
             && self.options.added().liveness.is_some();

@@ -1,7 +1,7 @@
 //! Delta debugging: reduces a failing list to the items that the failure needs.
 
-/// Reduces `items` to a list that still fails, and from which no single item can be removed. The
-/// full list is assumed to fail. An error from `still_fails` ends the search.
+/// Reduces `items` to a minimal list: it still fails, but it would pass if any one item were removed. The full list is
+/// assumed to fail. An error from `still_fails` ends the search.
 ///
 /// This is Zeller and Hildebrandt's `ddmin`. It tries large parts first, so finding one item among
 /// many takes a logarithmic number of attempts.

@@ -1,12 +1,12 @@
 //! Shrinking: reduces a failing run to the smallest one it can find that fails in the same way.
 //!
-//! The run's plan is first written out as a scenario, which can be edited. A scenario with its flags and seed is a
-//! *case*. Each attempt removes or simplifies something in the case, and simulates the result in virtual time. The
+//! The run's operations and faults are first written out as an editable scenario. A scenario with its flags and seed is
+//! a *case*. Each attempt removes or simplifies something in the case, and simulates the result in virtual time. The
 //! change is kept only if the run still has the same [`FailureKind`], so the result is always a run that was seen to
-//! fail. The one exception is a stalled reconfiguration, which may be replaced by the earlier failure that caused it.
+//! fail. The kind can change in one situation: if an earlier failure stalled a reconfiguration, that failure is shrunk.
 //!
-//! The first attempts are the coarsest: they keep only the operations that a violation names, or remove a whole kind of
-//! fault, a period of the run, or a node. Then single operations, faults and slow messages are removed by delta
+//! The first attempts are the coarsest: they keep only the operations involved in a violation, or remove a whole kind
+//! of fault, a period of the run, or a node. Then single operations, faults and slow messages are removed by delta
 //! debugging: try a part of the list, then the list without a part, and use smaller parts when neither fails. Suppose
 //! that a bug needs operations 2 and 4 out of eight. These runs still fail, so each is kept in turn:
 //!
@@ -17,9 +17,9 @@
 //!   2   4           both are needed: done
 //! ```
 //!
-//! Other passes remove nodes, and simplify arguments, partitions, latencies and times. The `passes` module defines
-//! their order. Where possible, random losses, duplicates and latencies are first replaced by explicit faults of single
-//! messages, so that those faults can be removed one by one too.
+//! Other *passes* (kinds of simplification) remove nodes, and simplify arguments, partitions, latencies and times. The
+//! `passes` module defines their order. Where possible, random losses, duplicates and latencies are first replaced by
+//! explicit faults of single messages, so that those faults can be removed one by one too.
 //!
 //! The result is a local minimum at best. [`MAX_RUNS`] and [`MAX_MESSAGES`] limit work, not time,
 //! so a busy machine finds the same run unless the caller stops the search. A run that only missed
@@ -80,7 +80,7 @@ const MISSED_TARGETS: FailureKind = FailureKind::Found(Finding::MISSED_TARGETS);
 /// If a node runs in its own process, each switch to that process counts as several messages.
 pub const MAX_MESSAGES: u64 = 10_000_000;
 
-/// The error for a run that fails with its seed but passes as a scenario, which is judged more leniently.
+/// The error for a run that fails, but passes once it is written as a scenario. Scenarios are judged more leniently.
 pub(crate) const TOO_FEW_SUCCESSES: &str = "this run fails only because too few operations succeeded, which can happen \
     to a correct server in a short or faulty run. Try a longer --time-limit, or fewer faults";
 
@@ -109,8 +109,8 @@ impl Shrunk {
         self.failure == MISSED_TARGETS
     }
 
-    /// The options of the smallest run. `options` and `seed` describe the original run. The returned options tell the
-    /// user to reproduce the smallest run by shrinking the original run again.
+    /// The options of the smallest run. `options` and `seed` describe the original run. In the returned options, the
+    /// command that reproduces the run is the command that shrinks the original run.
     ///
     /// Fails if the shrunk scenario cannot be parsed, which would be a bug.
     pub fn options(&self, options: &Options, seed: u64) -> Result<Options, Error> {
@@ -158,7 +158,7 @@ impl Shrunk {
         self.is_cut_short.then_some("The search was cut short, so a smaller run may exist.")
     }
 
-    /// The output of `make shrink`: the size reached in `seconds`, the story of the smallest `run`, and its scenario.
+    /// The output of `make shrink` after a search of `seconds`: the smallest `run`'s size, timeline and scenario.
     pub fn in_words(&self, seconds: f64, run: Option<&JudgedRun>) -> String {
         self.describe(seconds, run.map(JudgedRun::finished).as_ref())
     }
@@ -224,8 +224,8 @@ impl Shrunk {
 }
 
 /// The explanation's first paragraph. `interrupting` lists the outages that interrupted an operation. If the paragraph
-/// omits any of them, it is rebuilt: the first few interrupting outages are added, and the outages that ended before
-/// the violation are removed.
+/// omits any of them, it is rebuilt with the first few of them, and without the outages that ended before the
+/// violation.
 fn first_paragraph(
     mut explanation: Explanation,
     info: &RunInfo,
@@ -274,7 +274,7 @@ pub(crate) enum Effort {
     Brief,
 }
 
-/// Like [`shrink`]. `should_continue` gets the result that the search would have if it ended now.
+/// Like [`shrink`], but `should_continue` gets the whole result so far.
 pub(crate) fn shrink_with(
     effort: Effort,
     program: &Program,

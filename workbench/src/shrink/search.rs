@@ -1,4 +1,4 @@
-//! The state of a shrinking search: the smallest failing run so far, with methods that try to replace that run.
+//! The state of a shrinking search: the best (smallest) failing run so far, and methods that try smaller candidates.
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
@@ -23,7 +23,7 @@ pub struct Search<J> {
     max_outage: Option<Duration>,
     /// Whether a run costs many messages even if it has few steps. If so, it pays to shorten the run early.
     pub is_time_expensive: bool,
-    /// Whether `keep_if_fails_with_some_seed` goes beyond the case's own seed.
+    /// Whether `keep_if_fails_with_some_seed` tries other seeds after the case's own seed.
     pub tries_other_seeds: bool,
     /// The failure that a candidate must reproduce.
     pub failure: FailureKind,
@@ -35,7 +35,7 @@ pub struct Search<J> {
     pub invocations: Vec<(Time, usize)>,
     /// How many candidates have been tried, including those whose outcome was already known.
     pub runs: usize,
-    /// Maps a rejected candidate's fingerprint to its failure, if any. The search often proposes a candidate twice.
+    /// Caches how each rejected candidate failed, if it did, by fingerprint. The search often proposes a case twice.
     rejected: BTreeMap<u64, Option<FailureKind>>,
 }
 
@@ -56,7 +56,7 @@ impl<J: Judge> Search<J> {
         }
     }
 
-    /// Makes the search look for another kind of failure, which `case` has.
+    /// Restarts the search from `case`, which fails with a different kind of `failure`.
     pub(super) fn switch_to(&mut self, case: Case, failure: FailureKind) {
         (self.best, self.failure, self.delays) = (case, failure, vec![]);
         self.rejected.clear();
@@ -79,8 +79,8 @@ impl<J: Judge> Search<J> {
         self.best.operations().len() > MANY
     }
 
-    /// Whether `case` isn't worth running, because its failure could not be the same bug. For
-    /// example, a checker's finding in a run without any requests must have another cause.
+    /// Whether `case` should be skipped, because it can't show the original bug. For example, if a checker rejects a
+    /// run that has no requests, the cause must be a different bug.
     pub(super) fn is_pointless(&self, case: &Case) -> bool {
         match self.failure {
             _ if self.max_outage.is_some_and(|max| case.longest_outage() > max) => true,
@@ -98,7 +98,7 @@ impl<J: Judge> Search<J> {
         self.try_run(case, &[])
     }
 
-    /// Like `keep_if_fails`, but delays the messages that match an entry of `planned` by link and send time.
+    /// Like `keep_if_fails`, but applies the `planned` delays. Each is matched to a message by link and send time.
     pub(super) fn try_run(&mut self, case: Case, planned: &[Delay]) -> Result<bool, Over> {
         Ok(self.attempt(case, planned)? == Some(self.failure))
     }
@@ -116,7 +116,7 @@ impl<J: Judge> Search<J> {
         self.run_candidate(case, planned)
     }
 
-    /// Like `keep_if_fails`, for a case that was built from scratch, and so didn't cost a copy of the best case.
+    /// Like `keep_if_fails`, for a case built from scratch. The budget isn't charged for copying the best case.
     pub(super) fn keep_new_case_if_fails(&mut self, case: Case) -> Result<bool, Over> {
         Ok(!self.is_pointless(&case) && self.run_candidate(case, &[])? == Some(self.failure))
     }
@@ -174,7 +174,7 @@ impl<J: Judge> Search<J> {
     }
 }
 
-/// Hashes a candidate, to avoid storing a copy. A collision only skips a candidate, so the run may shrink less.
+/// Hashes a candidate, to avoid storing a copy. At worst, a hash collision makes the search skip a useful candidate.
 fn fingerprint(case: &Case, planned: &[Delay]) -> u64 {
     BuildHasherDefault::<DefaultHasher>::new().hash_one(format!("{case:?}{planned:?}"))
 }

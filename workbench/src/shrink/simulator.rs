@@ -22,13 +22,13 @@ use runner::virtual_time::SimulatedRun;
 /// If a node runs in its own process, each switch to that process is charged to the budget as this many messages.
 const MESSAGES_PER_TURN: u64 = 30;
 
-/// Building a candidate takes time, because it copies the steps of the best case. Copying this many steps is charged to
-/// the budget as one operation.
+/// Building a candidate takes time, because it copies the steps of the smallest failing case. Copying this many steps
+/// is charged to the budget as one operation.
 const STEPS_PER_OPERATION: usize = 10;
 
 pub struct Simulator<'a> {
     program: &'a Program,
-    /// If a node crashed in the original run, the signature of its panic. A candidate with another panic doesn't count.
+    /// The signature of the original run's panic, if any. A candidate with a different panic doesn't count as failing.
     pub exception: Option<String>,
     /// What the runs have cost so far, in messages.
     work: u64,
@@ -79,8 +79,8 @@ impl Judge for Simulator<'_> {
     }
 }
 
-/// Simulates and judges a case. Each of the `delays` applies to the message that matches its link and send time. Adds
-/// the run's cost, in messages, to `work`.
+/// Simulates and judges a case, and adds the run's cost, in messages, to `work`. Each of the `delays` sets one
+/// message's latency, matched by link and send time.
 pub fn attempt(program: &Program, case: &Case, delays: &[Delay], work: &mut u64) -> Attempt {
     let Case { options, seed, scenario } = case;
     let mut plan = options.complete_plan(Plan::written(scenario, options.workers(), *seed), *seed);

@@ -20,7 +20,7 @@ use crate::options::Options;
 /// A reason not to trust the verdict of a simulated run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Caveat {
-    /// The same seed produced two different runs. Holds each run's message at the first point where they differ. `None`
+    /// The same seed produced two different runs. Contains the first message that differs, as each run sent it. `None`
     /// means that the run had already sent its last message.
     OtherRun([Option<String>; 2]),
     /// Something outside the simulation, probably a thread, still has a reference to a node after the run has ended.
@@ -99,8 +99,8 @@ pub fn caveats(program: &Program, options: &Options, seed: u64) -> Result<Vec<Ca
     compare(program, options, seed, Cursor::new(written.take()))
 }
 
-/// Simulates a seed again, and compares the run with the `journal` of the first run. The second run doesn't call
-/// `show`, the method that exposes a server's state, so the comparison also detects any side effects of that method.
+/// Simulates a seed again, and compares the run with the `journal` of the first run. The second run doesn't call the
+/// server's `show` method, which exposes its state. If that method has side effects, the runs may therefore differ.
 ///
 /// Fails if the run cannot be started, or stalls.
 pub fn compare(
@@ -112,7 +112,7 @@ pub fn compare(
     Ok(repeat(&program.inspected(Inspection::Off), options, seed, journal)?.1)
 }
 
-/// Like [`compare`], but keeps the program's [`Inspection`] setting. Also returns the record of the second run.
+/// Like [`compare`], but doesn't turn [`Inspection`] off. Also returns the recording of the second run.
 pub(crate) fn repeat(
     program: &Program,
     options: &Options,

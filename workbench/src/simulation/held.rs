@@ -23,7 +23,7 @@ use super::caveat::{Caveat, compare, repeat};
 use crate::options::Options;
 use crate::run::FinishedRun;
 
-/// Probes may use this many bytes, plus half the journal's size. This limits how much they slow down a run.
+/// The probes' budget is this many bytes, plus half the journal's size. It limits how much they slow down a run.
 const BASE_BUDGET: usize = 32 * 1024;
 
 #[derive(Default)]
@@ -72,7 +72,7 @@ fn probes(run: &FinishedRun) -> Vec<Box<RawValue>> {
     requests.iter().filter_map(|request| to_raw_value(request).ok()).collect()
 }
 
-/// Whether every successful read took time. If so, a probe would get no immediate reply.
+/// Whether every successful read had to wait for its reply. If so, a probe would get no immediate reply either.
 fn reads_wait(history: &History) -> bool {
     let mut waits = history.pairs().filter_map(|(_, invoked, completed)| {
         let completed = completed.filter(|event| event.f == "read" && event.kind == Kind::Ok)?;

@@ -56,9 +56,9 @@ pub fn warnings(program: &Program, caveats: &[Caveat]) -> Vec<String> {
 /// The remark to print if a node has called a service, such as `lin-kv`. Returns `None` unless the run is known to test
 /// consensus.
 ///
-/// A run with a liveness check normally tests consensus. But `--excuse-outages` indicates an atomic commit challenge,
-/// which is meant to use services, and a scenario could test either problem. Those two kinds of run get the remark only
-/// if they also set `--churn`.
+/// A run with a liveness check normally tests consensus. There are two exceptions: a run with `--excuse-outages` tests
+/// atomic commit, where services are allowed, and a scenario could test either problem. But with `--churn`, even those
+/// runs count as consensus tests.
 pub fn remark_on_service_call(options: &Options) -> Option<String> {
     let may_be_atomic_commit = options.targets.excuse_outages || options.scenario.is_some();
     let is_about_consensus = options.added().churn || !may_be_atomic_commit;
@@ -73,7 +73,7 @@ pub(crate) fn real_clock_hint() -> Option<String> {
     (!is_intercepted()).then(|| world::text::wrap("", "", HINT))
 }
 
-/// Suggests clock faults if nodes have read a wall clock that was always correct.
+/// Suggests adding clock faults if nodes read the wall clock in a run without such faults.
 pub fn clock_hint(program: &Program, options: &Options) -> Option<String> {
     let applies = program.has_used(Use::WallClock)
         && options.scenario.is_none()

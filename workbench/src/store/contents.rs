@@ -7,7 +7,7 @@ use world::error::Error;
 
 use super::{JUDGEMENT, MEMBERSHIP, Store};
 
-/// Every file that any version of the workbench has written for a run or a sweep.
+/// The names of all files that the workbench writes for a run or a sweep, or that earlier versions wrote.
 const FILES: [&str; 26] = [
     "conflict.json",
     "converged.svg",
@@ -41,15 +41,14 @@ const FILES: [&str; 26] = [
 const FOLDERS: [&str; 2] = ["example", "node-logs"];
 
 impl Store {
-    /// Finds a file that no version of the workbench would have written. Links, hidden files and
-    /// the nodes' disks are ignored.
+    /// Finds a file that doesn't come from the workbench. Links, hidden files and the nodes' disks are ignored.
     pub fn foreign_file(&self) -> Result<Option<PathBuf>, Error> {
         let found = foreign_file(&self.path).map_err(Error::path("read", &self.path))?;
         Ok(found.map(|path| path.strip_prefix(&self.path).unwrap_or(&path).to_owned()))
     }
 
-    /// Removes the folder. The workbench recognises its folders by `runs.jsonl` or `node-logs`, so those are removed in
-    /// the final step. A folder whose removal is interrupted earlier can then still be recognised and removed.
+    /// Removes the folder. `runs.jsonl` and `node-logs` are removed last, because the workbench recognises its folders
+    /// by them. If the removal is interrupted, a later attempt can then still find the folder.
     pub fn remove(&self) -> Result<(), Error> {
         for name in FILES.iter().filter(|name| **name != "runs.jsonl") {
             let _ = fs::remove_file(self.path.join(name));

@@ -15,7 +15,7 @@ use super::Store;
 pub(super) struct Writing {
     /// Whether further writes are rejected.
     is_closed: AtomicBool,
-    /// The files that are waiting to replace older ones, during [`Store::replace`].
+    /// During [`Store::replace`], the new files that are waiting to replace the old files.
     replacement: Mutex<Option<Replacement>>,
 }
 
@@ -130,7 +130,7 @@ impl Store {
         read.map_err(Error::path("read", &path))
     }
 
-    /// Makes an error that says why the contents of the file `name` are invalid.
+    /// Wraps `error`, which says why the contents of the file `name` are invalid.
     pub fn unreadable(&self, name: &str, error: impl Into<io::Error>) -> Error {
         Error::path("read", self.path.join(name))(error.into())
     }
@@ -198,7 +198,7 @@ mod tests {
         let read = |name: &str| fs::read_to_string(store.path().join(name)).unwrap();
         write("run.json", "old").unwrap();
         write("results.json", "old").unwrap();
-        // The closure may ignore a failed write, because a failure to render the report causes only a warning.
+        // `replace` must fail even if the closure ignores a failed write, as real callers do for the report.
         for is_error in [true, false] {
             let replaced = store.replace(|| {
                 write("run.json", "new")?;

@@ -1,4 +1,4 @@
-//! Finds the runs and sweeps in a store, the folder where they save their files.
+//! Finds the runs and sweeps in a *store*, which is the folder where the workbench saves their files.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -12,7 +12,7 @@ use super::{RUN, Store};
 
 /// The folders of the workbench's runs and sweeps in the store `root`, the newest first.
 ///
-/// A folder counts if its name is a time and it has the files that a run or a sweep creates first.
+/// A folder counts if its name is a timestamp, and it contains `node-logs` (a run) or a list of runs (a sweep).
 /// Maelstrom's own runs are skipped, and links are not followed.
 pub fn folders(root: &Path) -> Result<Vec<Store>, Error> {
     let groups = sub_folders(root)?;
@@ -74,8 +74,8 @@ mod tests {
     #[test]
     fn folders_are_sorted_by_time_whatever_their_zone_and_version() {
         let root = tempfile::tempdir().unwrap();
-        // Names without an offset are in local time. Their times are at least a day away from the other names' times,
-        // so the order is the same in every time zone.
+        // Names without an offset are in local time. They are at least a day away from the names with an offset, so the
+        // order is the same in every time zone.
         let oldest_first = [
             "echo/20260101T120000.000",
             "echo/20260101T120000.000-2",

@@ -33,7 +33,7 @@ impl Lock {
 
 impl Drop for Lock {
     /// Unlocks explicitly, because closing the file is not enough. If another thread is starting a process, the child
-    /// has a copy of the file descriptor between `fork` and `exec`, which would keep the lock held.
+    /// has a copy of the file descriptor between `fork` and `exec`. That copy would keep the file locked.
     fn drop(&mut self) {
         let _ = flock(&self.0, FlockOperation::Unlock);
     }

@@ -1,4 +1,4 @@
-//! How much disk space a store uses, and the hint to prune a large one.
+//! Measures the disk space of a store (the folder where runs are saved), and suggests pruning it if it is large.
 
 use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt;
@@ -14,7 +14,7 @@ use world::workload::WorkloadKind;
 
 use super::{JUDGEMENT, Store};
 
-/// A store larger than this gets a hint to prune it.
+/// If a store is larger than this, the user gets a hint to prune it.
 const LARGE_BYTES: u64 = 1_000_000_000;
 
 /// The default of `--keep`: how many runs and sweeps remain after pruning.

@@ -188,8 +188,8 @@ impl Runs<'_> {
         format!("{}, in {}", counted(values, "value"), counted(runs, "run"))
     }
 
-    /// The median and range of a statistic over the runs with a verdict, as in `10.27 (6.75 to
-    /// 13.30)`. Returns `-` if no run has that statistic.
+    /// Formats a statistic's median and range, as in `10.27 (6.75 to 13.30)`. Only runs with a verdict count. Returns
+    /// `-` if no run has that statistic.
     fn spread(
         &self,
         number: impl Fn(&SeedOutcome) -> Option<f64>,

@@ -1,4 +1,4 @@
-//! Sweeps: the same test with many seeds, running as many in parallel as the machine allows.
+//! A *sweep* runs the same test with many seeds. It runs as many seeds in parallel as the machine allows.
 
 pub mod comparison;
 mod nodes;
@@ -153,8 +153,8 @@ fn converged(
     let heal = recording.partitions.last().map_or(Some(Time::ZERO), |cut| cut.until)?;
     match outages.iter().filter_map(|outage| outage.until).max() {
         None => propagation.converged_after(heal),
-        // With outages, the final reads decide whether the nodes converged. Message deliveries alone would mislead: a
-        // kill may erase a value that was already delivered, and an unacknowledged value need not reach every node.
+        // With outages, only the final reads show whether the nodes converged. Tracking message deliveries isn't
+        // enough: a kill may erase a delivered value, and an unacknowledged value need not reach every node.
         Some(back) => {
             values.incomplete.is_empty().then(|| propagation.slowest_after(heal.max(back)))
         }
@@ -179,7 +179,7 @@ pub fn judge_seed(program: &Program, options: &Options, seed: u64) -> SeedOutcom
     judged.unwrap_or_else(|error| SeedOutcome::without_verdict(seed, &error))
 }
 
-/// Keeps a failing run of real processes for later use, because running its seed again may not reproduce the failure.
+/// Saves a failing run of real processes. They aren't deterministic, so the same seed may not fail again.
 #[derive(Clone, Default)]
 pub(crate) struct FirstFailure(Arc<Mutex<Option<(SeedOutcome, ProcessRun)>>>);
 
@@ -198,7 +198,7 @@ impl FirstFailure {
     }
 }
 
-/// Pauses some of a sweep's threads, to free the machine for shrinking.
+/// Pauses some of a sweep's threads, to free the machine while a failing run is being shrunk.
 #[derive(Clone, Default)]
 pub(crate) struct Throttle(Arc<AtomicBool>);
 
@@ -214,7 +214,7 @@ impl Throttle {
     }
 }
 
-/// Runs one seed as real processes, and offers the run to `first_failure`. Returns `None` if the run was cancelled.
+/// Runs one seed with real processes. `first_failure` may keep the run. Returns `None` if the run was cancelled.
 fn judge_processes(
     pool: &ProcessPool,
     options: &Options,

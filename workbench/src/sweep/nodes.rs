@@ -1,4 +1,4 @@
-//! The two kinds of nodes that sweeps and shrinking can run: simulated nodes and real processes.
+//! The two kinds of nodes: simulated nodes and real processes. Sweeps and shrinking work with both.
 
 use std::thread;
 
@@ -9,7 +9,7 @@ use crate::process_pool::ProcessPool;
 
 #[derive(Clone)]
 pub(crate) enum Nodes {
-    /// A stage's server, in virtual time. A seed determines the run.
+    /// A Rust server, simulated in virtual time. A seed determines the whole run.
     Simulated(Program),
     /// Any program, in real time. A seed determines only the operations and the faults.
     Processes(ProcessPool),

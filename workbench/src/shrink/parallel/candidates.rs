@@ -1,8 +1,8 @@
-//! Generates the candidates for a round: simpler versions of the best case.
+//! Generates the *candidates* for a round of parallel runs: simpler versions of the best (smallest) failing case.
 //!
 //! Most candidates come from a *dry run* of a shrinking pass. A dry run records each case that the pass tries, and
-//! tells the pass that the case didn't fail. The pass therefore lists everything that it would try. The other
-//! candidates are [`guesses`], and combinations of the last round's successful edits.
+//! reports that the case didn't fail, so the pass continues and lists all its cases. The other candidates are
+//! [`guesses`] based on the failure's explanation, and combinations of the last round's successful edits.
 
 use std::cmp::Reverse;
 
@@ -28,11 +28,11 @@ const MAX_STEPS: usize = 100_000;
 /// Some passes repeat a candidate with many seeds. Real runs are slow, so seeds above this number are skipped.
 const MAX_OTHER_SEED: u64 = 2;
 
-/// How many violations the guesses are based on.
+/// The guesses are based on at most this many of the run's violations.
 const MAX_CLUES: usize = 3;
 
-/// Candidates are taken from their sources in turn. A source that is likely to succeed, such as the guesses,
-/// contributes this many candidates per turn. Every other source contributes one.
+/// The lists of candidates are merged round-robin. A promising list, such as the guesses, contributes this many
+/// candidates per turn. Every other list contributes one candidate.
 const PROMISING: usize = 5;
 
 #[derive(Clone)]
@@ -42,7 +42,7 @@ pub struct Candidate {
     pub edit: Option<Edit>,
 }
 
-/// A simplification that can be applied to another case too: a pass, and an index into the pass's list of cases.
+/// A simplification that can be applied to any case: run `pass` on that case, and take the candidate at `index`.
 #[derive(Clone, Copy)]
 pub struct Edit {
     pass: Pass<DryRun>,
@@ -82,8 +82,8 @@ impl<'a> Candidates<'a> {
         Candidates { search, run }
     }
 
-    /// Cuts off the steps that follow the case's failure. Returns the shortened case, followed by the candidates
-    /// derived from it. Returns nothing if there are no steps to cut off.
+    /// Removes the steps after the time of the failure. Returns the shortened case, followed by the candidates derived
+    /// from it. Returns an empty list if there are no such steps.
     pub fn cut_at_failure(&self) -> Vec<Candidate> {
         let (base, failure) = (&self.search.best, self.search.failure);
         let Some(end) = failure_time(self.run).filter(|_| !failure.is_after_faults()) else {
@@ -100,8 +100,8 @@ impl<'a> Candidates<'a> {
         cases.map(|case| Candidate { case, edit: None }).collect()
     }
 
-    /// All candidates, interleaved so that even a short prefix has some from each source. `edits`
-    /// are the simplifications that worked in the last round.
+    /// All candidates. Their sources are interleaved, because a round may run only the start of the list. `edits` are
+    /// the simplifications that worked in the last round.
     pub fn all(&self, edits: &[Edit]) -> Vec<Candidate> {
         let base = &self.search.best;
         let mut passes: Vec<Pass<DryRun>> = vec![
@@ -171,10 +171,10 @@ impl<'a> Candidates<'a> {
         same
     }
 
-    /// Applies `edits` to the best case cumulatively. Returns the case after each edit, the most edited case first.
+    /// Applies `edits` to the best case, one on top of another. Returns each intermediate case, the most edited first.
     fn combined(&self, edits: &[Edit]) -> Vec<Case> {
         let mut edits = edits.to_vec();
-        // An edit may shift the later entries in its pass's list, so apply the highest indexes first.
+        // Applying an edit may shift the candidates that have higher indexes, so apply the highest indexes first.
         edits.sort_compact_by_key(|edit| Reverse(edit.index));
         let mut cases: Vec<Case> = vec![];
         for Edit { pass, index } in edits {
@@ -193,8 +193,8 @@ impl<'a> Candidates<'a> {
         interleave(clues.map(|clue| (2, guesses::from_clue(&pinned, &clue, faults))).collect())
     }
 
-    /// Keeps the cases that could show the same bug. A case that adds latency is dropped if the servers don't use the
-    /// network, or if the added latency could itself cause the failure.
+    /// Keeps the cases that could show the same bug. A case that adds latency is dropped if the servers sent no
+    /// messages, or if the added latency could itself cause the failure.
     fn admissible(&self, cases: Vec<Case>) -> Vec<Candidate> {
         let search = &self.search;
         let is_slower = |case: &Case| case.options.latency > search.best.options.latency;

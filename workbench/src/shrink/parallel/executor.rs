@@ -1,4 +1,4 @@
-//! Runs a *round*: a batch of cases that the shrinking search tries in parallel.
+//! Runs a *round*: a batch of cases (simplified versions of a failing run) that the shrinking search tries in parallel.
 
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
@@ -27,7 +27,7 @@ pub(super) trait Executor {
         self.start(vec![case]);
     }
 
-    /// Waits briefly for a run to end. Returns the case's index, and the run or the error that prevented a verdict.
+    /// Waits briefly for a run to end. Returns the case's index and its run, or an error if the run has no verdict.
     fn next(&mut self) -> Option<(usize, Result<Self::Run, Error>)>;
 
     /// The time since the round started.

@@ -1,8 +1,8 @@
-//! Guesses: small cases that are built from a *clue* (the operations and the time named in a failure's explanation).
+//! Guesses: small test cases built from a *clue*, which is the operations and the time that a failure's report names.
 //!
-//! Delta debugging takes several rounds to find the one operation that matters, but the explanation often names it:
-//! "value 17 was lost, and its copies were dropped at 1.3 s". One guess is then a case with only the broadcast of 17
-//! and the partition that was active at 1.3 s. A wrong guess costs one run.
+//! Delta debugging takes several rounds to find the one operation that matters, but the report often names it: "value
+//! 17 was lost, and its copies were dropped at 1.3 s". One guess is then a case with only the broadcast of 17 and the
+//! partition that was active at 1.3 s. A wrong guess costs one run.
 
 use std::time::Duration;
 
@@ -65,8 +65,8 @@ pub fn steadier(case: &Case) -> Vec<Case> {
     vec![calm.spaced(), calm.with_spacing(1_000), calm.racing(), calm.spaced().with_race_latency()]
 }
 
-/// The operations that a clue names, plus the `count` other operations that are nearest to the clue's time. `is_wanted`
-/// filters those other operations by name.
+/// The operations that a clue names, plus the `count` other operations that are nearest to the clue's time. Another
+/// operation qualifies only if `is_wanted` accepts its name.
 fn suspects(case: &Case, clue: &Clue, count: usize, is_wanted: fn(&str) -> bool) -> Vec<Step> {
     let operations = case.operations();
     let is_other = |position: &usize| {
@@ -81,7 +81,7 @@ fn suspects(case: &Case, clue: &Clue, count: usize, is_wanted: fn(&str) -> bool)
     positions.into_iter().filter_map(|position| operations.get(position).cloned()).collect()
 }
 
-/// The step that started the partition in effect at `time`. If the network is whole at that time, returns the first
+/// The step that started the partition in effect at `time`. If there is no partition at that time, returns the first
 /// partition step within [`MARGIN`] after `time`.
 fn partition_at(case: &Case, time: Time) -> Option<&Step> {
     let changes = case.scenario.steps.iter();
@@ -96,7 +96,7 @@ fn kill_after(case: &Case, time: Time) -> Option<&Step> {
     later.find(|step| matches!(&step.action, Action::Nodes(fault) if fault.verb == Verb::Kill))
 }
 
-/// A case with only these operations, at their original spacing. Partitions that heal before them are removed.
+/// Keeps only these operations, at their original spacing. Removes faults that end before the first operation.
 fn excerpt(case: &Case, operations: &[Step]) -> Case {
     let start = operations.first().map_or(Time::ZERO, |step| step.at);
     let mut spans = case.spans();
@@ -105,9 +105,9 @@ fn excerpt(case: &Case, operations: &[Step]) -> Case {
 }
 
 impl Case {
-    /// Switches to a reliable network and as few settings as possible. Also reorders the final reads, so that the nodes
-    /// that got no operations are read last. Those nodes are the most likely to be missing a value, and a value counts
-    /// as lost only if the last read misses it.
+    /// Switches to a reliable network and as few settings as possible. Also reorders the final reads, so that nodes
+    /// without operations are read last. A value counts as lost only if the last read misses it, and those nodes are
+    /// the most likely to miss a value.
     fn plain(&self) -> Case {
         let case = self.without_latency().with_faults_by_name(MessageFaults::default());
         let mut case = case.with_faults(std::iter::empty()).with_default_ends();
@@ -118,12 +118,12 @@ impl Case {
         Case { seed: DEFAULT_SEED, ..case }
     }
 
-    /// Leaves enough time between steps for a node to act on each.
+    /// Spaces the steps out, so that a node has time to handle one step before the next.
     fn spaced(&self) -> Case {
         self.with_spacing(MARGIN.as_millis() as i64)
     }
 
-    /// Makes operations start together, and take long enough to overlap.
+    /// Makes the operations start together, and adds enough latency for them to overlap.
     fn racing(&self) -> Case {
         self.with_bursts(true).spaced().with_race_latency()
     }

@@ -1,9 +1,9 @@
 //! Shrinking with real processes, whose runs are slow and not deterministic.
 //!
 //! A real run lasts for its time limit plus ten seconds of recovery. It is idle for most of that time, so a machine can
-//! execute dozens of runs at once. The search therefore works in *rounds*, and the number of rounds determines how
-//! long it takes. Each round runs many simplifications of the best case in parallel, and the simplest one that fails
-//! becomes the next best case:
+//! execute dozens of runs at once. The search therefore works in *rounds*, and the number of rounds determines how long
+//! it takes. The *best case* is the simplest failing scenario so far. Each round runs many simplifications of it in
+//! parallel, and the simplest one that fails becomes the next best case:
 //!
 //! ```text
 //! round   best case                               runs
@@ -14,9 +14,9 @@
 //!
 //! The simplifications come from the passes of the sequential search: see `candidates`. `rank` compares cases.
 //!
-//! A single failure may be due to chance, so the next round also repeats the best case. If that case rarely fails,
-//! `trials` falls back to a larger case. If any case was flaky, an extra round of repeats picks the winner and measures
-//! its failure rate. Finally, the winner runs alone, because concurrent runs can disturb each other.
+//! A single failure may be due to chance, so the next round also repeats the best case. If that case rarely fails, the
+//! search falls back to a larger case (see `trials`). If any case was flaky, an extra round of repeats picks the winner
+//! and measures its failure rate. Finally, the winner runs alone, because concurrent runs can disturb each other.
 //!
 //! Shrinking never shortens the recovery time, because a correct node could then fail just for being slow.
 
@@ -51,7 +51,7 @@ pub(crate) struct Confirmed<R> {
     pub run: R,
     rounds: usize,
     repeats: Reliability,
-    /// Whether the case failed when it ran alone. That is only tried if failures are flaky.
+    /// Whether the case failed with no other run in progress. It is run that way only if failures are flaky.
     fails_alone: Option<bool>,
 }
 

@@ -1,4 +1,4 @@
-//! Ranks cases by simplicity, so that the search can choose among the cases that fail in a round.
+//! Ranks test cases by simplicity, so that shrinking can choose among several cases that fail.
 
 use std::time::Duration;
 
@@ -8,8 +8,8 @@ use world::time::Time;
 use crate::options::Concurrency;
 use crate::shrink::case::Case;
 
-/// How long a real node may need to act on a request. A fault that comes sooner after a request races with the node's
-/// messages, so the outcome may differ between runs.
+/// How long a real node may need to handle a request. If a fault follows a request by less than this, it races with the
+/// node's messages, so the outcome may differ between runs.
 pub const MARGIN: Duration = Duration::from_millis(100);
 
 /// The size of a case. Sizes are compared field by field, in this order.
@@ -19,7 +19,7 @@ pub struct Size {
     operations: usize,
     faults: usize,
     nodes: usize,
-    /// How many network conditions are random, out of message loss, duplication and latency.
+    /// How many of these three network conditions are random: message loss, duplication and latency.
     random_conditions: usize,
     message_faults: usize,
 }
@@ -32,7 +32,7 @@ pub struct Clutter {
     unpinned: usize,
     settings: usize,
     end: Time,
-    /// The length of the scenario's text, and then the text itself. Short text favours round times and small arguments.
+    /// The length of the scenario's text, and the text itself. Short text means round times and small arguments.
     text: (usize, String),
 }
 

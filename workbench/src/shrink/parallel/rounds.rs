@@ -1,4 +1,4 @@
-//! The rounds of a parallel search for a smaller failing test case: which cases each round runs, and when a round ends.
+//! The rounds of a search for a smaller failing case. Each round runs simpler versions of the best case in parallel.
 
 use std::iter::repeat_n;
 use std::time::Duration;
@@ -20,20 +20,20 @@ const MAX_ROUNDS: usize = 40;
 /// The search also stops trying new candidates after this many consecutive rounds without a smaller case.
 const MAX_IDLE: usize = 5;
 
-/// After this many rounds without a smaller case, the search skips candidates that are tidier but not smaller.
+/// After this many rounds without a smaller case, a candidate must be smaller, not just easier to read.
 const MAX_TIDYING: usize = 2;
 
-/// How long a round continues after a smaller case has failed, so that runs of a similar length can finish.
+/// How long a round continues after a smaller case has failed, so that other runs that are nearly done can finish.
 const GRACE: Duration = Duration::from_secs(3);
 
-/// With flaky failures, a round repeats the `HEDGE` best cases, and runs each candidate up to `HEDGE` times.
+/// If failures are flaky, a round repeats this many of the best cases, and runs each candidate up to this many times.
 const HEDGE: usize = 3;
 
-/// A best case with more operations than this will probably be replaced soon, so confirming it has low priority. It is
-/// repeated only if the round has fewer than `WIDTH` candidates.
+/// If the best case has more operations than this, it will probably be replaced soon. A round then repeats it, to
+/// confirm its failure, only if the round has fewer than `WIDTH` candidates.
 const FEW_OPERATIONS: usize = 12;
 
-/// If a flaky case runs alone this many times without failing, concurrent runs may have caused its failures.
+/// How many times a flaky case is run alone. If it never fails alone, concurrent runs may have caused its failures.
 const ATTEMPTS_ALONE: usize = 3;
 
 pub struct Progress<'a> {
@@ -48,12 +48,12 @@ pub struct Progress<'a> {
 
 pub(super) struct Rounds<R> {
     failure: FailureKind,
-    /// If a node crashed, the signature of its exception, which a candidate must reproduce too.
+    /// If a node crashed, the signature of its exception. A candidate must crash with the same signature.
     exception: Option<String>,
     /// Whether the best case failed when it ran alone. `None` unless that was tried.
     pub fails_alone: Option<bool>,
     pub trials: Trials<R>,
-    /// Edits that reproduced the failure last round but didn't win. The next round applies them to the best case.
+    /// The last round's simplifications that still failed but didn't win. The next round applies them to the winner.
     edits: Vec<Edit>,
     /// How many rounds have started.
     pub rounds: usize,
@@ -98,8 +98,8 @@ impl<R: CaseRun> Rounds<R> {
     }
 
     /// Runs a last round if any case was flaky, because chance may then have affected the ranking. The round repeats
-    /// the best case and the simplest case, which can differ because the ranking also considers reliability. The
-    /// simplest case wins unless the best case fails clearly more often.
+    /// both the best case and the simplest case, which may rank lower because it failed less reliably. The simplest
+    /// case wins unless the best case fails clearly more often.
     fn confirm(
         &mut self,
         executor: &mut impl Executor<Run = R>,
@@ -165,7 +165,7 @@ impl<R: CaseRun> Rounds<R> {
         };
         let steadier = flaky.map(|flaky| self.derive(flaky, |source| source.steadier()));
         let simpler = self.derive(best, |source| {
-            // Stop cutting after a round without progress, because the steps after the failure may be needed after all.
+            // Try removing the steps after the failure, unless the last round made no progress: they may be needed.
             let cut = if self.idle == 0 { source.cut_at_failure() } else { vec![] };
             [cut, source.all(&self.edits)].concat()
         });
@@ -198,8 +198,8 @@ impl<R: CaseRun> Rounds<R> {
         })
     }
 
-    /// Runs a round. Once a smaller case has failed, the round doesn't wait for all its runs. It waits only for much
-    /// smaller cases (at most half the operations of the new best case), and then for at most `GRACE`.
+    /// Runs a round. Once a smaller case has failed, the round ends early. It first waits for any much smaller cases
+    /// (with at most half the operations of the new best case). The remaining runs then get `GRACE` to finish.
     fn run_round(
         &mut self,
         round: &[Candidate],

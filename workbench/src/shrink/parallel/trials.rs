@@ -1,4 +1,4 @@
-//! What is known about the cases that have been run: which of them failed, and how reliably.
+//! Tracks which test cases have failed during shrinking and how reliably, and ranks them to find the *best* case.
 
 use world::compact::SortCompact;
 
@@ -109,8 +109,8 @@ impl<R> Trials<R> {
         if self.failing.iter().any(|trial| trial.is_flaky) { cases } else { vec![] }
     }
 
-    /// Picks the winner among the `finalists`, and discards all other failing cases. `repeats` has each finalist's
-    /// results from the last round. Earlier results are ignored.
+    /// Picks the winner among the `finalists`, and discards all other failing cases. Only `repeats` counts, which has
+    /// each finalist's results from the last round.
     pub fn decide(&mut self, finalists: &[Case], repeats: &[Reliability]) {
         let last = finalists.len() - 1;
         let (best, simplest) = (repeats[0].failed, repeats[last].failed);
@@ -126,8 +126,8 @@ impl<R> Trials<R> {
         self.failing.iter().take_while(|trial| trial.missing_repeats() > 0)
     }
 
-    /// The simplest flaky case, unless the best case makes it irrelevant. The best case does so if it is smaller, or if
-    /// it is equally small and confirmed: it has had all its repeats and has never passed.
+    /// The simplest flaky case, if it could still beat the best case. To do so, it must be smaller than the best case.
+    /// Equal size is enough if the best case is flaky too, or still needs repeats.
     pub fn flaky(&self) -> Option<&Trial<R>> {
         let flaky = self.failing.iter().filter(|trial| trial.is_flaky);
         let flaky = flaky.min_by_key(|trial| (trial.size, &trial.clutter))?;

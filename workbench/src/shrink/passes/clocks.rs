@@ -18,7 +18,7 @@ impl Case {
         self.with_clock_steps(steps.map(|step| ClockStep::new(step.at, step.node, error(step))))
     }
 
-    /// Replaces each clock's drift with the offset that the drift would have caused by the time of the next operation.
+    /// Replaces each clock's drift with a fixed offset: the error that the clock would have at the next operation.
     fn without_drift(&self) -> Case {
         let operations = self.operations();
         self.with_clock_errors(|step| {

@@ -1,4 +1,4 @@
-//! The passes that remove and simplify partitions, kills, pauses, and faults that affect individual messages.
+//! The shrinking passes that remove and simplify partitions, kills, pauses, and faults of individual messages.
 
 use world::network::faults::{MessageFault, MessagePlace};
 use world::plan::scenario::FaultKind;
@@ -20,7 +20,7 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Removes single steps of one kind. Partitions, kills and pauses need `drop_spans` instead.
+    /// Removes single steps of one kind. Partitions, kills and pauses have an end step too, so they use `drop_spans`.
     pub fn drop_steps_of(&mut self, kind: FaultKind) -> Result<(), Over> {
         let (case, (steps, others)) = (self.best.clone(), self.best.split_off(kind));
         minimize(steps, |left| self.keep_if_fails(case.with_timeline([left, &others].concat())))
@@ -36,8 +36,8 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// If few faults remain, tries to remove each of them, with several seeds. The seed decides which node's timer expires
-    /// first, and what a kill does to a disk. With a single seed, a fault that only changes this luck would seem necessary.
+    /// If few faults remain, tries to remove each of them, with several seeds. Removing a fault can change random
+    /// choices, such as whose timer expires first or what a kill does to a disk. That alone may hide the bug.
     pub fn drop_faults_with_some_seed(&mut self) -> Result<(), Over> {
         const FEW: usize = 12;
         let (spans, places) =
@@ -93,7 +93,7 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Moves each message fault to an earlier message on its link, so that earlier operations become removable.
+    /// Moves each message fault to an earlier message on its link. The bug may then need fewer earlier operations.
     pub fn move_faults(&mut self) -> Result<(), Over> {
         const EARLIEST: u64 = 8;
         let faults: Vec<(MessagePlace, MessageFault)> = self.best.scenario.faults.iter().collect();

@@ -12,7 +12,7 @@ use crate::shrink::search::{Over, Search};
 const UNITS: [i64; 3] = [1_000_000_000, 100_000_000, 10_000_000];
 
 impl Case {
-    /// Whether some hold lets later messages overtake the messages that it delays.
+    /// Whether any hold reorders messages, by letting later messages overtake the delayed messages.
     fn has_overtaken_holds(&self) -> bool {
         let is_overtaken =
             |step: &TimedStep| matches!(step, TimedStep::Hold(hold) if hold.sent_before.is_some());

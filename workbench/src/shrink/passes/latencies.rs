@@ -10,7 +10,7 @@ use crate::shrink::judge::Judge;
 use crate::shrink::minimize::{minimize, thin_out};
 use crate::shrink::search::{Over, Search};
 
-/// A latency that is easy to read, and long enough for other operations to happen meanwhile.
+/// A round latency that is long enough for other operations to run while the message is in flight.
 const SLOW: Duration = Duration::from_millis(100);
 
 impl Case {
@@ -39,8 +39,8 @@ impl Case {
 }
 
 impl<J: Judge> Search<J> {
-    /// Tries a [chaotic](Case::is_chaotic) run with a constant latency, which makes its timing less fragile. Runs with
-    /// long outages are slow to shrink, so failed requests are first tried without outages.
+    /// Tries a [chaotic](Case::is_chaotic) run with a constant latency, which makes its timing less fragile. If the run
+    /// failed because too few requests succeeded, first tries it without outages too, because outages slow shrinking.
     pub fn make_latency_constant(&mut self) -> Result<(), Over> {
         if !self.best.is_chaotic() {
             return Ok(());
@@ -76,15 +76,15 @@ impl<J: Judge> Search<J> {
         self.keep_first_that_fails(all.iter().map(|delays| case.with_delays(delays)))
     }
 
-    /// The explicit latencies of the best run (the smallest failing run so far), or none if its latencies are still
+    /// The explicit latencies of the best run (the smallest failing run so far). Empty if its latencies are still
     /// random. Random latencies can't be reused: each belongs to the nth message on a link, and in another run the nth
     /// message may be a different one.
     pub fn named_delays(&self) -> Vec<Delay> {
         if self.best.options.conditions().draws_latencies() { vec![] } else { self.delays.clone() }
     }
 
-    /// Like `keep_if_fails`, but delays the same messages as the best run does. Messages are matched by link and send
-    /// time. If the case then passes and the best run is small, two other ways of matching are tried:
+    /// Runs `case` with the same slow messages as the best run, and keeps it if it fails. Messages are matched by link
+    /// and send time. If the case doesn't fail and the best run is small, two other ways of matching are tried:
     ///
     /// 1. Each delay moves to an earlier message that was sent on the same link at the same instant.
     /// 2. Each delay applies to the message that has the same position on the link, whenever it was sent.
@@ -109,7 +109,7 @@ impl<J: Judge> Search<J> {
         self.try_run(case.with_delays(&[]), delays)
     }
 
-    /// Removes slow messages. While there are many, `minimize` would spend the whole budget on them.
+    /// Removes message delays. Thins out a long list first, because `minimize` would spend the whole budget on it.
     pub fn drop_delays(&mut self) -> Result<(), Over> {
         const MANY: usize = 32;
         let case = self.best.clone();

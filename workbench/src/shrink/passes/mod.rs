@@ -1,4 +1,4 @@
-//! The order of the passes. A *pass* tries one kind of simplification, such as removing nodes.
+//! The order of the shrinking passes. A *pass* tries one kind of simplification, such as removing nodes.
 
 mod clocks;
 mod faults;
@@ -44,7 +44,7 @@ impl<J: Judge> Search<J> {
         Self::simplify_times,
     ];
 
-    /// The last passes. Each of them may change the run's random numbers.
+    /// The passes that run last. Each of them may change the random choices that the simulation makes.
     pub const FINISHING: [Pass<J>; 4] = [
         Self::drop_operations_with_some_seed,
         |search| search.keep_if_fails_with_some_seed(search.best.with_final_order_of_seed()),
@@ -58,7 +58,7 @@ impl<J: Judge> Search<J> {
     /// to list its candidates.
     pub fn run(&mut self, first: &Recording) -> Result<(), Over> {
         self.remember(first);
-        // Nodes that must pass a liveness check have timers, so even an idle period costs messages.
+        // A liveness check implies that the nodes use timers, as for heartbeats, so even an idle period costs messages.
         self.is_time_expensive =
             self.best.options.added().liveness.is_some() || self.best.is_chaotic();
         self.narrow(first)?;

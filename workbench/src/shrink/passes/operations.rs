@@ -1,4 +1,4 @@
-//! The passes that remove and simplify operations.
+//! The shrinking passes that remove and simplify the operations of a failing run.
 
 use world::compact::SortCompact;
 use world::plan::scenario::Step;
@@ -18,8 +18,8 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Makes one quick pass over the operations and faults together. Steps that matter tend to be close in time, so this
-    /// removes far more per attempt than a pass over only one kind of step.
+    /// Removes operations and faults together, in one quick pass. The steps that matter tend to be close in time, so an
+    /// attempt can often remove a whole period. That is far faster than handling each kind of step separately.
     pub fn thin_out_steps(&mut self) -> Result<(), Over> {
         const MANY: usize = 500;
         if !self.is_time_expensive || self.best.scenario.steps.len() > MANY {
@@ -31,9 +31,9 @@ impl<J: Judge> Search<J> {
         thin_out(spans, |left| self.keep_if_fails_as_slow(self.best.with(&[], left))).map(drop)
     }
 
-    /// Removes the operations after the last one that the failure needs. Binary search can find that operation, because
-    /// later operations can't affect earlier ones. Then makes one quick pass to remove earlier operations. Each
-    /// remaining message keeps its latency.
+    /// Finds the shortest prefix of the operations that still fails. Binary search works, because later operations
+    /// can't affect earlier ones. Then makes one quick pass to remove operations from that prefix. Each remaining
+    /// message keeps its latency.
     pub fn narrow_to_failure(&mut self) -> Result<(), Over> {
         if !self.is_time_expensive || !self.is_long() {
             return Ok(());
@@ -55,8 +55,8 @@ impl<J: Judge> Search<J> {
         thin_out(operations[enough.saturating_sub(size)..enough].to_vec(), fails).map(drop)
     }
 
-    /// In a long run, tries only the first few operations, a second apart and without partitions.
-    /// If the bug needs neither concurrency nor faults, this saves hundreds of attempts.
+    /// In a long run, tries only the first few operations, a second apart and without partitions, kills or pauses. If
+    /// the bug needs neither concurrency nor faults, this saves hundreds of attempts.
     pub fn start_with_few(&mut self) -> Result<(), Over> {
         const MANY: usize = 1_000;
         const FEW: usize = 100;
@@ -102,8 +102,8 @@ impl<J: Judge> Search<J> {
         }
     }
 
-    /// If several operations remain, tries to remove each operation, with several seeds. The seeds help because some
-    /// services reply at random, so removing one request changes the replies to later requests.
+    /// If several operations remain, tries to remove each of them, with several seeds. Some services reply at random,
+    /// so removing one request changes the later replies and may hide the bug. Another seed may show the bug again.
     pub fn drop_operations_with_some_seed(&mut self) -> Result<(), Over> {
         const ENOUGH: usize = 3;
         const MOST: usize = 12;

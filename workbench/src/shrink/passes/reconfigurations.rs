@@ -1,4 +1,4 @@
-//! Shrinks reconfigurations: removes them, and simplifies the remaining ones.
+//! Shrinks reconfigurations (changes of the cluster's membership): removes them, and simplifies the remaining ones.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use crate::shrink::search::{Over, Search};
 const UNITS: [i64; 3] = [1_000, 100, 10];
 
 impl Case {
-    /// Edits the reconfiguration at this index, but keeps it at or after the previous one.
+    /// Edits the reconfiguration at this index. Its time never moves before the previous reconfiguration's time.
     fn with_edited_reconfiguration(
         &self,
         index: usize,
@@ -35,10 +35,10 @@ impl Case {
 impl<J: Judge> Search<J> {
     /// Looks for the same failure in a run that has only one of the reconfigurations, and at most one partition.
     ///
-    /// In a random run, a fault interrupts a change at a moment that depends on every earlier step, so few steps can be
-    /// removed. This pass instead cuts off each initial member in turn, at each moment of the change.
+    /// In a random run, a fault must hit a reconfiguration at the right moment, and removing any earlier step shifts
+    /// that moment. So this pass builds new runs, which cut off one of the first few members at many different moments.
     pub fn isolate_reconfigurations(&mut self) -> Result<(), Over> {
-        /// Most clusters have elected a leader by then.
+        /// When the reconfiguration starts. Most clusters have elected a leader by then.
         const START: Time = Time::from_millis(3_000);
         const LATENCY: Duration = Duration::from_millis(20);
         const MOMENTS: u32 = 40;
@@ -73,7 +73,7 @@ impl<J: Judge> Search<J> {
         )
     }
 
-    /// If the cluster gets stuck even without the last reconfiguration, shrinks that lack of progress instead.
+    /// Removes the last reconfiguration if the cluster gets stuck without it too. The failure becomes `NO_PROGRESS`.
     fn drop_stalled_reconfiguration(&mut self) -> Result<(), Over> {
         let no_progress = FailureKind::Found(Finding::NO_PROGRESS);
         let (mut steps, others) = self.best.split_off(FaultKind::Reconfiguration);
@@ -87,14 +87,14 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Removes as many reconfigurations as possible, and then tries the defaults and rounder times for each of the rest.
+    /// Removes as many reconfigurations as possible. Then tries default settings and rounder times for the rest.
     pub fn simplify_reconfigurations(&mut self) -> Result<(), Over> {
         if self.best.options.added().initial_members.is_none()
             && self.best.scenario.reconfigurations().is_empty()
         {
             return Ok(());
         }
-        // A run redirects operations from spare or destroyed nodes to members. Assign each one to that member.
+        // A run redirects operations from spare or destroyed nodes to members. Assign them to the nodes that got them.
         self.keep_if_fails(self.best.with_operations_as(&self.invocations))?;
         self.drop_stalled_reconfiguration()?;
         self.drop_steps_of(FaultKind::Reconfiguration)?;

@@ -1,9 +1,9 @@
-//! Shrinks a long run by rescheduling the few operations that a violation names.
+//! Shrinks a long failing run by rescheduling the few operations that are involved in a violation.
 //!
 //! Some bugs show only if an operation is interrupted at the wrong moment. In a busy run, that moment depends on every
 //! earlier slow message and competing operation, so delta debugging can remove hardly any of them. This pass starts
-//! again from an empty run instead. It takes the *suspects*, which are the operations that a violation names and a few
-//! of their neighbours, and tries them in many random schedules. If the run has outages, most schedules look like this:
+//! again from an empty run instead. The *suspects* are the operations involved in a violation, plus a few nearby
+//! operations. The pass tries them in many random schedules. If the run has outages, most schedules look like this:
 //!
 //! ```text
 //! 0.000 s  operation at n0
@@ -39,7 +39,7 @@ use crate::shrink::failure::FailureKind;
 use crate::shrink::judge::Judge;
 use crate::shrink::search::{Over, Search};
 
-/// The other passes can handle a run with up to this many operations.
+/// The other shrinking passes can cope with a run that has up to this many operations.
 const MANAGEABLE: usize = 250;
 
 /// How many operations a schedule has.
@@ -81,8 +81,8 @@ impl<J: Judge> Search<J> {
     }
 }
 
-/// Chooses the operations for one schedule: first those that a random violation names, and then their neighbours.
-/// Some schedules change that order. If there are no `clues`, chooses operations around a random point in the run.
+/// Chooses the operations for one schedule: the operations of a random violation in `clues`, and then their neighbours.
+/// The result is sometimes shuffled. If there are no `clues`, chooses operations around a random point in the run.
 fn suspects(operations: &[Step], clues: &[Clue], rng: &mut StdRng) -> Vec<Step> {
     let mut chosen = clues.choose(rng).map_or(vec![], |clue| clue.operations.clone());
     chosen.retain(|index| *index < operations.len());
@@ -99,16 +99,16 @@ fn suspects(operations: &[Step], clues: &[Clue], rng: &mut StdRng) -> Vec<Step> 
     chosen.into_iter().map(|index| operations[index].clone()).collect()
 }
 
-/// Generates schedules that use only the kinds of fault that the original run has.
+/// Generates schedules. They contain only kinds of fault that occur in the original run.
 struct Scheduler {
     rng: StdRng,
     /// The original run without its steps and message faults.
     empty: Case,
-    /// The kinds of outage, each as the verbs that start and end it.
+    /// The kinds of outage, each as a pair of actions: kill and start, or pause and resume.
     outages: Vec<[Verb; 2]>,
     /// The lengths from which an outage's length is chosen.
     lengths: Vec<Duration>,
-    /// The first messages that n0 sends on each link. Empty if delaying a message could cause the failure by itself.
+    /// The messages to delay: n0's first few on each link. Empty if a delay alone could cause the failure.
     messages: Vec<MessagePlace>,
 }
 
@@ -143,7 +143,7 @@ impl Scheduler {
 
     fn schedule(&mut self, suspects: Vec<Step>) -> Case {
         let percentile = self.rng.random_range(0..100);
-        // Take the earlier of two messages, because a short run may never send a late one.
+        // Sample two messages and take the earlier, because a short run may end before it sends a late message.
         let message = self.messages.sample(&mut self.rng, 2).min_by_key(|place| place.nth).copied();
         match (percentile, message) {
             (0..25, _) => self.race(suspects),
@@ -194,8 +194,8 @@ impl Scheduler {
         (case, down)
     }
 
-    /// The time from the start of an operation to the middle of one of its round trips. Early ones are more likely,
-    /// because many operations are short.
+    /// A random time from the start of an operation to the middle of one of its round trips. Early round trips are more
+    /// likely, because many operations are short.
     fn time_into_operation(&mut self) -> Duration {
         let limit = if self.rng.random() { ROUND_TRIPS / 2 } else { ROUND_TRIPS };
         self.empty.options.latency * (2 * self.rng.random_range(0..limit) + 1)

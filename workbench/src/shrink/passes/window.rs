@@ -1,8 +1,8 @@
 //! Narrows a run to the period in which it fails.
 //!
-//! If nodes keep sending heartbeats, an attempt costs as much as the run is long, even if hardly any steps are left.
-//! So for such runs, these passes come first. A step can't cause a failure that has already happened, so the end of the run is easy to
-//! remove. And most failures are caused by the last few steps before them, so the start can often be removed too:
+//! If nodes keep sending heartbeats, a long run is expensive to simulate even if it has few steps. Such a run is
+//! therefore shortened before it is shrunk in other ways. Steps after the failure can't have caused it, so the end is
+//! easy to remove. Most failures are caused by the last few steps, so the start can often be removed too:
 //!
 //! ```text
 //! a b c d e f g h i j    the original run, which fails at g
@@ -23,7 +23,7 @@ use crate::shrink::search::{Over, Search};
 /// How long a cluster may need to start, for example to elect its first leader.
 const WARM_UP: Duration = Duration::from_secs(1);
 
-/// How many other seeds a window is tried with.
+/// Each window is tried with the run's own seed, and with this many other seeds.
 const SEEDS: u64 = 3;
 
 impl Case {
@@ -61,7 +61,7 @@ impl Case {
         case.with_steps(case.scenario.steps.clone())
     }
 
-    /// Moves everything from `start` on earlier by `length`.
+    /// Subtracts `length` from every time at or after `start`.
     fn shortened(&self, start: Time, length: Duration) -> Case {
         let moved = |at: Time| if at >= start { at - length } else { at };
         let mut case = self.retimed(moved);
@@ -74,7 +74,7 @@ impl Case {
 }
 
 impl<J: Judge> Search<J> {
-    /// Ends the main phase as early as possible, by binary search. A cheap run is left alone.
+    /// Ends the main phase as early as possible, by binary search. Does nothing if the run is cheap to simulate.
     pub fn cut_at_failure(&mut self) -> Result<(), Over> {
         const PRECISION: i64 = 100;
         const MANY: usize = 1_000;
@@ -83,7 +83,7 @@ impl<J: Judge> Search<J> {
         {
             return Ok(());
         }
-        // The earliest failure may depend on lucky latencies, so first find out whether any failure does without them.
+        // The earliest failure may depend on lucky latencies, so first check whether the run fails without latency.
         if self.best.options.conditions().draws_latencies() {
             self.keep_if_fails(self.best.without_latency())?;
         }
@@ -99,8 +99,8 @@ impl<J: Judge> Search<J> {
         self.drop_kinds_of_faults()
     }
 
-    /// Looks for the failure in ever longer windows at the end of the run. Moving a window changes which node's timer
-    /// expires first, so each window is tried with several seeds.
+    /// Keeps only a window at the end of the run, and doubles the window until the run fails. Moving the window's steps
+    /// earlier changes which node's timer expires first, so each window is tried with several seeds.
     pub fn zoom_in(&mut self) -> Result<(), Over> {
         let (case, end) = (self.best.clone(), self.best.scenario.end());
         let last = case.scenario.timeline().last().map(TimedStep::at);
@@ -146,7 +146,7 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// The slow messages of the best run, if the period of this `length` before `start` is removed.
+    /// The best run's message delays, adjusted for removing the period from `start - length` to `start`.
     fn delays_moved(&self, start: Time, length: Duration) -> Vec<Delay> {
         let start = start.since(Time::ZERO);
         let mut delays = self.named_delays();
