@@ -96,7 +96,7 @@ impl Handler for Server {
     }
 }
 
-/// The service's key for the committed offset of a log.
+/// The key under which the service stores a log's committed offset.
 fn committed_key(key: &str) -> String {
     format!("committed-{key}")
 }

@@ -11,7 +11,7 @@ use tokio::time::sleep;
 const RPC_TIMEOUT: Duration = Duration::from_secs(1);
 /// The delay before the first retry. It doubles with each further retry: exponential backoff.
 const INITIAL_BACKOFF: Duration = Duration::from_millis(50);
-/// Caps the backoff, so that a retry comes at most RPC_TIMEOUT + MAX_BACKOFF after a partition heals.
+/// Caps the backoff. Once a partition heals, the next retry comes within `RPC_TIMEOUT + MAX_BACKOFF`.
 const MAX_BACKOFF: Duration = Duration::from_secs(1);
 
 pub struct Server {

@@ -38,7 +38,7 @@ pub enum Response {
 /// The value in lin-kv.
 #[derive(Default, Serialize, Deserialize)]
 struct Lock {
-    /// The token of the latest holder.
+    /// The latest holder's *fencing token*. A protected resource uses tokens to reject requests from earlier holders.
     token: u64,
     is_held: bool,
 }
@@ -83,7 +83,7 @@ impl Server {
         *count * (peers.len() as u64 + 1) + index
     }
 
-    /// Takes the lock, after waiting for `LEASE` if it is held. Fails if another request changes the lock first.
+    /// Takes the lock. If it is held, waits for `LEASE` first. Fails if another request changes the lock meanwhile.
     async fn acquire(&self) -> Result<Response> {
         let lock = self.read().await?;
         if lock.is_held {

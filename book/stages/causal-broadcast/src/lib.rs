@@ -1,4 +1,4 @@
-//! Causal broadcast: a node delivers a value only after every value that happened before it.
+//! Causal broadcast: if value A happened before value B, every node *delivers* A (makes it readable) before B.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -11,10 +11,10 @@ use tokio::time::sleep;
 const RPC_TIMEOUT: Duration = Duration::from_secs(1);
 /// The delay before the first retry. It doubles with each further retry: exponential backoff.
 const INITIAL_BACKOFF: Duration = Duration::from_millis(50);
-/// Caps the backoff, so that a retry comes at most RPC_TIMEOUT + MAX_BACKOFF after a partition heals.
+/// Caps the backoff. Once a partition heals, the next retry comes within `RPC_TIMEOUT + MAX_BACKOFF`.
 const MAX_BACKOFF: Duration = Duration::from_secs(1);
 
-/// Counts broadcasts by the node where they originated. A missing entry means zero.
+/// For each node, a count of the broadcasts that originated there. A missing entry means zero.
 type VectorClock = BTreeMap<String, u64>;
 
 pub struct Server {
@@ -24,7 +24,7 @@ pub struct Server {
 
 #[derive(Default)]
 struct State {
-    /// The values that have been delivered, which is what reads return.
+    /// The delivered values. A read returns this set.
     messages: BTreeSet<i64>,
     /// How many broadcasts from each node have been delivered.
     delivered: VectorClock,
@@ -37,7 +37,7 @@ struct State {
 pub struct Stamped {
     message: i64,
     origin: String,
-    /// The origin's `delivered` clock at the time when it received the value from a client.
+    /// A copy of the origin's `delivered` clock, taken when the client's request arrived.
     dependencies: VectorClock,
 }
 

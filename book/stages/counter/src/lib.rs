@@ -1,4 +1,4 @@
-//! A grow-only counter in seq-kv. An add uses compare-and-set. To avoid a stale read, a node writes before it reads.
+//! A grow-only counter, stored in a sequentially consistent key-value service and updated with compare-and-set.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ const RPC_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub struct Server {
     node: Node,
-    /// How many reads this node has handled. `catch_up` uses this count to get a new value for each write.
+    /// How many reads this node has handled. `catch_up` writes this count, because it needs a new value each time.
     reads: Mutex<u64>,
 }
 
@@ -93,8 +93,8 @@ impl Server {
         }
     }
 
-    /// Prevents a stale read by writing a new value to this node's own key. seq-kv keeps each node's operations in
-    /// order, so this node's next read sees a state that is at least as recent as that write.
+    /// Prevents a stale read by first writing a new value to a key that only this node uses. The service keeps each
+    /// node's operations in order, so the next read sees a state that is at least as recent as this write.
     async fn catch_up(&self) -> Result<()> {
         let value = {
             let mut reads = self.reads.lock();

@@ -6,7 +6,7 @@ use common::{Handler, Mutex, Node, Result};
 use serde::{Deserialize, Serialize};
 
 pub struct Server {
-    /// A message's offset is its index in the log of its key.
+    /// One log for each key. A message's offset is its index in the log.
     logs: Mutex<BTreeMap<String, Vec<u64>>>,
     committed: Mutex<BTreeMap<String, usize>>,
 }

@@ -1,4 +1,4 @@
-//! Kafka-style logs, part 5b: every node appends to lists in lin-kv, by compare-and-set.
+//! Kafka-style logs, part 5b: each log is a list in a key-value service, and nodes append with compare-and-set.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -94,7 +94,7 @@ impl Handler for Server {
     }
 }
 
-/// The service's key for the committed offset of a log.
+/// The key under which the service stores a log's committed offset.
 fn committed_key(key: &str) -> String {
     format!("committed-{key}")
 }

@@ -1,4 +1,4 @@
-//! Kafka-style logs, part 5c: each key has a leader, which keeps its log in memory.
+//! Kafka-style logs, part 5c: each key has a leader, which is the node that keeps the key's log in memory.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

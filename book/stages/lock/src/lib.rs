@@ -1,4 +1,4 @@
-//! A lock with fencing tokens, kept in lin-kv. A holder that doesn't release the lock in time loses it.
+//! A lock with fencing tokens, stored in a key-value service. A holder that keeps the lock too long can lose it.
 
 use std::time::Duration;
 
@@ -36,7 +36,7 @@ pub enum Response {
 /// The value in lin-kv.
 #[derive(Default, Serialize, Deserialize)]
 struct Lock {
-    /// The token of the latest holder.
+    /// The latest holder's *fencing token*. A protected resource uses tokens to reject requests from earlier holders.
     token: u64,
     is_held: bool,
 }
@@ -72,7 +72,7 @@ impl Handler for Server {
 }
 
 impl Server {
-    /// Takes the lock, after waiting for `LEASE` if it is held. Fails if another request changes the lock first.
+    /// Takes the lock. If it is held, waits for `LEASE` first. Fails if another request changes the lock meanwhile.
     async fn acquire(&self) -> Result<Response> {
         let lock = self.read().await?;
         if lock.is_held {

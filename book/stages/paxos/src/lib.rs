@@ -1,8 +1,8 @@
 //! A linearizable key-value store, part 2: adds compare-and-set, using the CASPaxos algorithm.
 //!
 //! Every operation has a ballot, which is a logical timestamp. Phase 1 reads the value from a majority, and those nodes
-//! promise to reject every lower ballot. Phase 2 writes the new value to a majority. Any two majorities share a node,
-//! so if phase 2 succeeds, no other change has come between the read and the write.
+//! promise to reject every lower ballot. Phase 2 writes the new value to a majority. Any two majorities share a node.
+//! If two operations read the same version and both try to replace it, that shared node rejects the lower ballot.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -110,7 +110,7 @@ impl Handler for Server {
     }
 }
 
-// The proposer: the node that has the client's request.
+// The proposer: the node that received the client's request.
 impl Server {
     /// Applies `change` to a key atomically, and returns the previous value.
     async fn propose(
@@ -128,7 +128,7 @@ impl Server {
 
     /// Collects promises from a majority, and returns the latest proposal that any of those nodes has accepted.
     async fn phase_1(&self, key: u64, ballot: Ballot) -> Result<Proposal> {
-        // This node saves its own promise first, so it never uses a ballot twice, even after a restart.
+        // Save this node's promise first. New ballots exceed that promise, so none is reused, even after a restart.
         let Response::PrepareOk { accepted, .. } = self.prepare(key, ballot.clone()) else {
             return Err(preempted());
         };
@@ -157,8 +157,8 @@ impl Server {
         Ok(())
     }
 
-    /// Sends a request to every peer, and returns the successful replies as soon as those peers and this node form a
-    /// majority. Returns `None` if too few peers succeed.
+    /// Sends a request to every peer, and waits for success from a majority, which includes this node. Returns the
+    /// peers' successful replies, or `None` if too few peers succeed.
     async fn ask_majority(&self, request: &Request) -> Option<Vec<Response>> {
         let cluster_size = self.node.peers().len() + 1;
         let mut replies = self.node.rpc_peers(request, RPC_TIMEOUT);
@@ -178,7 +178,7 @@ impl Server {
     }
 }
 
-// The acceptor: what every node does for a proposer.
+// The acceptor: stores values and answers the proposers. Every node is an acceptor.
 impl Server {
     /// Promises to reject lower ballots, and reports the last proposal that this node accepted.
     fn prepare(&self, key: u64, ballot: Ballot) -> Response {
@@ -212,8 +212,8 @@ impl Server {
     }
 }
 
-/// Whether a response grants this request. The key and ballot must match, because the response could be a late reply to
-/// a different request, which this node sent before it restarted.
+/// Whether a response grants this request. After a restart, this node can receive late replies to requests from before
+/// the restart. Comparing the key and the ballot filters out those replies.
 fn is_granted(request: &Request, response: &Response) -> bool {
     match (request, response) {
         (Request::Prepare { key, ballot }, Response::PrepareOk { key: k, ballot: b, .. }) => {

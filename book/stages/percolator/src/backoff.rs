@@ -1,4 +1,4 @@
-//! Exponential backoff with jitter, as in broadcast-3c. Every loop that retries uses it.
+//! Exponential backoff with jitter, as in the `broadcast-3c` stage. All retry loops use this module.
 
 use std::time::Duration;
 

@@ -7,14 +7,14 @@
 //! finish   update and unlock each key   after a crash here, another node does the rest
 //! ```
 //!
-//! A transaction sees the writes that were committed before its start timestamp, and none committed later. That is
-//! *snapshot isolation*. It is weaker than serializability: two transactions can each read a key that the other writes,
-//! and both commit, which is called *write skew*.
+//! A transaction sees exactly the writes that were committed before its start timestamp. That is *snapshot isolation*.
+//! It is weaker than serializability, because it allows *write skew*: two concurrent transactions both commit, although
+//! each reads a key that the other writes.
 //!
-//! A crashed coordinator can't block other nodes. A node that has waited too long for a lock *resolves* it: the node
-//! writes "aborted" to the commit record of the lock's transaction, unless that record already has an outcome. Then the
-//! node applies the recorded outcome to the key. If the coordinator was only slow, the "aborted" record *fences* it:
-//! the coordinator can no longer commit the transaction.
+//! A crashed coordinator can't block other nodes. Each transaction's outcome goes into a write-once *commit record*. A
+//! node that has waited too long for a lock tries to write "aborted" to the lock holder's record. Then the node applies
+//! the recorded outcome to the key. This is called *resolving* the lock. If the coordinator was only slow, the
+//! "aborted" record *fences* it: the coordinator can no longer commit the transaction.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -53,7 +53,7 @@ impl Coordinator {
         }
     }
 
-    /// Tries to commit a transaction under a new ID. Returns the lists that it fetched, or `None` if it was aborted.
+    /// Tries to commit a transaction under a new ID. Returns the fetched lists, or `None` if the attempt was aborted.
     async fn attempt(&self, txn: &Txn) -> Option<BTreeMap<Key, List>> {
         let id = self.services.timestamp().await;
         let mut appends = appends_by_key(txn);

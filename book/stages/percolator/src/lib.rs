@@ -1,16 +1,16 @@
 //! Atomic commit, part 3: a transaction reads from a snapshot, and locks only the keys that it writes.
 //!
-//! Each list has its own key in lin-kv, which stands in for a replicated shard. The service updates
-//! one key atomically, but a transaction must update all of its keys or none.
+//! The data is a set of lists. Each list acts as a replicated shard, with its own key in the key-value service lin-kv.
+//! The service can update only one key atomically, but a transaction must update all of its keys or none.
 //!
 //! - `coordinator.rs` has the protocol. Read it first.
 //! - `participant.rs` has the rules for one key.
 //! - `record.rs` has the commit record, which decides a transaction's outcome.
 //! - `lists.rs` has the transactions.
-//! - `services.rs` calls lin-kv and lin-tso, and `backoff.rs` spaces out the retries.
+//! - `services.rs` calls lin-kv and the timestamp service lin-tso. `backoff.rs` adds delays between retries.
 //!
-//! The design is Percolator's (Peng and Dabek, OSDI 2010), except that Percolator keeps the outcome
-//! in the row of one of the transaction's keys, the *primary*.
+//! The design follows Percolator (Peng and Dabek, OSDI 2010). However, Percolator has no separate commit record. It
+//! picks one of the transaction's keys as the *primary*, and stores the outcome with that key.
 
 mod backoff;
 mod coordinator;

@@ -1,7 +1,7 @@
-//! The rules for one key, which is a *participant* in every transaction that uses it.
+//! The rules for one key. In two-phase commit, each key of a transaction is a *participant*.
 //!
-//! These rules can't run inside lin-kv. Instead, a node reads the key's `Row`, applies a rule, and writes the row back
-//! with compare-and-set.
+//! The key-value service, lin-kv, can't run these rules itself. Instead, a node reads the key's `Row`, applies a rule,
+//! and writes the row back with compare-and-set.
 
 use serde::{Deserialize, Serialize};
 
@@ -19,15 +19,15 @@ pub struct Row {
     lock: Option<Lock>,
 }
 
-/// The elements that one transaction appended. Storing each write as a separate version, so that a transaction can read
-/// an earlier state, is called *multiversion concurrency control*.
+/// The elements that one transaction appended. Each write is stored as a separate version, so that a transaction can
+/// read an earlier state. This technique is called *multiversion concurrency control*.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 struct Version {
     commit_ts: Timestamp,
     appends: List,
 }
 
-/// An exclusive lock, with the elements to append if its transaction commits: a *write intent*.
+/// An exclusive lock that also stores the elements to append on commit. Such a lock is called a *write intent*.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub struct Lock {
     pub txn: TxnId,
@@ -61,7 +61,7 @@ impl Row {
     /// Phase 1: takes the lock, if it is free and there is no write-write conflict. Granting the lock is the
     /// participant's vote to commit.
     pub fn prepare(&mut self, lock: &Lock) {
-        // Of two concurrent transactions that write this key, the first committer wins.
+        // *First committer wins*: if two concurrent transactions write this key, only one of them may commit.
         if self.lock.is_none() && !self.is_written_since(lock.txn) {
             self.lock = Some(lock.clone());
         }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use common::{Error, ErrorCode, Handler, Mutex, Node, Result, View};
 use serde::{Deserialize, Serialize};
 
-// The ABD algorithm calls a ballot a timestamp, and a proposal a write.
+// The names `Ballot` and `Proposal` come from Paxos, the next stage. These aliases are the ABD algorithm's names.
 pub use {Ballot as Timestamp, Proposal as Write};
 
 /// How long to wait for a peer's reply.
@@ -33,7 +33,7 @@ pub struct Ballot {
     node: String,
 }
 
-/// A write, ordered by ballot and then by value. Concurrent writes at one node can have the same ballot.
+/// A write. Ordered by ballot. The value breaks ties, because concurrent writes at one node can share a ballot.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Proposal {
     ballot: Ballot,
@@ -96,7 +96,7 @@ impl Handler for Server {
     }
 }
 
-// The coordinator: the node that has the client's request.
+// The coordinator: the node that received the client's request.
 impl Server {
     /// Queries a majority, and returns the latest proposal that any of those nodes has.
     async fn phase_1(&self, key: u64) -> Result<Proposal> {
@@ -123,8 +123,8 @@ impl Server {
         Ok(())
     }
 
-    /// Sends a request to every peer, and returns the successful replies as soon as those peers and this node form a
-    /// majority. Returns `None` if too few peers succeed.
+    /// Sends a request to every peer, and waits for success from a majority, which includes this node. Returns the
+    /// peers' successful replies, or `None` if too few peers succeed.
     async fn ask_majority(&self, request: &Request) -> Option<Vec<Response>> {
         let cluster_size = self.node.peers().len() + 1;
         let mut replies = self.node.rpc_peers(request, RPC_TIMEOUT);
@@ -137,7 +137,7 @@ impl Server {
     }
 }
 
-// The replica: what every node does for a coordinator.
+// The replica: stores values and answers the coordinators. Every node is a replica.
 impl Server {
     fn query(&self, key: u64) -> Proposal {
         let mut registers = self.registers.lock();

@@ -1,4 +1,4 @@
-//! Deduplication. It is part of the state machine, so every node rebuilds the same table from the log.
+//! Deduplicates transactions. The table of results is part of the state machine, so each node rebuilds it from the log.
 
 use std::collections::BTreeMap;
 

@@ -49,12 +49,12 @@ pub struct Entry {
     pub txn: Txn,
 }
 
-/// Where a follower's log differs from the leader's. With this hint, the leader can move `next_index` back by a whole
-/// term at a time (§5.3).
+/// A hint about where a follower's log differs from the leader's log. The leader searches backwards for the last
+/// matching entry, and this hint lets it skip a whole term at a time (§5.3).
 #[derive(Serialize, Deserialize)]
 pub struct Conflict {
     /// The term of the follower's entry at `prev_log_index`, or `None` if its log is too short.
     pub term: Option<u64>,
-    /// The index of the follower's first entry of that term. If `term` is `None`, the first missing index.
+    /// The index of the follower's first entry in `term`. If `term` is `None`, the index just past the end of its log.
     pub index: usize,
 }

@@ -16,22 +16,22 @@ pub struct Raft {
     node: Node,
     persistent: Persistent,
 
-    // Volatile.
+    // Volatile state, which is lost on a restart.
     role: Role,
-    /// The leader of the current term, if this node follows one.
+    /// The leader that this node follows in the current term, if any.
     leader_id: Option<String>,
     election_deadline: Instant,
 
-    // Volatile, on a candidate.
+    // Volatile state of a candidate.
     /// The nodes that have voted for this node in this term.
     votes: BTreeSet<String>,
 
-    // Volatile, on a leader.
+    // Volatile state of a leader.
     /// How many IDs this node has generated in this term.
     count: u64,
 }
 
-/// The state that survives a restart. Every change is saved before the node sends a message based on it.
+/// The state that survives a restart. The node saves each change before sending any message that reflects the change.
 #[derive(Default, Serialize, Deserialize)]
 struct Persistent {
     current_term: u64,
@@ -119,7 +119,7 @@ impl Raft {
 
 // IDs and heartbeats.
 impl Raft {
-    /// Returns a new ID, if this node is the leader. The ID contains the term, so no other leader can generate it.
+    /// Returns a new ID, if this node is the leader. The ID includes the term, because no two leaders share a term.
     pub fn next_id(&mut self) -> Option<(u64, u64)> {
         if self.role != Role::Leader {
             return None;

@@ -1,4 +1,4 @@
-//! Raft, part 5: CheckQuorum and pre-vote keep a majority working when only some links fail.
+//! Raft, part 5: CheckQuorum and pre-vote keep the cluster available during partial network failures.
 //!
 //! With CheckQuorum, a leader steps down if it stops getting replies from a majority. With pre-vote, a node starts an
 //! election only if it could win.
@@ -94,8 +94,8 @@ impl Server {
         Err(Error::new(ErrorCode::Timeout, text))
     }
 
-    /// Proposes a transaction and replies once it is committed. If this node isn't the leader, forwards it instead.
-    /// Even a read must be committed, because this node may have been deposed without knowing it.
+    /// Proposes a transaction, and replies once it is committed. A follower forwards the transaction to the leader.
+    /// Even a read must be committed: this node may have been deposed without knowing it, so its state may be stale.
     async fn submit(&self, id: u64, txn: Txn) -> Result<Response> {
         let Some(result) = self.raft.lock().propose(id, txn.clone()) else {
             return self.forward(&Request::Submit { id, txn }).await;
@@ -162,7 +162,7 @@ impl Server {
     /// Contacts every follower periodically, for as long as this node is the leader.
     async fn lead(self: &Arc<Self>) {
         while self.raft.lock().role() == Role::Leader {
-            // Keep resetting the timer. If it expired, this node would start an election as soon as it was deposed.
+            // Keep resetting the election timer. Otherwise, a deposed leader would start an election immediately.
             self.raft.lock().reset_election_timer();
             for peer in self.node.peers() {
                 self.node.spawn(self.clone().append_entries(peer.clone()));

@@ -16,16 +16,16 @@ use crate::messages::{AppendEntries, Conflict, Entry, RequestVote, Response};
 
 /// The minimum election timeout. Each actual timeout is chosen at random, between this value and twice this value.
 pub const ELECTION_TIMEOUT: Duration = Duration::from_millis(500);
-/// The maximum number of entries in one request, however far behind a follower is.
+/// The maximum number of entries in one request, even if the follower is far behind.
 const MAX_ENTRIES: usize = 64;
 
 pub struct Raft {
     node: Node,
     persistent: Persistent,
 
-    // Volatile.
+    // Volatile state, which is lost on a restart.
     role: Role,
-    /// The leader of the current term, if this node follows one.
+    /// The leader that this node follows in the current term, if any.
     leader_id: Option<String>,
     /// When this node last received a request from the leader that it follows.
     last_heartbeat: Instant,
@@ -35,17 +35,17 @@ pub struct Raft {
     commit_index: usize,
     state_machine: DedupLists,
 
-    // Volatile, on a candidate or pre-candidate.
+    // Volatile state of a candidate or pre-candidate.
     /// The nodes that have voted for this node in the current election or pre-vote.
     votes: BTreeSet<String>,
 
-    // Volatile, on a leader.
+    // Volatile state of a leader.
     progress: BTreeMap<String, Progress>,
     /// The clients that are waiting for a commit, by the log index of their transaction.
     waiting: BTreeMap<usize, oneshot::Sender<Txn>>,
 }
 
-/// The state that survives a restart. Every change is saved before the node sends a message based on it.
+/// The state that survives a restart. The node saves each change before sending any message that reflects the change.
 #[derive(Default, Serialize, Deserialize)]
 struct Persistent {
     current_term: u64,
@@ -87,7 +87,7 @@ impl Raft {
     fn step_down(&mut self) {
         self.role = Role::Follower;
         self.leader_id = None;
-        // Drop the waiting clients, because the next leader may commit other transactions at their indexes.
+        // Drop the waiting clients. The next leader may replace their transactions with others at the same indexes.
         self.waiting.clear();
     }
 
@@ -132,7 +132,7 @@ impl Raft {
         reply(true)
     }
 
-    /// The election restriction (§5.4.1): compare the last entries by term first, and then by index.
+    /// The election restriction (§5.4.1): the candidate's log must not be behind. Compare last terms, then indexes.
     fn is_up_to_date(&self, request: &RequestVote) -> bool {
         (request.last_log_term, request.last_log_index) >= (self.last_term(), self.last_index())
     }
@@ -163,7 +163,7 @@ impl Raft {
             let progress = Progress {
                 next_index: self.last_index() + 1,
                 match_index: 0,
-                // Start from now, so that CheckQuorum gives each follower a full timeout to send its first reply.
+                // Pretend that the follower has just replied, so that `check_quorum` allows time for a real reply.
                 last_reply: Instant::now(),
             };
             self.progress.insert(peer.clone(), progress);
@@ -173,7 +173,7 @@ impl Raft {
 
 // Replication (§5.3).
 impl Raft {
-    /// Appends a transaction, if this node is the leader. The channel gets the result when the transaction commits.
+    /// Appends a transaction, if this node is the leader. The returned channel gets the result after the commit.
     pub fn propose(&mut self, id: u64, txn: Txn) -> Option<oneshot::Receiver<Txn>> {
         if self.role != Role::Leader {
             return None;
@@ -277,7 +277,7 @@ impl Raft {
 
     /// Moves `next_index` back by a whole term at a time. Figure 2 moves it back by only one entry.
     fn backtrack(&mut self, peer: &str, conflict: Conflict) {
-        // Resume after the leader's last entry of the conflicting term, if any. The follower has that entry too.
+        // If the leader has entries of the conflicting term, resume after the last one, which the follower has too.
         let has_term = |index: &usize| Some(self.term_at(*index)) == conflict.term;
         let last_shared = (1..=self.last_index()).rfind(has_term);
         let next_index = last_shared.map_or(conflict.index, |index| index + 1);

@@ -1,4 +1,4 @@
-//! A configuration says which nodes vote, and so decides what counts as a quorum.
+//! A configuration lists the nodes that vote. It determines which groups of nodes count as a quorum.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ pub struct Configuration {
     /// The `version` from the client's `Reconfigure` request. The initial members have version 0.
     pub version: u64,
     pub members: Members,
-    /// The previous members, if this is a joint configuration. A quorum then needs a majority of them too.
+    /// Set only during a change, in a *joint configuration*. A quorum then needs a majority of each set of members.
     pub old_members: Option<Members>,
 }
 
@@ -28,7 +28,7 @@ impl Configuration {
         self.voters().any(|voter| voter == id)
     }
 
-    /// Whether the nodes that agree form a quorum.
+    /// Whether `agrees` returns true for a quorum of nodes.
     pub fn is_quorum(&self, agrees: impl Fn(&str) -> bool) -> bool {
         self.quorum_value(agrees)
     }
@@ -43,7 +43,7 @@ impl Configuration {
     }
 }
 
-/// The highest value that a majority of `members` has reached.
+/// The highest value that a majority of `members` has reached. For example, if the values are 3, 5 and 8, returns 5.
 fn majority_value<T: Ord>(members: &Members, value_of: impl Fn(&str) -> T) -> T {
     let mut values: Vec<T> = members.iter().map(|id| value_of(id)).collect();
     values.sort();

@@ -1,7 +1,7 @@
-//! Raft, part 8: joint consensus changes the members while the cluster runs.
+//! Raft, part 8: adds and removes members while the cluster runs, using joint consensus.
 //!
-//! The set of members is stored in the log. Where earlier stages needed a majority of all nodes, this stage needs a
-//! quorum of the latest configuration (§6).
+//! The set of members is called the *configuration*, and is stored in the log. Elections and commits now need a quorum
+//! of the latest configuration, instead of a majority of all nodes (§6).
 //!
 //! - `raft.rs` has the rules: figure 2 of the paper. Read it first.
 //! - `raft/leadership.rs` adds CheckQuorum and pre-vote.
@@ -10,7 +10,7 @@
 //! - `raft/membership.rs` adds membership change, and `configuration.rs` says what a quorum is.
 //! - `messages.rs` has the requests and replies.
 //! - `lists.rs` has the state machine, and `dedup.rs` adds deduplication to it.
-//! - `session.rs` numbers transactions, so that `dedup.rs` can forget their results.
+//! - `session.rs` gives each transaction a sequence number, so that `dedup.rs` can discard old results.
 //! - This file has the async code: client requests, timers and RPCs.
 //!
 //! Names and section numbers are from the Raft paper, <https://raft.github.io/raft.pdf>.
@@ -45,7 +45,7 @@ use crate::session::Session;
 const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(100);
 /// How long to wait for a peer's reply.
 const RPC_TIMEOUT: Duration = Duration::from_secs(1);
-/// How long a leader waits for a transaction or a change of members to be committed, or for a read to be confirmed.
+/// How long a leader waits for a commit (of a transaction or a membership change), or for a read to be confirmed.
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(1);
 /// How many times a transaction is submitted before its client gets an error.
 const MAX_ATTEMPTS: usize = 3;
@@ -113,7 +113,7 @@ impl Server {
         Err(Error::new(ErrorCode::Timeout, text))
     }
 
-    /// Proposes a transaction and replies once it is committed. If this node isn't the leader, forwards it instead.
+    /// Proposes a transaction, and replies once it is committed. A follower forwards the transaction to the leader.
     /// A read-only transaction skips the log, and waits for a majority to confirm that this node is still the leader.
     async fn submit(&self, id: Id, txn: Txn) -> Result<Response> {
         let result = if is_read_only(&txn) {
@@ -209,7 +209,7 @@ impl Server {
     /// Contacts every follower periodically, for as long as this node is the leader.
     async fn lead(self: &Arc<Self>) {
         while self.raft.lock().role() == Role::Leader {
-            // Keep resetting the timer. If it expired, this node would start an election as soon as it was deposed.
+            // Keep resetting the election timer. Otherwise, a deposed leader would start an election immediately.
             self.raft.lock().reset_election_timer();
             self.raft.lock().advance_configuration();
             let followers = self.raft.lock().followers();
@@ -224,7 +224,7 @@ impl Server {
     /// Sends one `AppendEntries` or `InstallSnapshot`, and handles the reply. If the RPC fails, the next heartbeat
     /// serves as the retry.
     async fn replicate(self: Arc<Self>, peer: String) {
-        // Note the heartbeat round now. The reply must not confirm reads that arrive after the request is sent.
+        // Get the heartbeat round before sending, so that the reply confirms only reads that arrived before the send.
         let round = self.raft.lock().round();
         let Some((request, last_sent)) = self.raft.lock().next_request(&peer) else { return };
         let reply = self.node.rpc(&peer, &request, RPC_TIMEOUT).await;

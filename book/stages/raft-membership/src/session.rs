@@ -1,7 +1,7 @@
-//! Client sessions (dissertation, §6.3). Here, the "client" is the node that submits a transaction to the leader.
+//! Client sessions (Raft dissertation, §6.3). Here, the "client" is the node that submits a transaction to the leader.
 //!
-//! A node gives each transaction a sequence number. With each transaction, it also sends the lowest sequence number
-//! that it is still waiting for. The state machine can forget the results of that node's earlier transactions.
+//! The state machine stores each transaction's result, to answer retries. Sessions let it discard old results: a client
+//! gives each transaction a sequence number, and also sends the lowest number whose result it still needs.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 /// resets on a restart, but the incarnation grows, so sequence numbers keep increasing.
 pub type Sequence = (u64, u64);
 
-/// A transaction's ID. The default is for no-op entries, which have no client.
+/// A transaction's ID. Log entries without a client, such as a new leader's no-op entry, have the default ID.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Id {
     pub client: String,
@@ -40,7 +40,7 @@ impl Session {
         Id { client: self.client.clone(), sequence: self.latest, first_pending }
     }
 
-    /// Notes that a transaction won't be retried, whether or not it succeeded.
+    /// Records that the client has stopped retrying a transaction, whether the transaction succeeded or not.
     pub fn finish(&mut self, id: &Id) {
         self.pending.remove(&id.sequence);
     }

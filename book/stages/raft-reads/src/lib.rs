@@ -95,7 +95,7 @@ impl Server {
         Err(Error::new(ErrorCode::Timeout, text))
     }
 
-    /// Proposes a transaction and replies once it is committed. If this node isn't the leader, forwards it instead.
+    /// Proposes a transaction, and replies once it is committed. A follower forwards the transaction to the leader.
     /// A read-only transaction skips the log, and waits for a majority to confirm that this node is still the leader.
     async fn submit(&self, id: u64, txn: Txn) -> Result<Response> {
         let result = if is_read_only(&txn) {
@@ -168,7 +168,7 @@ impl Server {
     /// Contacts every follower periodically, for as long as this node is the leader.
     async fn lead(self: &Arc<Self>) {
         while self.raft.lock().role() == Role::Leader {
-            // Keep resetting the timer. If it expired, this node would start an election as soon as it was deposed.
+            // Keep resetting the election timer. Otherwise, a deposed leader would start an election immediately.
             self.raft.lock().reset_election_timer();
             for peer in self.node.peers() {
                 self.node.spawn(self.clone().append_entries(peer.clone()));
@@ -180,7 +180,7 @@ impl Server {
 
     /// Sends one `AppendEntries`, and handles the reply. If the RPC fails, the next heartbeat serves as the retry.
     async fn append_entries(self: Arc<Self>, peer: String) {
-        // Note the heartbeat round now. The reply must not confirm reads that arrive after the request is sent.
+        // Get the heartbeat round before sending, so that the reply confirms only reads that arrived before the send.
         let round = self.raft.lock().round();
         let Some(request) = self.raft.lock().append_entries_request(&peer) else { return };
         let last_sent = request.prev_log_index + request.entries.len();

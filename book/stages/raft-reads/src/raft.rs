@@ -18,16 +18,16 @@ use crate::messages::{AppendEntries, Conflict, Entry, RequestVote, Response};
 
 /// The minimum election timeout. Each actual timeout is chosen at random, between this value and twice this value.
 pub const ELECTION_TIMEOUT: Duration = Duration::from_millis(500);
-/// The maximum number of entries in one request, however far behind a follower is.
+/// The maximum number of entries in one request, even if the follower is far behind.
 const MAX_ENTRIES: usize = 64;
 
 pub struct Raft {
     node: Node,
     persistent: Persistent,
 
-    // Volatile.
+    // Volatile state, which is lost on a restart.
     role: Role,
-    /// The leader of the current term, if this node follows one.
+    /// The leader that this node follows in the current term, if any.
     leader_id: Option<String>,
     /// When this node last received a request from the leader that it follows.
     last_heartbeat: Instant,
@@ -37,24 +37,24 @@ pub struct Raft {
     commit_index: usize,
     state_machine: DedupLists,
 
-    // Volatile, on a candidate or pre-candidate.
+    // Volatile state of a candidate or pre-candidate.
     /// The nodes that have voted for this node in the current election or pre-vote.
     votes: BTreeSet<String>,
 
-    // Volatile, on a leader.
+    // Volatile state of a leader.
     progress: BTreeMap<String, Progress>,
     /// The clients that are waiting for a commit, by the log index of their transaction.
     waiting: BTreeMap<usize, oneshot::Sender<Txn>>,
-    /// The current round of heartbeats. Each read starts a new round.
+    /// The current round of heartbeats. Each read starts a new round, to confirm that this node is still the leader.
     ///
-    /// Never reset this counter, even after an election. A follower may answer a delayed request from an earlier term,
-    /// and that reply counts, because it carries the current term. After a reset, the old request could have a higher
-    /// round than a new read, so its reply would wrongly confirm the read.
+    /// Never reset this counter, even after an election. Suppose that a request from round 9 is delayed until this node
+    /// has been re-elected. The follower's reply carries the current term, so it counts as a reply to round 9. If the
+    /// counter had been reset, that reply would wrongly confirm new reads in rounds 1 to 9.
     round: u64,
     pending_reads: Vec<PendingRead>,
 }
 
-/// The state that survives a restart. Every change is saved before the node sends a message based on it.
+/// The state that survives a restart. The node saves each change before sending any message that reflects the change.
 #[derive(Default, Serialize, Deserialize)]
 struct Persistent {
     current_term: u64,
@@ -98,7 +98,7 @@ impl Raft {
     fn step_down(&mut self) {
         self.role = Role::Follower;
         self.leader_id = None;
-        // Drop the waiting clients, because the next leader may commit other transactions at their indexes.
+        // Drop the waiting clients. The next leader may replace their transactions with others at the same indexes.
         self.waiting.clear();
         self.pending_reads.clear();
     }
@@ -144,7 +144,7 @@ impl Raft {
         reply(true)
     }
 
-    /// The election restriction (§5.4.1): compare the last entries by term first, and then by index.
+    /// The election restriction (§5.4.1): the candidate's log must not be behind. Compare last terms, then indexes.
     fn is_up_to_date(&self, request: &RequestVote) -> bool {
         (request.last_log_term, request.last_log_index) >= (self.last_term(), self.last_index())
     }
@@ -175,7 +175,7 @@ impl Raft {
             let progress = Progress {
                 next_index: self.last_index() + 1,
                 match_index: 0,
-                // Start from now, so that CheckQuorum gives each follower a full timeout to send its first reply.
+                // Pretend that the follower has just replied, so that `check_quorum` allows time for a real reply.
                 last_reply: Instant::now(),
                 acked_round: 0,
             };
@@ -188,7 +188,7 @@ impl Raft {
 
 // Replication (§5.3).
 impl Raft {
-    /// Appends a transaction, if this node is the leader. The channel gets the result when the transaction commits.
+    /// Appends a transaction, if this node is the leader. The returned channel gets the result after the commit.
     pub fn propose(&mut self, id: u64, txn: Txn) -> Option<oneshot::Receiver<Txn>> {
         if self.role != Role::Leader {
             return None;
@@ -300,7 +300,7 @@ impl Raft {
 
     /// Moves `next_index` back by a whole term at a time. Figure 2 moves it back by only one entry.
     fn backtrack(&mut self, peer: &str, conflict: Conflict) {
-        // Resume after the leader's last entry of the conflicting term, if any. The follower has that entry too.
+        // If the leader has entries of the conflicting term, resume after the last one, which the follower has too.
         let has_term = |index: &usize| Some(self.term_at(*index)) == conflict.term;
         let last_shared = (1..=self.last_index()).rfind(has_term);
         let next_index = last_shared.map_or(conflict.index, |index| index + 1);

@@ -1,8 +1,8 @@
 //! Raft, part 2: the leader executes transactions, and replicates its whole state.
 //!
-//! A transaction is committed once a majority has saved the resulting state. This must happen in the same term in which
-//! the leader executed the transaction. A node votes only for a candidate whose state is at least as up to date as its
-//! own, so every later leader has the transaction too.
+//! The leader executes a transaction, and commits it once a majority has saved the resulting state in the same term.
+//! Every later leader has the transaction too. To win, a candidate needs a vote from some node in that majority, and
+//! that node votes only if the candidate's state is at least as up to date as its own.
 //!
 //! - `raft.rs` has the rules: figure 2 of the paper. Read it first.
 //! - `messages.rs` has the requests and replies.
@@ -69,8 +69,8 @@ impl Handler for Server {
 
 // Clients' requests.
 impl Server {
-    /// Proposes a transaction and replies once it is committed. If this node isn't the leader, forwards it instead.
-    /// Even a read must be committed, because this node may have been deposed without knowing it.
+    /// Proposes a transaction, and replies once it is committed. A follower forwards the transaction to the leader.
+    /// Even a read must be committed: this node may have been deposed without knowing it, so its state may be stale.
     async fn submit(&self, txn: Txn) -> Result<Response> {
         let Some(result) = self.raft.lock().propose(txn.clone()) else {
             return self.forward(&Request::Txn { txn }).await;
@@ -123,7 +123,7 @@ impl Server {
     /// Contacts every follower periodically, for as long as this node is the leader.
     async fn lead(self: &Arc<Self>) {
         while self.raft.lock().role() == Role::Leader {
-            // Keep resetting the timer. If it expired, this node would start an election as soon as it was deposed.
+            // Keep resetting the election timer. Otherwise, a deposed leader would start an election immediately.
             self.raft.lock().reset_election_timer();
             for peer in self.node.peers() {
                 self.node.spawn(self.clone().append_entries(peer.clone()));

@@ -18,23 +18,23 @@ pub struct Raft {
     node: Node,
     persistent: Persistent,
 
-    // Volatile.
+    // Volatile state, which is lost on a restart.
     role: Role,
-    /// The leader of the current term, if this node follows one.
+    /// The leader that this node follows in the current term, if any.
     leader_id: Option<String>,
     election_deadline: Instant,
 
-    // Volatile, on a candidate.
+    // Volatile state of a candidate.
     /// The nodes that have voted for this node in this term.
     votes: BTreeSet<String>,
 
-    // Volatile, on a leader.
+    // Volatile state of a leader.
     progress: BTreeMap<String, Progress>,
     /// For each uncommitted transaction, by index: the channel to its client, and the result to send on commit.
     waiting: BTreeMap<usize, (oneshot::Sender<Txn>, Txn)>,
 }
 
-/// The state that survives a restart. Every change is saved before the node sends a message based on it.
+/// The state that survives a restart. The node saves each change before sending any message that reflects the change.
 #[derive(Default, Serialize, Deserialize)]
 struct Persistent {
     current_term: u64,
@@ -65,7 +65,7 @@ impl Raft {
             self.save();
             self.role = Role::Follower;
             self.leader_id = None;
-            // Drop the waiting clients, because the next leader may commit other transactions at their indexes.
+            // Drop the waiting clients. The next leader may replace their transactions with others at the same indexes.
             self.waiting.clear();
         }
     }
@@ -102,7 +102,7 @@ impl Raft {
         if self.persistent.voted_for.as_ref().is_some_and(|id| *id != request.candidate_id) {
             return reply(false);
         }
-        // The election restriction (§5.4.1): compare the last entries by term first, and then by index.
+        // The election restriction (§5.4.1): the candidate's log must not be behind. Compare last terms, then indexes.
         if (request.last_log_term, request.last_log_index) < (self.last_term(), self.last_index()) {
             return reply(false);
         }
@@ -143,7 +143,7 @@ impl Raft {
 
 // Replication (§5.3).
 impl Raft {
-    /// Executes a transaction, if this node is the leader. The channel gets the result when the transaction commits.
+    /// Executes a transaction, if this node is the leader. The returned channel gets the result after the commit.
     pub fn propose(&mut self, txn: Txn) -> Option<oneshot::Receiver<Txn>> {
         if self.role != Role::Leader {
             return None;
@@ -181,8 +181,8 @@ impl Raft {
         self.role = Role::Follower;
         self.leader_id = Some(request.leader_id);
         self.reset_election_timer();
-        // Adopt only a newer state, so that a delayed request can't undo what this node has acknowledged. This node may
-        // therefore keep uncommitted state from a deposed leader until the new leader executes a transaction.
+        // Adopt only a newer state, so that a delayed request can't undo what this node has acknowledged. As a result,
+        // this node may keep a deposed leader's uncommitted state until the new leader executes a transaction.
         if (request.state.term, request.state.index) > (self.last_term(), self.last_index()) {
             self.persistent.state = request.state;
             self.save();
@@ -212,8 +212,8 @@ impl Raft {
         indexes.push(self.last_index());
         indexes.sort();
         let index = indexes[indexes.len() - majority(&self.node)];
-        // A follower acknowledges a state even if it keeps a newer one from a deposed leader. That is harmless: it
-        // happens only with states from earlier terms, and clients wait only for transactions of this term.
+        // A follower may have acknowledged `index` but kept a newer state from a deposed leader. In that case, `index`
+        // is from an earlier term. Committing it does nothing, because clients wait only for this term's transactions.
         self.commit(index);
     }
 

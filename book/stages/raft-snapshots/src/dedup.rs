@@ -1,4 +1,4 @@
-//! Deduplication. It is part of the state machine, so its table is replicated and included in snapshots.
+//! Deduplicates transactions. The table of results is part of the state machine, so replicas and snapshots include it.
 
 use std::collections::BTreeMap;
 
@@ -13,11 +13,11 @@ pub struct DedupLists {
     clients: BTreeMap<String, Client>,
 }
 
-/// The state machine's side of a session.
+/// What the state machine remembers about one client. Here, a client is a node that submits transactions.
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct Client {
     first_pending: Sequence,
-    /// The results of the executed transactions from `first_pending` on.
+    /// The results that the client may still need. It has stopped waiting for transactions before `first_pending`.
     results: Vec<(Sequence, Txn)>,
 }
 

@@ -1,7 +1,7 @@
 //! Raft, part 7: a snapshot replaces the start of the log, so that the log stays short.
 //!
-//! A follower that needs discarded entries gets the snapshot instead (§7). The deduplication table is
-//! part of the snapshot, so it has to stay small too.
+//! If a follower needs entries that the leader has discarded, it gets the snapshot instead (§7). Every snapshot
+//! includes the deduplication table, so the table has to stay small too.
 //!
 //! - `raft.rs` has the rules: figure 2 of the paper. Read it first.
 //! - `raft/leadership.rs` adds CheckQuorum and pre-vote.
@@ -9,7 +9,7 @@
 //! - `raft/snapshots.rs` adds log compaction and `InstallSnapshot`.
 //! - `messages.rs` has the requests and replies.
 //! - `lists.rs` has the state machine, and `dedup.rs` adds deduplication to it.
-//! - `session.rs` numbers transactions, so that `dedup.rs` can forget their results.
+//! - `session.rs` gives each transaction a sequence number, so that `dedup.rs` can discard old results.
 //! - This file has the async code: client requests, timers and RPCs.
 //!
 //! Names and section numbers are from the Raft paper, <https://raft.github.io/raft.pdf>.
@@ -109,7 +109,7 @@ impl Server {
         Err(Error::new(ErrorCode::Timeout, text))
     }
 
-    /// Proposes a transaction and replies once it is committed. If this node isn't the leader, forwards it instead.
+    /// Proposes a transaction, and replies once it is committed. A follower forwards the transaction to the leader.
     /// A read-only transaction skips the log, and waits for a majority to confirm that this node is still the leader.
     async fn submit(&self, id: Id, txn: Txn) -> Result<Response> {
         let result = if is_read_only(&txn) {
@@ -182,7 +182,7 @@ impl Server {
     /// Contacts every follower periodically, for as long as this node is the leader.
     async fn lead(self: &Arc<Self>) {
         while self.raft.lock().role() == Role::Leader {
-            // Keep resetting the timer. If it expired, this node would start an election as soon as it was deposed.
+            // Keep resetting the election timer. Otherwise, a deposed leader would start an election immediately.
             self.raft.lock().reset_election_timer();
             for peer in self.node.peers() {
                 self.node.spawn(self.clone().replicate(peer.clone()));
@@ -195,7 +195,7 @@ impl Server {
     /// Sends one `AppendEntries` or `InstallSnapshot`, and handles the reply. If the RPC fails, the next heartbeat
     /// serves as the retry.
     async fn replicate(self: Arc<Self>, peer: String) {
-        // Note the heartbeat round now. The reply must not confirm reads that arrive after the request is sent.
+        // Get the heartbeat round before sending, so that the reply confirms only reads that arrived before the send.
         let round = self.raft.lock().round();
         let Some((request, last_sent)) = self.raft.lock().next_request(&peer) else { return };
         let reply = self.node.rpc(&peer, &request, RPC_TIMEOUT).await;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-/// The lists, by key. Keys are strings, because serde can't read integer keys inside a tagged enum.
+/// The lists, by key. Keys are strings, because serde can't read integer keys inside a tagged enum, such as a message.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Lists(BTreeMap<String, Vec<u64>>);
 

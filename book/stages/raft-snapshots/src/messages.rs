@@ -26,8 +26,8 @@ pub enum Response {
     PreVoteOk { term: u64, vote_granted: bool },
     RequestVoteOk { term: u64, vote_granted: bool },
     AppendEntriesOk { term: u64, success: bool, conflict: Option<Conflict> },
-    // The paper's reply has only `term`. We add `success`, because a follower may reject a delayed snapshot from an
-    // earlier term. That rejection carries the current term, so it would otherwise look like an acknowledgement.
+    // The Raft paper omits `success`. But when a follower rejects a delayed snapshot from an earlier term, its reply
+    // carries the current term. Without `success`, the leader would mistake that reply for an acknowledgement.
     InstallSnapshotOk { term: u64, success: bool },
 }
 
@@ -74,12 +74,12 @@ pub struct Snapshot {
     pub state_machine: DedupLists,
 }
 
-/// Where a follower's log differs from the leader's. With this hint, the leader can move `next_index` back by a whole
-/// term at a time (§5.3).
+/// A hint about where a follower's log differs from the leader's log. The leader searches backwards for the last
+/// matching entry, and this hint lets it skip a whole term at a time (§5.3).
 #[derive(Serialize, Deserialize)]
 pub struct Conflict {
     /// The term of the follower's entry at `prev_log_index`, or `None` if its log is too short.
     pub term: Option<u64>,
-    /// The index of the follower's first entry of that term. If `term` is `None`, the first missing index.
+    /// The index of the follower's first entry in `term`. If `term` is `None`, the index just past the end of its log.
     pub index: usize,
 }

@@ -20,16 +20,16 @@ use crate::session::Id;
 
 /// The minimum election timeout. Each actual timeout is chosen at random, between this value and twice this value.
 pub const ELECTION_TIMEOUT: Duration = Duration::from_millis(500);
-/// The maximum number of entries in one request, however far behind a follower is.
+/// The maximum number of entries in one request, even if the follower is far behind.
 const MAX_ENTRIES: usize = 64;
 
 pub struct Raft {
     node: Node,
     persistent: Persistent,
 
-    // Volatile.
+    // Volatile state, which is lost on a restart.
     role: Role,
-    /// The leader of the current term, if this node follows one.
+    /// The leader that this node follows in the current term, if any.
     leader_id: Option<String>,
     /// When this node last received a request from the leader that it follows.
     last_heartbeat: Instant,
@@ -39,24 +39,24 @@ pub struct Raft {
     commit_index: usize,
     state_machine: DedupLists,
 
-    // Volatile, on a candidate or pre-candidate.
+    // Volatile state of a candidate or pre-candidate.
     /// The nodes that have voted for this node in the current election or pre-vote.
     votes: BTreeSet<String>,
 
-    // Volatile, on a leader.
+    // Volatile state of a leader.
     progress: BTreeMap<String, Progress>,
     /// The clients that are waiting for a commit, by the log index of their transaction.
     waiting: BTreeMap<usize, oneshot::Sender<Txn>>,
-    /// The current round of heartbeats. Each read starts a new round.
+    /// The current round of heartbeats. Each read starts a new round, to confirm that this node is still the leader.
     ///
-    /// Never reset this counter, even after an election. A follower may answer a delayed request from an earlier term,
-    /// and that reply counts, because it carries the current term. After a reset, the old request could have a higher
-    /// round than a new read, so its reply would wrongly confirm the read.
+    /// Never reset this counter, even after an election. Suppose that a request from round 9 is delayed until this node
+    /// has been re-elected. The follower's reply carries the current term, so it counts as a reply to round 9. If the
+    /// counter had been reset, that reply would wrongly confirm new reads in rounds 1 to 9.
     round: u64,
     pending_reads: Vec<PendingRead>,
 }
 
-/// The state that survives a restart. Every change is saved before the node sends a message based on it.
+/// The state that survives a restart. The node saves each change before sending any message that reflects the change.
 #[derive(Default, Serialize, Deserialize)]
 struct Persistent {
     current_term: u64,
@@ -64,8 +64,8 @@ struct Persistent {
     snapshot: Snapshot,
     /// The entries after the snapshot: the entry with index `i` is `log[self.offset(i)]`.
     log: Vec<Entry>,
-    /// How many times this node has started. Only `Session` needs this count. It is stored here because the disk holds
-    /// a single value, which is this struct.
+    /// How many times this node has started. Only `Session` needs this count. The count is in this struct because a
+    /// node's disk can store only one value.
     incarnation: u64,
 }
 
@@ -104,7 +104,7 @@ impl Raft {
     fn step_down(&mut self) {
         self.role = Role::Follower;
         self.leader_id = None;
-        // Drop the waiting clients, because the next leader may commit other transactions at their indexes.
+        // Drop the waiting clients. The next leader may replace their transactions with others at the same indexes.
         self.waiting.clear();
         self.pending_reads.clear();
     }
@@ -157,7 +157,7 @@ impl Raft {
         reply(true)
     }
 
-    /// The election restriction (§5.4.1): compare the last entries by term first, and then by index.
+    /// The election restriction (§5.4.1): the candidate's log must not be behind. Compare last terms, then indexes.
     fn is_up_to_date(&self, request: &RequestVote) -> bool {
         (request.last_log_term, request.last_log_index) >= (self.last_term(), self.last_index())
     }
@@ -188,7 +188,7 @@ impl Raft {
             let progress = Progress {
                 next_index: self.last_index() + 1,
                 match_index: 0,
-                // Start from now, so that CheckQuorum gives each follower a full timeout to send its first reply.
+                // Pretend that the follower has just replied, so that `check_quorum` allows time for a real reply.
                 last_reply: Instant::now(),
                 acked_round: 0,
             };
@@ -201,7 +201,7 @@ impl Raft {
 
 // Replication (§5.3).
 impl Raft {
-    /// Appends a transaction, if this node is the leader. The channel gets the result when the transaction commits.
+    /// Appends a transaction, if this node is the leader. The returned channel gets the result after the commit.
     pub fn propose(&mut self, id: Id, txn: Txn) -> Option<oneshot::Receiver<Txn>> {
         if self.role != Role::Leader {
             return None;
@@ -215,7 +215,7 @@ impl Raft {
         Some(result)
     }
 
-    /// If this node is still the leader, returns the next request for `peer` and the last log index that it covers.
+    /// If this node is still the leader, returns the next request for `peer`, and the last index in that request.
     pub fn next_request(&self, peer: &str) -> Option<(Request, usize)> {
         if self.role != Role::Leader {
             return None;
@@ -325,7 +325,7 @@ impl Raft {
 
     /// Moves `next_index` back by a whole term at a time. Figure 2 moves it back by only one entry.
     fn backtrack(&mut self, peer: &str, conflict: Conflict) {
-        // Resume after the leader's last entry of the conflicting term, if any. The follower has that entry too.
+        // If the leader has entries of the conflicting term, resume after the last one, which the follower has too.
         let has_term = |index: &usize| Some(self.term_at(*index)) == conflict.term;
         let last_shared = (self.snapshot_index()..=self.last_index()).rfind(has_term);
         let next_index = last_shared.map_or(conflict.index, |index| index + 1);
@@ -339,8 +339,8 @@ impl Raft {
         let mut indexes: Vec<_> = self.progress.values().map(|peer| peer.match_index).collect();
         indexes.push(self.last_index());
         indexes.sort();
-        // After an election, every `match_index` is 0, so the index that a majority has acknowledged can be inside the
-        // snapshot. `term_at` can't look up such an index, so use at least `commit_index`.
+        // Don't go below `commit_index`. After an election, every follower's `match_index` is 0, and `term_at` can't
+        // look up an index that has been compacted into the snapshot.
         let index = indexes[indexes.len() - majority(&self.node)].max(self.commit_index);
         // An entry of an earlier term can be overwritten even though a majority has it (§5.4.2, figure 8). So the
         // leader waits until a majority has an entry of this term. Committing that entry also commits all earlier
@@ -444,7 +444,7 @@ impl Raft {
         self.persistent.log[self.offset(index)].term
     }
 
-    /// Converts an index after the snapshot into an offset in `log`.
+    /// Converts an entry's index into its offset in the `log` vector. The entry must come after the snapshot.
     fn offset(&self, index: usize) -> usize {
         index - self.snapshot_index() - 1
     }

@@ -1,13 +1,13 @@
 //! Atomic commit, part 1: a transaction locks its keys, and its coordinator decides the outcome.
 //!
-//! Each list has its own key in lin-kv, which stands in for a replicated shard. The service updates
-//! one key atomically, but a transaction must update all of its keys or none.
+//! The data is a set of lists. Each list acts as a replicated shard, with its own key in the key-value service lin-kv.
+//! The service can update only one key atomically, but a transaction must update all of its keys or none.
 //!
 //! - `coordinator.rs` has the protocol. Read it first.
 //! - `participant.rs` has the rules for one key.
 //! - `log.rs` has what a coordinator must remember after a crash.
 //! - `lists.rs` has the transactions.
-//! - `services.rs` calls lin-kv and lin-tso, and `backoff.rs` spaces out the retries.
+//! - `services.rs` calls lin-kv and the timestamp service lin-tso. `backoff.rs` adds delays between retries.
 
 mod backoff;
 mod coordinator;

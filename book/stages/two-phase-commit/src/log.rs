@@ -1,4 +1,4 @@
-//! The coordinator's log: its unfinished transactions, on its disk.
+//! The coordinator's log. It records unfinished transactions on disk, for recovery after a crash.
 
 use std::collections::BTreeMap;
 

@@ -1,13 +1,13 @@
-//! The rules for one key, which is a *participant* in every transaction that uses it.
+//! The rules for one key. In two-phase commit, each key of a transaction is a *participant*.
 //!
-//! These rules can't run inside lin-kv. Instead, a node reads the key's `Row`, applies a rule, and writes the row back
-//! with compare-and-set.
+//! The key-value service, lin-kv, can't run these rules itself. Instead, a node reads the key's `Row`, applies a rule,
+//! and writes the row back with compare-and-set.
 
 use serde::{Deserialize, Serialize};
 
 use crate::lists::List;
 
-/// A transaction's ID. It is a timestamp from lin-tso, so it is unique across nodes and restarts.
+/// A transaction's ID. It comes from the timestamp service, lin-tso, so it is unique across nodes and restarts.
 pub type TxnId = u64;
 
 /// What lin-kv stores for one key.
@@ -16,12 +16,12 @@ pub struct Row {
     /// The committed elements.
     pub list: List,
     lock: Option<Lock>,
-    /// Incremented whenever a transaction finishes, so that any delayed compare-and-set from its `prepare` fails.
-    /// Otherwise, the delayed request could lock the key again, and nobody would ever release that lock.
+    /// Incremented by every `finish`, so that the row never returns to an earlier value. Otherwise, a delayed
+    /// compare-and-set from `prepare` could lock the key again, and nobody would ever release that lock.
     revision: u64,
 }
 
-/// An exclusive lock, with the elements to append if its transaction commits: a *write intent*.
+/// An exclusive lock that also stores the elements to append on commit. Such a lock is called a *write intent*.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub struct Lock {
     pub txn: TxnId,

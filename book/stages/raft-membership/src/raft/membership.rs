@@ -1,7 +1,7 @@
-//! Membership change by joint consensus (§6; dissertation, §4.3).
+//! Membership change by joint consensus (Raft paper, §6; Raft dissertation, §4.3).
 //!
-//! A configuration is a log entry. Each node uses the latest configuration in its log, even if that entry isn't
-//! committed. To replace n0 with n3, the leader takes three steps, one at a time:
+//! A *configuration* lists the members, and is stored as a log entry. Each node uses the latest configuration in its
+//! log, even if that entry isn't committed. To replace n0 with n3, the leader takes three steps, one at a time:
 //!
 //! ```text
 //! step                              a quorum is a majority of
@@ -19,7 +19,7 @@ use super::{Raft, Role};
 use crate::configuration::{Configuration, Members};
 use crate::messages::Entry;
 
-/// A request for new members, whose client is still waiting.
+/// A membership change that a client has requested and is still waiting for.
 pub struct PendingChange {
     target: Configuration,
     client: oneshot::Sender<()>,
@@ -27,7 +27,7 @@ pub struct PendingChange {
 
 // Finding the configuration.
 impl Raft {
-    /// The configuration that this node uses. It isn't cached, because a new leader may overwrite its log entry.
+    /// The configuration in use. It isn't cached, because a new leader may overwrite the log entry that holds it.
     pub(super) fn configuration(&self) -> &Configuration {
         self.configuration_at(self.last_index())
     }
@@ -44,8 +44,8 @@ impl Raft {
         uncommitted.iter().all(|entry| entry.configuration.is_none())
     }
 
-    /// Whether this node may start an election. A node that is being removed may campaign until it knows that its
-    /// removal is committed, because it could be the only node whose log can win (dissertation, §4.2.2).
+    /// Whether this node may start an election. A removed node may still do so until it learns that its removal is
+    /// committed. Until then, it could be the only node with a recent enough log to win (dissertation, §4.2.2).
     pub fn may_campaign(&self) -> bool {
         self.configuration().has_voter(self.node.id()) || !self.is_configuration_committed()
     }
@@ -60,7 +60,7 @@ impl Raft {
 
 // Changing the configuration.
 impl Raft {
-    /// Queues a change, if this node is the leader. The channel gets a value once the new configuration is committed.
+    /// Queues a change, if this node is the leader. The returned channel signals when the whole change is committed.
     pub fn request_change(
         &mut self,
         version: u64,

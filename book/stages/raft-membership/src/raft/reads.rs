@@ -1,15 +1,15 @@
-//! ReadIndex (dissertation, §6.4): linearizable reads without the log.
+//! ReadIndex (Raft dissertation, §6.4): linearizable reads that add no entry to the log.
 //!
 //! A read must see every write that was acknowledged before the read arrived. A leader can miss a write
 //! for two reasons, so a read waits for two things:
 //!
-//! - An earlier leader committed the write, and this leader doesn't know that yet. So the read waits
-//!   until the no-op entry of this term is committed.
-//! - A later leader committed it. So the read waits until a majority has replied, in this term, to heartbeats sent
-//!   after the read arrived. Those replies prove that there was no later leader at the time.
+//! - An earlier leader committed the write, and this leader doesn't know that yet. So the read waits until this leader
+//!   commits its *no-op entry*, the empty entry that starts its term. Doing so also commits all earlier entries.
+//! - A later leader committed the write. So the read waits until a majority has replied, in this term, to heartbeats
+//!   that were sent after the read arrived. Those replies prove that there was no later leader when the read arrived.
 //!
-//! The dissertation also records the commit index, as `readIndex`, and waits until it is applied. Here,
-//! entries are applied as soon as they are committed, so that step is always complete.
+//! In the dissertation, a read also saves the commit index as `readIndex`, and waits until that entry is applied. This
+//! code needs no such wait, because it applies entries as soon as they are committed.
 
 use tokio::sync::oneshot;
 

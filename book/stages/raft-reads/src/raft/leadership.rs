@@ -2,7 +2,7 @@
 //!
 //! Suppose that the leader, n0, can send but not receive. It commits nothing, yet its heartbeats prevent an election.
 //! CheckQuorum makes n0 step down. As a follower, n0 receives no heartbeats, so its election timer expires again and
-//! again. Without pre-vote, n0 would start a new term each time, and depose the current leader. With pre-vote, n0 first
+//! again. Without pre-vote, n0 would start a new term each time, and depose the new leader. With pre-vote, n0 first
 //! needs replies from a majority, so it never starts those terms.
 
 use std::time::Duration;
@@ -13,7 +13,7 @@ use crate::messages::{RequestVote, Response};
 /// How long a leader waits for replies before it steps down. The timeout is long, because an election is expensive.
 const QUORUM_TIMEOUT: Duration = ELECTION_TIMEOUT.saturating_mul(2);
 
-// CheckQuorum (dissertation, §6.2).
+// CheckQuorum (Raft dissertation, §6.2).
 impl Raft {
     /// Makes a leader step down unless a majority has replied recently.
     pub fn check_quorum(&mut self) {
@@ -43,7 +43,7 @@ impl Raft {
         }
     }
 
-    /// Says whether this node would vote for the sender, without changing its term, vote or timer.
+    /// Says whether this node would vote for the sender. This node's term, vote and timer don't change.
     pub fn on_pre_vote(&self, request: RequestVote) -> Response {
         let vote_granted = request.term > self.current_term()
             && self.is_up_to_date(&request)
@@ -60,8 +60,8 @@ impl Raft {
 
     pub fn on_pre_vote_reply(&mut self, peer: String, reply: Response) {
         let Response::PreVoteOk { term, vote_granted } = reply else { return };
-        // Adopt the peer's term if it is later. Otherwise, peers would reject this node's pre-votes forever. If only
-        // this node's log is recent enough to win an election, the cluster would then never get a leader.
+        // Adopt a later term from the reply, or peers would keep rejecting this node's pre-votes as outdated. The
+        // cluster might then never get a leader, because this node may be the only one with a recent enough log.
         self.observe_term(term);
         // A pre-vote is not binding, so a late reply must not count as a vote in the real election.
         if vote_granted && self.role == Role::PreCandidate {

@@ -1,6 +1,6 @@
 //! Log compaction and `InstallSnapshot` (§7, figure 13).
 //!
-//! Each node takes its own snapshots, of committed entries only. Indexes don't change:
+//! Each node independently replaces its committed entries with a snapshot. The remaining entries keep their indexes:
 //!
 //! ```text
 //! index    1 2 3 4 5 6 7
@@ -50,14 +50,14 @@ impl Raft {
         reply(true)
     }
 
-    /// Saves a later snapshot, and discards the entries that it replaces.
+    /// Saves a newer snapshot, and discards the log entries that the snapshot replaces.
     fn save_snapshot(&mut self, snapshot: Snapshot) {
         let (index, term) = (snapshot.last_included_index, snapshot.last_included_term);
         if self.find_conflict(index, term).is_none() {
             // Keep the entries after the snapshot, because this node may have acknowledged them.
             self.persistent.log.drain(..=self.offset(index));
         } else {
-            // The log ends before the snapshot does, or has diverged from it.
+            // The log doesn't contain the snapshot's last entry: the log is too short, or it has diverged.
             self.persistent.log.clear();
         }
         self.persistent.snapshot = snapshot;
