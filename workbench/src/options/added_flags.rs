@@ -5,7 +5,7 @@ use std::time::Duration;
 use clap::Args;
 use serde::Serialize;
 use world::error::Error;
-use world::numbers::{give, seconds, whole};
+use world::numbers::{fraction, give, seconds, whole};
 use world::plan::Plan;
 use world::plan::liveness::{LivenessCheck, PROBE_INTERVAL};
 use world::plan::races::Race;
@@ -181,11 +181,6 @@ fn liveness(text: &str) -> Result<Duration, String> {
     let (min, max) = LIVENESS_SECONDS.into_inner();
     let numbers = || give(&format!("a number of seconds from {min} to {max}"), text);
     seconds.map(Duration::from_secs_f64).ok_or_else(numbers)
-}
-
-fn fraction(text: &str) -> Result<f64, String> {
-    let fraction = text.parse().ok().filter(|fraction| (0.0..=1.0).contains(fraction));
-    fraction.ok_or_else(|| give("a number from 0 to 1, such as 0.8", text))
 }
 
 impl Options {

@@ -11,7 +11,7 @@ use world::names::NodeNames;
 use world::record::history::History;
 use world::record::invalid_output::InvalidOutput;
 use world::record::journal::TrafficByKind;
-use world::record::outages::{Outage, outages};
+use world::record::outages::{Outage, OutageKind, outages};
 use world::record::partitions::PartitionRecord;
 use world::record::recording::Recording;
 use world::time::Time;
@@ -129,6 +129,12 @@ impl RunInfo {
     /// The run's title, which names its stage and challenge. `None` unless `make` started the run.
     pub fn title(&self) -> Option<String> {
         Invocation::read(&self.reproduce)?.title()
+    }
+
+    /// The kills of a node, in order. Kill `i` ends incarnation `i`, which is the node's process after `i` restarts.
+    pub(crate) fn kills(&self, node: usize) -> impl Iterator<Item = &Outage> {
+        let kills = self.outages.iter().filter(|outage| outage.kind == OutageKind::Killed);
+        kills.filter(move |kill| kill.node == self.nodes[node])
     }
 
     /// The input for the checkers.

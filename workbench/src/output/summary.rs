@@ -11,6 +11,7 @@ use world::record::journal::MessageCounts;
 use world::record::outages::{Outage, grouped};
 use world::record::partitions::PartitionRecord;
 use world::text::{MAX_LISTED, counted, cut, listed};
+use world::time::Time;
 use world::workload::Results;
 
 use super::rows::Rows;
@@ -42,27 +43,22 @@ pub fn summary(results: &Results, partitions: &[PartitionRecord]) -> String {
 
 /// The summary's rows about nodes that were down or paused. Empty if there were none.
 pub fn outage_entry(outages: &[Outage]) -> String {
+    let rows = grouped(outages).map(|(outage, nodes)| {
+        format!("{}, {}: {nodes}", interval(outage.from, outage.until), outage.state())
+    });
     let mut summary = Summary::default();
-    let mut label = "Outages";
-    for (outage @ Outage { from, until, .. }, nodes) in grouped(outages).take(MAX_LISTED) {
-        let until = until.map_or("the end".to_owned(), |until| until.to_string());
-        summary.line(label, format!("{from} to {until}, {}: {nodes}", outage.state()));
-        label = "";
-    }
-    if let more @ 1.. = grouped(outages).count().saturating_sub(MAX_LISTED) {
-        summary.line("", format!("and {more} more, in results.json"));
-    }
+    summary.list("Outages", rows, MAX_LISTED, |more| format!("{more} more, in results.json"));
     summary.0.to_string()
+}
+
+fn interval(from: Time, until: Option<Time>) -> String {
+    format!("{from} to {}", until.map_or("the end".to_owned(), |until| until.to_string()))
 }
 
 /// The summary's rows about holds. A hold is a fault that delays the messages on a link. Empty if there were none.
 pub(crate) fn hold_entry(history: &History) -> String {
     let (mut summary, holds) = (Summary::default(), holds::describe(history));
-    let labels = ["Holds"].into_iter().chain(std::iter::repeat(""));
-    labels.zip(holds.iter().take(MAX_LISTED)).for_each(|(label, hold)| summary.line(label, hold));
-    if let more @ 1.. = holds.len().saturating_sub(MAX_LISTED) {
-        summary.line("", format!("and {more} more, in history.txt"));
-    }
+    summary.list("Holds", holds, MAX_LISTED, |more| format!("{more} more, in history.txt"));
     summary.0.to_string()
 }
 
@@ -88,13 +84,7 @@ pub fn panic_entry(panics: &[String]) -> String {
     let mut summary = Summary::default();
     let label =
         if panics.iter().all(|text| text.contains("panic")) { "Panics" } else { "Exceptions" };
-    let labels = [label].into_iter().chain(std::iter::repeat(""));
-    labels
-        .zip(panics.iter().take(MAX_PANICS))
-        .for_each(|(label, panic)| summary.line(label, panic));
-    if let more @ 1.. = panics.len().saturating_sub(MAX_PANICS) {
-        summary.line("", format!("and {}", counted(more, "more node")));
-    }
+    summary.list(label, panics, MAX_PANICS, |more| counted(more, "more node"));
     summary.0.to_string()
 }
 
@@ -104,6 +94,21 @@ struct Summary(Rows);
 impl Summary {
     fn line(&mut self, label: &str, words: impl Display) {
         self.0.add(label, cut(words, MAX_ENTRY_CHARS));
+    }
+
+    /// Adds up to `limit` rows under one label. If more rows remain, `describe_rest` gets their number.
+    fn list(
+        &mut self,
+        mut label: &str,
+        rows: impl IntoIterator<Item: Display>,
+        limit: usize,
+        describe_rest: fn(usize) -> String,
+    ) {
+        let mut rows = rows.into_iter();
+        rows.by_ref().take(limit).for_each(|row| self.line(std::mem::take(&mut label), row));
+        if let more @ 1.. = rows.count() {
+            self.line("", format!("and {}", describe_rest(more)));
+        }
     }
 
     fn operations(&mut self, results: &Results) {
@@ -171,16 +176,11 @@ impl Summary {
     }
 
     fn partitions(&mut self, partitions: &[PartitionRecord]) {
-        let mut label = "Partitions";
-        for PartitionRecord { shape, sides, from, until, .. } in partitions.iter().take(MAX_LISTED)
-        {
-            let until = until.map_or("the end".to_owned(), |until| until.to_string());
-            self.line(label, format!("{from} to {until}, {shape}: {sides}"));
-            label = "";
-        }
-        if let more @ 1.. = partitions.len().saturating_sub(MAX_LISTED) {
-            self.line("", format!("and {more} more, in results.json"));
-        }
+        let rows =
+            partitions.iter().map(|PartitionRecord { shape, sides, from, until, .. }| {
+                format!("{}, {shape}: {sides}", interval(*from, *until))
+            });
+        self.list("Partitions", rows, MAX_LISTED, |more| format!("{more} more, in results.json"));
     }
 
     fn availability(&mut self, results: &Results) {

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use world::endpoint::Endpoint;
 use world::record::history::Kind;
-use world::record::outages::{Outage, OutageKind};
 use world::time::Time;
 
 use super::FinishedRun;
@@ -20,11 +19,8 @@ const PATIENCE: Duration = Duration::from_secs(1);
 /// node. Or a node acknowledged a broadcast without contacting another node, although it hadn't restarted yet.
 pub(super) fn lost_topology(run: &FinishedRun) -> Option<String> {
     let (info, values) = (&run.info, run.results.as_ref()?.workload.values()?);
-    let kills = |node: usize| -> Vec<&Outage> {
-        let of_node = info.outages.iter().filter(|outage| outage.node == info.nodes[node]);
-        of_node.filter(|outage| outage.kind == OutageKind::Killed).collect()
-    };
-    let kills: Vec<_> = (0..info.nodes.count()).map(kills).collect();
+    let kills: Vec<Vec<_>> =
+        (0..info.nodes.count()).map(|node| info.kills(node).collect()).collect();
     if !info.workload.has_topology()
         || values.incomplete.is_empty()
         || kills.iter().all(Vec::is_empty)

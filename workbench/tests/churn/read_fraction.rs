@@ -75,6 +75,6 @@ fn the_flag_is_rejected_for_other_workloads_and_out_of_range() {
     );
     for fraction in ["80", "NaN", "80%"] {
         let why = rejection(&format!("-w lin-kv --read-fraction {fraction}"));
-        assert!(why.contains("expected a number from 0 to 1"), "{why}");
+        assert!(why.contains("expected a fraction from 0 to 1"), "{why}");
     }
 }

@@ -28,7 +28,7 @@ impl Browser {
             .arg("disable-gpu")
             .arg("disable-component-update");
         // Chromium's sandbox does not work for root, the usual user in a container.
-        if is_root() {
+        if rustix::process::geteuid().is_root() {
             config = config.no_sandbox();
         }
         let launched = Chromium::launch(config.build()?).await;
@@ -52,8 +52,4 @@ impl Browser {
         self.messages.abort();
         Ok(())
     }
-}
-
-fn is_root() -> bool {
-    rustix::process::geteuid().is_root()
 }

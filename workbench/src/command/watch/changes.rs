@@ -76,12 +76,9 @@ impl FileChanges {
         let mut changes = FileChanges {
             roots: folders.iter().map(PathBuf::from).collect(),
             counts: |path, metadata| metadata.is_dir() || is_source(path),
-            script_folders: vec![],
             files: settings.map(OsString::from).collect(),
             dep_info: path::absolute(program).ok().map(|program| program.with_extension("d")),
-            dep_info_stamp: None,
-            transcripts: BTreeSet::new(),
-            seen: SourceFiles::new(),
+            ..FileChanges::of_program(vec![], vec![])
         };
         changes.seen = changes.poll();
         changes

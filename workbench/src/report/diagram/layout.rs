@@ -171,7 +171,7 @@ impl<'a> Layout<'a> {
         let events = message_window
             .node_events()
             .into_iter()
-            .filter(|event| self.selection.covers(event.at));
+            .filter(|event| self.selection.window.covers(&event.at));
         let placed = events.filter_map(|NodeEvent { node, at, action }| {
             let point =
                 Point { x: self.end(at), y: self.row(self.lanes.lane(Endpoint::Node(node))?) };

@@ -115,7 +115,7 @@ impl Moments {
 fn times(selection: &Selection) -> BTreeSet<Time> {
     let ends = selection.messages.iter().filter_map(|message| message.fate.time());
     let starts = selection.messages.iter().map(|message| message.sent);
-    starts.chain(ends).filter(|&time| selection.covers(time)).collect()
+    starts.chain(ends).filter(|time| selection.window.covers(time)).collect()
 }
 
 impl Moment {

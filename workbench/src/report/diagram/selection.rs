@@ -10,7 +10,6 @@ use world::json::fields::{Fields, string};
 use world::json::value::JsonValue;
 use world::record::values_in::values_in;
 use world::service::Service;
-use world::time::Time;
 use world::workload::Workload;
 
 use super::MAX_MESSAGES;
@@ -109,10 +108,6 @@ impl<'a> Selection<'a> {
         });
         let services = services.collect();
         Selection { message_window, nodes, services, messages, window, left_out }
-    }
-
-    pub fn covers(&self, time: Time) -> bool {
-        self.window.from <= time && time <= self.window.to
     }
 }
 

@@ -255,17 +255,14 @@ impl Picture {
     }
 
     fn line(&mut self, from: Point, to: Point, end: End, twice: bool) {
+        if matches!(end, End::Delivered) {
+            return self.arrow(from, to, if twice { 2 } else { 1 });
+        }
+        self.path("line", &shapes::line(from, to));
         match end {
-            End::Delivered => return self.arrow(from, to, if twice { 2 } else { 1 }),
-            End::Edge => self.path("line", &shapes::line(from, to)),
-            End::Dropped | End::Missed => {
-                self.path("line", &shapes::line(from, to));
-                self.path("end", &shapes::cross(to));
-            }
-            End::Lost => {
-                self.path("line", &shapes::line(from, to));
-                self.path("end", &shapes::ring(to, 5.0));
-            }
+            End::Dropped | End::Missed => self.path("end", &shapes::cross(to)),
+            End::Lost => self.path("end", &shapes::ring(to, 5.0)),
+            End::Delivered | End::Edge => {}
         }
         self.path("hit", &shapes::line(from, to));
     }

@@ -41,20 +41,17 @@ pub struct Log {
 impl Logs {
     /// Reads the end of each node's log. A missing log counts as empty. Fails if a log cannot be read.
     pub fn read(store: &Store, nodes: &NodeNames) -> io::Result<Logs> {
-        let mut logs = Logs { logs: vec![], silent: 0 };
+        let mut logs = vec![];
         let most = BYTES.min(ALL_BYTES / nodes.count() as u64);
         for node in nodes.iter() {
             let path = store.node_logs().join(format!("{node}.log"));
             match File::open(path) {
-                Ok(file) => match Log::read(node.to_owned(), file, most)? {
-                    Some(log) => logs.logs.push(log),
-                    None => logs.silent += 1,
-                },
-                Err(failure) if failure.kind() == io::ErrorKind::NotFound => logs.silent += 1,
+                Ok(file) => logs.extend(Log::read(node.to_owned(), file, most)?),
+                Err(failure) if failure.kind() == io::ErrorKind::NotFound => {}
                 Err(failure) => return Err(failure),
             }
         }
-        Ok(logs)
+        Ok(Logs { silent: nodes.count() - logs.len(), logs })
     }
 }
 

@@ -30,8 +30,7 @@ pub fn plot(info: &RunInfo, operations: &[ShownOperation]) -> io::Result<Plot> {
     let mut stretches: Vec<Vec<f64>> = vec![];
     for operation in operations.iter().filter(|operation| !operation.is_nemesis()) {
         let Some(latency) = operation.latency() else { continue };
-        let place = (operation.invoked.seconds() / stretch) as usize;
-        let place = place.min(last);
+        let place = last.min((operation.invoked.seconds() / stretch) as usize);
         if stretches.len() <= place {
             stretches.resize(place + 1, vec![]);
         }

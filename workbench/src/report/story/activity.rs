@@ -6,7 +6,6 @@ use common::excerpt;
 use world::endpoint::Endpoint;
 use world::names::NodeNames;
 use world::record::activity::{Activity, ActivityKind, observes_disks};
-use world::record::outages::{Outage, OutageKind};
 use world::service::Service;
 use world::text::counted;
 use world::time::Time;
@@ -73,7 +72,7 @@ pub fn disk_lines(
         // Every story style shows the last write before a kill, and what the node loads after restarting.
         let is_notable = if is_write(entry) {
             has_written.insert(incarnation(entry));
-            let kill = kills(info, entry.node).nth(entry.incarnation);
+            let kill = info.kills(entry.node).nth(entry.incarnation);
             last_writes[&incarnation(entry)] == index
                 && kill.is_some_and(|kill| !kill.is_destruction())
         } else {
@@ -158,17 +157,11 @@ fn disk_value(activity: &Activity) -> Option<&str> {
 
 /// When the process that produced `entry` was killed. `None` if it was never killed.
 fn killed(info: &RunInfo, entry: &Activity) -> Option<Time> {
-    kills(info, entry.node).nth(entry.incarnation).map(|kill| kill.from)
+    info.kills(entry.node).nth(entry.incarnation).map(|kill| kill.from)
 }
 
 fn is_write(activity: &Activity) -> bool {
     matches!(activity.kind, ActivityKind::Saved(_) | ActivityKind::Wrote(_))
-}
-
-/// The kills of a node, in order. Kill `i` ends incarnation `i`, which is the node's process after `i` restarts.
-pub fn kills(info: &RunInfo, node: usize) -> impl Iterator<Item = &Outage> {
-    let is_kill = |outage: &&Outage| outage.kind == OutageKind::Killed;
-    info.outages.iter().filter(is_kill).filter(move |kill| kill.node == info.nodes[node])
 }
 
 /// Whether nodes call a key-value service. If so, it may hold their state, and an unused disk isn't worth mentioning.
@@ -192,7 +185,7 @@ pub fn disk_notes(
     }
     let quoter = Quoter::new(activity.iter().filter_map(disk_value));
     let note = |(node, incarnation): (usize, usize)| {
-        let kill = kills(info, node).nth(incarnation).filter(|kill| !kill.is_destruction())?;
+        let kill = info.kills(node).nth(incarnation).filter(|kill| !kill.is_destruction())?;
         let (name, killed) = (&info.nodes[node], kill.from);
         let mut of_disk = activity.iter().filter(|entry| entry.node == node && uses_disk(entry));
         if of_disk.clone().next().is_none() {

@@ -19,7 +19,7 @@ use world::workload::explanation::FocusMessages;
 use world::workload::{Results, WorkloadKind};
 
 use super::abridge::{Part, abridge, restore};
-use super::activity::{self, kills, uses_disk};
+use super::activity::{self, uses_disk};
 use super::calls::{self, CallDetail, CallFilter};
 use super::fold::{FoldRules, Folding};
 use super::interruptions::Interruptions;
@@ -88,7 +88,7 @@ pub fn story(message_window: &MessageWindow, history: &History) -> String {
             Part::Gap(count) => row("", &format!("… {}", counted(count, "more event"))),
         };
     }
-    let has_kills = (0..info.nodes.count()).any(|node| kills(info, node).next().is_some());
+    let has_kills = (0..info.nodes.count()).any(|node| info.kills(node).next().is_some());
     let may_use_disk = |entry: &Activity| uses_disk(entry) || entry.kind == ActivityKind::Truncated;
     let has_no_disk = has_kills
         && !activity::stores_in_service(message_window)

@@ -5,7 +5,6 @@ use world::record::history::{History, Kind};
 use world::record::outages::Outage;
 use world::time::Time;
 
-use super::activity::kills;
 use super::line::{Importance, Line};
 use crate::output::run_info::RunInfo;
 use crate::report::violation::{FirstViolation, Symptom};
@@ -56,12 +55,12 @@ impl<'a> Interruptions<'a> {
     pub fn relevant_kills(&self) -> Vec<(usize, usize)> {
         let nodes = 0..self.info.nodes.count();
         let interrupting = nodes.clone().filter_map(|node| {
-            Some((node, kills(self.info, node).position(|kill| self.outages.contains(&kill))?))
+            Some((node, self.info.kills(node).position(|kill| self.outages.contains(&kill))?))
         });
         let end = self.symptoms.last().map_or(Time::ZERO, |symptom| symptom.at);
         let latest = nodes.filter_map(|node| {
-            let earlier = kills(self.info, node).filter(|kill| kill.from <= end).count();
-            kills(self.info, node).next().map(|_| (node, earlier.saturating_sub(1)))
+            let earlier = self.info.kills(node).filter(|kill| kill.from <= end).count();
+            self.info.kills(node).next().map(|_| (node, earlier.saturating_sub(1)))
         });
         let is_involved = |(node, _): &_| self.symptoms.iter().any(|symptom| symptom.node == *node);
         let (involved, others) = latest.partition(is_involved);

@@ -12,13 +12,6 @@ use crate::shrink::search::{Over, Search};
 const UNITS: [i64; 3] = [1_000_000_000, 100_000_000, 10_000_000];
 
 impl Case {
-    /// Whether any hold reorders messages, by letting later messages overtake the delayed messages.
-    fn has_overtaken_holds(&self) -> bool {
-        let is_overtaken =
-            |step: &TimedStep| matches!(step, TimedStep::Hold(hold) if hold.sent_before.is_some());
-        self.scenario.timeline().iter().any(is_overtaken)
-    }
-
     /// Applies `edit` to every hold, and removes each hold whose time interval has become empty.
     fn with_edited_holds(&self, edit: impl Fn(&mut Hold)) -> Case {
         let mut steps = self.scenario.timeline();
@@ -44,10 +37,7 @@ impl<J: Judge> Search<J> {
     /// of messages and by rounding their times.
     pub fn simplify_holds(&mut self) -> Result<(), Over> {
         self.drop_steps_of(FaultKind::Hold)?;
-        let case = self.best.clone();
-        if case.has_overtaken_holds() {
-            self.keep_first_that_fails([case.with_edited_holds(|hold| hold.sent_before = None)])?;
-        }
+        self.keep_if_fails(self.best.with_edited_holds(|hold| hold.sent_before = None))?;
         let case = self.best.clone();
         let later_start = |unit| case.with_edited_holds(|hold| hold.at = round_up(hold.at, unit));
         self.keep_first_that_fails(UNITS.map(later_start))?;

@@ -3,7 +3,7 @@
 
 use serde_json::json;
 
-use crate::record::history::{History, Process, Value};
+use crate::record::history::{History, Value};
 use crate::time::Time;
 
 /// The name of this event in histories.
@@ -16,11 +16,6 @@ pub fn record(history: &mut History, time: Time, bytes: u64, max_per_op: u64) {
 }
 
 pub(crate) fn server_bytes(history: &History) -> Option<(u64, u64)> {
-    let event = history.events().last()?;
-    let (Process::Nemesis, SERVER_BYTES, Value::Json(value)) =
-        (event.process, event.f, &event.value)
-    else {
-        return None;
-    };
+    let value = history.events().last()?.nemesis_json(SERVER_BYTES)?;
     value["delivered"].as_u64().zip(value["max-per-op"].as_u64())
 }

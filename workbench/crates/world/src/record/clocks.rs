@@ -52,10 +52,7 @@ pub fn clock_changes(history: &History) -> Vec<ClockChange> {
 }
 
 fn parse(event: &Event) -> Option<(Time, &str, ClockError)> {
-    let (Process::Nemesis, CLOCK, Value::Json(value)) = (event.process, event.f, &event.value)
-    else {
-        return None;
-    };
+    let value = event.nemesis_json(CLOCK)?;
     let error = ClockError::in_seconds(value["offset"].as_f64()?, value["drift"].as_f64()?);
     Some((event.time, value["node"].as_str()?, error))
 }

@@ -202,6 +202,14 @@ pub struct Event {
     pub is_final: bool,
 }
 
+impl Event {
+    /// Returns the event's JSON value if this is a nemesis event called `name`.
+    pub(crate) fn nemesis_json(&self, name: &str) -> Option<&serde_json::Value> {
+        let Value::Json(value) = &self.value else { return None };
+        (self.process == Process::Nemesis && self.f == name).then_some(value)
+    }
+}
+
 /// An operation of a client: the indices of its two events in [`History::events`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Operation {
@@ -240,10 +248,7 @@ impl History {
         History {
             events: Vec::with_capacity(2 * operations),
             operations: Vec::with_capacity(operations),
-            activity: None,
-            states: vec![],
-            conflict: None,
-            judgement: None,
+            ..History::default()
         }
     }
 

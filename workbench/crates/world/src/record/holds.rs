@@ -4,7 +4,7 @@ use serde_json::json;
 
 use crate::names::NodeNames;
 use crate::network::hold::Hold;
-use crate::record::history::{Event, History, Process, Value};
+use crate::record::history::{Event, History, Value};
 use crate::time::Time;
 
 /// The name of a hold in histories and scenarios.
@@ -38,10 +38,7 @@ pub(crate) fn held_links(history: &History) -> Vec<HeldLink> {
 }
 
 fn parse(event: &Event) -> Option<HeldLink> {
-    let (Process::Nemesis, HOLD, Value::Json(value)) = (event.process, event.f, &event.value)
-    else {
-        return None;
-    };
+    let value = event.nemesis_json(HOLD)?;
     let name = |key: &str| value[key].as_str().map(str::to_owned);
     let time = |key: &str| value[key].as_i64().map(Time::from_nanos);
     let (until, sent_before) = (time("until")?, time("sent-before"));

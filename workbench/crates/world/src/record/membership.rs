@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::record::history::{History, Process, Value};
+use crate::record::history::{History, Value};
 use crate::text::joined;
 use crate::time::Time;
 
@@ -42,11 +42,7 @@ impl MembershipEvent {
 /// The membership events of a run, in order. Empty if the run has fixed members.
 pub fn membership_events(history: &History) -> Vec<(Time, MembershipEvent)> {
     let events = history.events().iter().filter_map(|event| {
-        let (Process::Nemesis, MEMBERSHIP, Value::Json(value)) =
-            (event.process, event.f, &event.value)
-        else {
-            return None;
-        };
+        let value = event.nemesis_json(MEMBERSHIP)?;
         Some((event.time, MembershipEvent::deserialize(value).ok()?))
     });
     events.collect()

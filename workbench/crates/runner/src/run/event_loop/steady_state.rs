@@ -121,7 +121,7 @@ impl EventLoop<'_> {
     }
 
     /// Extends the phase until `time`.
-    async fn advance_until(&mut self, time: Time) -> Result<(), Error> {
+    pub async fn advance_until(&mut self, time: Time) -> Result<(), Error> {
         self.phase_end = None;
         self.end_phase_at(time);
         while !self.is_phase_over() {

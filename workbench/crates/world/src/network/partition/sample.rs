@@ -36,8 +36,8 @@ impl Partition {
             PartitionShape::MinorityThird => two_sides(nodes, &order, (count - 1) / 3),
             PartitionShape::Majority => two_sides(nodes, &order, count / 2),
             PartitionShape::MajoritiesRing if count <= 5 => exact_ring(nodes, &order),
-            PartitionShape::MajoritiesRing => linked_majorities(&order, rng),
-            PartitionShape::Other => unreachable!("it is never drawn"),
+            PartitionShape::MajoritiesRing => linked_majorities(count, rng),
+            PartitionShape::Other => unreachable!("a random partition never has this shape"),
         };
         Partition { number, shape, nodes: nodes.clone(), senders, words }
     }
@@ -72,8 +72,7 @@ fn exact_ring(nodes: &NodeNames, ring: &[usize]) -> (Vec<FixedBitSet>, String) {
 
 /// Adds links until every node can receive messages from a majority. Each step picks the node with the fewest links,
 /// and gives it a new neighbour. That neighbour also has as few links as possible.
-fn linked_majorities(order: &[usize], rng: &mut StdRng) -> (Vec<FixedBitSet>, String) {
-    let nodes = order.len();
+fn linked_majorities(nodes: usize, rng: &mut StdRng) -> (Vec<FixedBitSet>, String) {
     let majority = nodes / 2 + 1;
     let mut senders: Vec<FixedBitSet> = (0..nodes).map(|node| set(nodes, &[node])).collect();
     loop {
@@ -82,12 +81,9 @@ fn linked_majorities(order: &[usize], rng: &mut StdRng) -> (Vec<FixedBitSet>, St
         order.shuffle(rng);
         order.sort_compact_by_key(|&node| senders[node].count_ones(..));
         let least = order[0];
-        if senders[least].count_ones(..) >= majority {
-            break;
-        }
-        let Some(&other) = order.iter().find(|&&node| !senders[least].contains(node)) else {
-            break;
-        };
+        let needs_link = senders[least].count_ones(..) < majority;
+        let other = order.into_iter().find(|&node| !senders[least].contains(node));
+        let Some(other) = other.filter(|_| needs_link) else { break };
         senders[least].insert(other);
         senders[other].insert(least);
     }

@@ -10,13 +10,13 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::frequencies::{MAX_OUTCOME_CHARS, most_frequent};
+use super::frequencies::{MAX_OUTCOME_CHARS, failure_in_words, most_frequent};
 use super::{Check, Priority};
 use crate::checker::Finding;
 use crate::edn::Edn;
 use crate::json::value::JsonValue;
 use crate::names::NodeNames;
-use crate::record::history::{Failure, History, Kind};
+use crate::record::history::{History, Kind};
 use crate::record::message::read_messages;
 use crate::record::partitions::PartitionRecord;
 use crate::record::steady_state::{DowntimeWindow, Measurement, MinorityLinks};
@@ -102,11 +102,8 @@ impl Check for Downtime {
         let (mut outcomes, mut requests) = (BTreeMap::new(), vec![]);
         for (operation, invoked, completed) in history.pairs() {
             if (self.from..self.until).contains(&invoked.time) {
-                let outcome = match completed.map(|event| &event.failure) {
-                    Some(None) => "ok, but only after the gap".to_owned(),
-                    Some(Some(failure)) => failure.in_words(),
-                    None => Failure::Timeout.in_words(),
-                };
+                let outcome =
+                    failure_in_words(completed).unwrap_or("ok, but only after the gap".into());
                 *outcomes.entry(outcome).or_default() += 1;
                 requests.push((nodes[operation.node].to_owned(), invoked.time));
             }

@@ -79,12 +79,9 @@ fn is_unavailability(failure: &Failure) -> bool {
 fn partitions(history: &History) -> Vec<(Time, Time)> {
     let mut partitions: Vec<(Time, Time)> = vec![];
     for event in history.events() {
-        match (event.f, partitions.last_mut()) {
+        match (event.f, partitions.last_mut().filter(|(_, end)| *end == Time::MAX)) {
             ("start-partition", None) => partitions.push((event.time, Time::MAX)),
-            ("start-partition", Some((_, end))) if *end != Time::MAX => {
-                partitions.push((event.time, Time::MAX));
-            }
-            ("stop-partition", Some((_, end))) => *end = event.time.min(*end),
+            ("stop-partition", Some((_, end))) => *end = event.time,
             _ => {}
         }
     }

@@ -5,12 +5,18 @@ use std::collections::BTreeMap;
 
 use crate::compact::SortCompact;
 use crate::json::fields::Fields;
+use crate::record::history::{Event, Failure};
 use crate::record::message::MessageRef;
 use crate::text::cut;
 
 const MAX_SHOWN: usize = 3;
 
 pub(super) const MAX_OUTCOME_CHARS: usize = 60;
+
+/// Describes why an operation failed, given its completion. Returns `None` if the operation succeeded.
+pub(super) fn failure_in_words(completed: Option<&Event>) -> Option<String> {
+    completed.map_or(Some(&Failure::Timeout), |event| event.failure.as_ref()).map(Failure::in_words)
+}
 
 /// Lists the most frequent names, each cut to `max_chars`: `vote (12), append (3)`.
 pub(super) fn most_frequent(counts: &BTreeMap<String, u64>, max_chars: usize) -> String {

@@ -19,7 +19,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::frequencies::{Exchanges, MAX_OUTCOME_CHARS, most_frequent};
+use super::frequencies::{Exchanges, MAX_OUTCOME_CHARS, failure_in_words, most_frequent};
 use super::one_node::OneNode;
 use super::reconfiguration::LastChange;
 use super::{Check, Priority};
@@ -28,7 +28,7 @@ use crate::edn::Edn;
 use crate::endpoint::Endpoint;
 use crate::json::value::JsonValue;
 use crate::names::NodeNames;
-use crate::record::history::{Failure, History, Kind};
+use crate::record::history::{History, Kind};
 use crate::record::liveness::{LivenessStart, liveness_probes, liveness_start};
 use crate::record::membership::MembershipHistory;
 use crate::record::message::read_messages;
@@ -119,11 +119,7 @@ impl Liveness {
         for (operation, invoked, completed) in liveness_probes(history) {
             let node = majority.get_mut(&nodes[operation.node]);
             if let Some(node) = node.filter(|_| missing.contains(&invoked.f)) {
-                let outcome = match completed.map(|event| &event.failure) {
-                    Some(None) => "ok, but too late".to_owned(),
-                    Some(Some(failure)) => failure.in_words(),
-                    None => Failure::Timeout.in_words(),
-                };
+                let outcome = failure_in_words(completed).unwrap_or("ok, but too late".into());
                 *node.outcomes.entry(outcome).or_default() += 1;
                 node.first_probe.get_or_insert(invoked.time);
             }

@@ -9,9 +9,9 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::frequencies::{MAX_OUTCOME_CHARS, most_frequent};
+use super::frequencies::{MAX_OUTCOME_CHARS, failure_in_words, most_frequent};
 use crate::json::value::JsonValue;
-use crate::record::history::{Failure, History, Kind};
+use crate::record::history::{History, Kind};
 use crate::record::liveness::{LivenessStart, liveness_probes};
 use crate::record::partitions::PartitionRecord;
 use crate::text::{counted, listed};
@@ -53,10 +53,7 @@ impl OneNode {
                 has_peer_succeeded |= ok.is_some();
             } else if let Some(ok) = ok {
                 first_success.get_or_insert(ok.time.since(start.at));
-            } else {
-                let failure = completed.and_then(|event| event.failure.as_ref());
-                let outcome =
-                    failure.map_or_else(|| Failure::Timeout.in_words(), |why| why.in_words());
+            } else if let Some(outcome) = failure_in_words(completed) {
                 *outcomes.entry(outcome).or_default() += 1;
             }
         }

@@ -6,6 +6,7 @@ use serde::Deserialize;
 use serde_json::value::to_raw_value;
 use serde_json::{Map, Value as Json, json};
 
+use crate::error_code::ErrorCode;
 use crate::json::fields::{Fields, raw};
 use crate::record::history::{Failure, History, Kind, Value};
 use crate::time::Time;
@@ -20,8 +21,6 @@ const OPERATIONS_PER_KEY: u32 = 100;
 
 /// The largest value that clients write. The smallest is 0.
 const MAX_VALUE: i64 = 4;
-
-const KEY_DOES_NOT_EXIST: u32 = 20;
 
 /// Generates reads, writes and compare-and-sets on a few keys at a time.
 pub struct KeySession {
@@ -209,9 +208,7 @@ impl Client for KeyClient {
     }
 
     fn result_of_error(&self, request: &Request, error: &Failure) -> Option<Value> {
-        let is_missing =
-            matches!(error, Failure::Reply { code, .. } if *code == KEY_DOES_NOT_EXIST);
-        self.nothing(request).filter(|_| is_missing)
+        self.nothing(request).filter(|_| error.code() == Some(ErrorCode::KeyDoesNotExist))
     }
 
     /// A read changes nothing, so a failed read is always `Fail`, never indeterminate.

@@ -3,6 +3,8 @@
 mod decisive;
 pub(super) mod describe;
 
+use std::collections::BTreeSet;
+
 use super::check::evidence::Evidence;
 use super::check::transaction::{Access, MicroOperation, StepId, Transactions, ValueId};
 
@@ -30,14 +32,8 @@ impl Transactions {
             }
             Evidence::Diverged { reads, .. } => self.writers(reads),
             Evidence::LostWrite { lost, known, reads, .. } => {
-                let mut involved: Vec<usize> =
-                    known.iter().map(|known| known.transaction).collect();
-                for index in [lost.transaction].into_iter().chain(self.writers(reads)) {
-                    if !involved.contains(&index) {
-                        involved.push(index);
-                    }
-                }
-                involved
+                let steps = known.iter().chain([lost]).map(|step| step.transaction);
+                without_duplicates(steps.chain(self.writers(reads)))
             }
             Evidence::Versions { values, .. } => {
                 let writes = |step: &MicroOperation| matches!(step.access, Access::Write(value) if values.contains(&value));
@@ -49,13 +45,7 @@ impl Transactions {
 
     /// The writer of each read's result, in the order of `reads` and without duplicates.
     fn writers(&self, reads: &[StepId]) -> Vec<usize> {
-        let mut writers = vec![];
-        for writer in reads.iter().filter_map(|read| self.writer(*read)) {
-            if !writers.contains(&writer) {
-                writers.push(writer);
-            }
-        }
-        writers
+        without_duplicates(reads.iter().filter_map(|read| self.writer(*read)))
     }
 
     /// The transaction that wrote the value that `read` returned. For a list, that is the last element's writer.
@@ -65,4 +55,9 @@ impl Transactions {
         };
         self.known.values[*shown.last()?].writer
     }
+}
+
+fn without_duplicates(transactions: impl Iterator<Item = usize>) -> Vec<usize> {
+    let mut seen = BTreeSet::new();
+    transactions.filter(|transaction| seen.insert(*transaction)).collect()
 }
