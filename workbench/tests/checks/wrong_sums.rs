@@ -236,6 +236,9 @@ fn a_node_that_sends_sums_has_not_forgotten_its_adds() {
         words.contains("n0 sent n1 an add of 3 at 0.030 s, but the network lost it"),
         "{words}"
     );
+    let late = journal.replace("\"delivered\":30000000", "\"delivered\":40000000000");
+    let words = explanation_text(&run, &late);
+    assert!(words.contains("but it arrived only at 40.000 s"), "{words}");
 }
 
 #[test]

@@ -23,9 +23,9 @@ use super::typed::{Typed, WORKLOAD};
 use crate::challenge;
 use crate::options::words::values;
 
-const HELP: &str = "Use the flags and targets of a challenge; `workbench challenges` lists them. Other flags override \
-                    them, and stay fixed under --draw. A list such as --nemesis is extended instead, unless you reset it \
-                    first, as in `--reset-nemesis --nemesis pause` (not in Maelstrom)";
+const HELP: &str = "Use the flags and targets of a challenge; `workbench challenges` lists them. A flag that you type \
+                    replaces the challenge's value, and --draw won't randomise it. A list flag adds to the challenge's list. \
+                    To replace the list, reset it first: `--reset-nemesis --nemesis pause` (not in Maelstrom)";
 
 pub(super) fn declare(program: Command) -> Command {
     let flag = Arg::new("challenge").long("challenge").value_name("NAME").help(HELP);

@@ -61,8 +61,7 @@ pub(crate) struct NoTestCount {
 }
 
 fn suggest_a_sweep(_count: &str) -> Result<u64, String> {
-    Err("to simulate many runs, use a sweep: `make sweep … SEEDS=100`, or `sweep --seeds 100`"
-        .into())
+    Err("for many runs, use a sweep: `make sweep … SEEDS=100`, or `sweep --seeds 100`".into())
 }
 
 #[cfg(test)]

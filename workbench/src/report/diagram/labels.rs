@@ -96,8 +96,8 @@ impl Rectangle {
         if top > bottom {
             return false;
         }
-        let slope = if low.y > high.y { (low.x - high.x) / (low.y - high.y) } else { 0.0 };
-        let (one, other) = (high.x + (top - high.y) * slope, high.x + (bottom - high.y) * slope);
+        let x_at = |y: f64| high.x + (y - high.y) * ((low.x - high.x) / (low.y - high.y));
+        let (one, other) = if low.y > high.y { (x_at(top), x_at(bottom)) } else { (from.x, to.x) };
         one.min(other) <= self.right && one.max(other) >= self.left
     }
 }
@@ -135,5 +135,13 @@ mod tests {
             placer.at("17", &[point(50.0, 10.0), point(80.0, 10.0)]),
             Some(point(80.0, 10.0))
         );
+    }
+
+    #[test]
+    fn a_label_avoids_the_middle_of_a_horizontal_line() {
+        let mut placer = LabelPlacer::default();
+        placer.cross(point(0.0, 10.0), point(100.0, 10.0));
+        let [on_line, below] = [point(50.0, 10.0), point(50.0, 50.0)];
+        assert_eq!(placer.at("17", &[on_line, below]), Some(below));
     }
 }

@@ -172,8 +172,8 @@ fn sums(line: &str) -> Vec<Sum> {
 
 fn sum(before: &str, after: &str) -> Option<Sum> {
     let is_part = |c: char| c.is_ascii_digit() || " ,.+−·/".contains(c);
-    let start = before.rfind(|c| !is_part(c)).map_or(0, |place| place + 1);
-    let words = before.get(start..)?.trim_start_matches([' ', ',', '.']).split_whitespace();
+    let left_side = before.rsplit(|c| !is_part(c)).next()?;
+    let words = left_side.trim_start_matches([' ', ',', '.']).split_whitespace();
     let words: Vec<&str> = words.collect();
     let result =
         after.starts_with(|c: char| c.is_ascii_digit()).then(|| numbers(after))?.first()?.clone();
@@ -234,6 +234,7 @@ mod tests {
             [(40.0, true), (4400.0, false)]
         );
         assert_eq!(found("are 2,200 + 2 · 211 − 20 = 2,602"), [(2602.0, true)]);
+        assert_eq!(found("in total—2 + 2 = 5"), [(4.0, false)]);
         assert_eq!(found("109 / 53 = 2.0566 and n = 5 and x (1 + 2) = 3"), [(109.0 / 53.0, true)]);
     }
 

@@ -258,7 +258,7 @@ impl Workspace {
         let mut named = references.iter().map(String::as_str).chain(challenge);
         let Some(other) = named.find(|other| self.find(other).is_none()) else { return Ok(()) };
         reject(&format!(
-            "{}:{line}: no line above is called `{other}`",
+            "{}:{line}: no challenge is called `{other}`",
             challenges_file(&self.root).display()
         ))
     }

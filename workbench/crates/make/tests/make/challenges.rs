@@ -118,8 +118,8 @@ fn lines_are_parsed_as_make_parses_them() {
 fn an_invalid_line_is_reported_with_its_number() {
     for (line, why) in [
         ("-w echo", "`-w echo` is not a challenge: write NAME = FLAGS"),
-        ("mine = $(ehco)", "no line above is called `ehco`"),
-        ("ehco_targets = --strict", "no line above is called `ehco`"),
+        ("mine = $(ehco)", "no challenge is called `ehco`"),
+        ("ehco_targets = --strict", "no challenge is called `ehco`"),
     ] {
         let folder = Folder::new();
         folder.line(line);

@@ -69,7 +69,7 @@ impl RecentInput {
         }
         if let Some((bytes, ..RecentInput::LINES_UNTIL_SURVIVED)) = self.first_long_line {
             text += &format!(
-                "\n\nIt had just been sent its first line above 64 KiB, of {bytes} bytes. Some line\n\
+                "\n\nIt had just been sent its first line of 64 KiB or more ({bytes} bytes). Some line\n\
                  readers, such as Go's bufio.Scanner, stop there unless you raise their limit."
             );
         }
@@ -94,7 +94,7 @@ mod tests {
         let mut input = RecentInput::default();
         input.push(&"x".repeat(70_000), false);
         (0..5).for_each(|_| input.push("{}", false));
-        assert!(input.describe().contains("above 64 KiB, of 70000 bytes"));
+        assert!(input.describe().contains("64 KiB or more (70000 bytes)"));
         (0..RecentInput::LINES_UNTIL_SURVIVED).for_each(|_| input.push("{}", false));
         input.push(&"x".repeat(80_000), false);
         let text = input.describe();

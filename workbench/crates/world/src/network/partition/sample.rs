@@ -21,7 +21,7 @@ impl Partition {
         Partition::of_shape(number, shape, nodes, rng)
     }
 
-    /// A random partition of `nodes` with the given shape.
+    /// A random partition of `nodes` with the given shape. Panics if the shape is [`PartitionShape::Other`].
     pub fn of_shape(
         number: usize,
         shape: PartitionShape,

@@ -120,7 +120,8 @@ impl Clue {
                     Fate::Dropped { at, .. } => format!("a partition dropped it at {at}"),
                     Fate::Lost { at } => format!("the network lost it at {at}"),
                     Fate::Missed { at } => format!("{reader} was down when it arrived at {at}"),
-                    _ => "it was still in flight when the run ended".to_owned(),
+                    Fate::Delivered { at } => format!("it arrived only at {at}, after the read"),
+                    Fate::UnderWay => "it was still in flight when the run ended".to_owned(),
                 };
                 format!("{node} sent {reader} an add of {delta} at {sent}, but {fate}")
             }
