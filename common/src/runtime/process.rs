@@ -10,8 +10,8 @@ impl Host {
     /// The host for this process.
     ///
     /// A restarted node must not reuse message IDs, so each restart gets a new range of IDs. The workbench passes the
-    /// restart count in an environment variable. Without that variable, IDs start at a random number. If the node isn't
-    /// in a cluster, because a person is running it by hand, they start at 1 instead.
+    /// restart count in an environment variable. If that variable is missing, IDs start at a random number for a node
+    /// in a cluster, and at 1 for a node that is run by hand.
     pub(crate) fn of_process(is_in_cluster: bool) -> Host {
         let restarts = env::var(Host::RESTARTS_VARIABLE).ok().and_then(|text| text.parse().ok());
         let msg_id_base = match restarts {

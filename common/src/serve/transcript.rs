@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::{Handler, Message, Mutex, Output, serve};
 
-/// A conversation with one node, whose clock moves only in [`advance`](Transcript::advance).
+/// A conversation with one node. The node's clock moves only when you call [`advance`](Transcript::advance).
 ///
 /// ```
 /// # use common::{Handler, Node, Result};

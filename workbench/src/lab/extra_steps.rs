@@ -28,7 +28,7 @@ const DUPLICATE_LATENCIES: &str = "duplicate-latencies";
 /// The names of the settings that store extra steps. Unlike other settings, they are not keys of a scenario file.
 pub const SETTINGS: [&str; 4] = [CLOCKS, HOLDS, RECONFIGURATIONS, DUPLICATE_LATENCIES];
 
-/// The latency of a duplicated message, as `(sender, receiver, position on the link, milliseconds)`.
+/// The latency of a duplicate of the nth message on a link, as `(sender, receiver, n, milliseconds)`.
 type DuplicateLatency = (String, String, u64, u64);
 
 /// A clock step as the page sees it: `{"at":2.0,"node":"n1","offset":-0.25,"drift":0.01}`.

@@ -20,8 +20,8 @@ use crate::options::Options;
 /// A reason not to trust the verdict of a simulated run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Caveat {
-    /// The same seed produced two different runs. Contains the first message that differs, as each run sent it. `None`
-    /// means that the run had already sent its last message.
+    /// The same seed produced two different runs. Holds one message from each run, at the point where the runs first
+    /// differ. An entry is `None` if that run had no more messages.
     OtherRun([Option<String>; 2]),
     /// Something outside the simulation, probably a thread, still has a reference to a node after the run has ended.
     Thread,

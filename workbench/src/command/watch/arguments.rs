@@ -46,7 +46,8 @@ pub struct WatchArguments {
     #[arg(value_name = "STAGE")]
     words: Vec<String>,
 
-    /// The challenge to run. Without it, only your flags are used. With no flags, a stage runs its own challenge
+    /// The challenge to run. If omitted, runs use only the flags that you pass. If you pass no flags either, a stage
+    /// runs its own challenge
     #[arg(long, value_name = "NAME")]
     challenge: Option<String>,
 
@@ -75,7 +76,7 @@ pub struct WatchArguments {
     #[arg(long, requires = "bin", conflicts_with = "draw", help_heading = PROGRAM)]
     no_draw: bool,
 
-    /// The executable of the example simulate-STAGE [default: look in target/debug/examples]
+    /// The stage's simulator, built from the Cargo example simulate-STAGE [default: look in target/debug/examples]
     #[arg(long, value_name = "PROGRAM", help_heading = STAGE)]
     simulate: Option<PathBuf>,
 

@@ -17,7 +17,7 @@ pub struct RoundOutcome {
     pub report: Option<Vec<u8>>,
     /// The scenario of the smallest failing run. `None` unless this outcome shows that run.
     pub smallest: Option<String>,
-    /// The challenge that the stage can continue to.
+    /// The name of the next challenge, if the user can move on to it.
     pub next: Option<String>,
     /// Whether the operating system failed to start the program. If so, retrying the round may succeed.
     pub may_be_transient: bool,
@@ -43,7 +43,7 @@ pub trait Observer {
     /// The stage has been built, and will run with these flags.
     async fn built(&self, flags: &[String]);
 
-    /// There is a verdict but no report yet. Called for a valid first seed, a program's valid sweep, or a new failure.
+    /// Called when a verdict is known, but its report isn't written yet. This may happen several times in a round.
     /// `details` are shown in the terminal, but not on the web page.
     fn judged(&self, kind: RoundKind, headline: &str, details: &str);
 

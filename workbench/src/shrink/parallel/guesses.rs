@@ -1,4 +1,5 @@
-//! Guesses: small test cases built from a *clue*, which is the operations and the time that a failure's report names.
+//! Builds *guesses*: small test cases that may reproduce a failure. Each guess is based on a *clue*: the operations and
+//! the time mentioned in the failure report.
 //!
 //! Delta debugging takes several rounds to find the one operation that matters, but the report often names it: "value
 //! 17 was lost, and its copies were dropped at 1.3 s". One guess is then a case with only the broadcast of 17 and the

@@ -1,4 +1,4 @@
-//! The inputs of the code that runs a make goal (its recipe): make's variables, the workspace and a builder.
+//! The inputs that every make goal needs: make's variables, the workspace and a builder.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -8,8 +8,8 @@
 //! 0.102 s  null
 //! ```
 //!
-//! `null` means empty or unknown. The save had also added a future change to the track: `"synced":true` at 0.105 s.
-//! Setting a value discards all changes at that time or later, so the kill at 0.102 s discarded the future change.
+//! `null` means empty or unknown. A change can be scheduled for a future time, and setting a value cancels such
+//! changes. Here the save scheduled `"synced":true` for 0.105 s, but the kill at 0.102 s cancelled that change.
 //!
 //! A node can read many messages in one instant, and a replay shows the node's state after each message. So each change
 //! also records the last message that the node had read. If two changes have the same time and the same last message,

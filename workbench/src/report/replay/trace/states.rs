@@ -7,11 +7,11 @@
 //! | kind | value |
 //! |---|---|
 //! | `shown` | the state that a server exposes; `role` is in lower case, and `log` has a term and a label per entry |
-//! | `held` | what a read would return: an array for a set, a number for a sum, or an object of keys |
+//! | `held` | what a read would return: an array for a set, a number for a sum, or a map from keys to values |
 //! | `seen` | like `held`, but inferred from the node's replies to clients, so it may be incomplete |
 //! | `disk` | `text` (the disk's contents, or an excerpt), and whether the contents are `synced` or `torn` |
 //! | `logged` | one more line of the node's log; `null` if later lines are omitted |
-//! | `service` | an object of keys, or the last timestamp of `lin-tso` |
+//! | `service` | a map from keys to values, or the last timestamp of `lin-tso` |
 //!
 //! Most tracks keep only the last value of each instant. A track with the field `after` can keep several. For each
 //! change, `after` gives the index of the message that the node had just read, or -1 if there is none.

@@ -120,7 +120,8 @@ impl SimulatedDisk {
         damage
     }
 
-    /// The disk's state at `now`, as JSON for a replay. If a write is unsynced, a second entry shows it after its sync.
+    /// The disk's state at `now`, as JSON for a replay. If the latest write isn't synced yet, this also returns the
+    /// state that the disk will have after the sync.
     pub fn states(&self, now: Instant, is_detailed: bool) -> Vec<(Instant, String)> {
         let kept = if is_detailed { DETAILED_BYTES } else { EXCERPT_BYTES };
         let state = |bytes, is_synced: bool, is_torn: bool| {

@@ -15,8 +15,8 @@ const MAX_DESCRIBED: usize = 3;
 /// a pause don't last.
 const PAUSE_MATTERS_FOR: Duration = Duration::from_secs(5);
 
-/// Describes the `outages` that may explain a violation. `suspects` pairs each node involved with a time, and the
-/// node's outages after that time are ignored. `at` is the time of the violation.
+/// Describes the `outages` that may explain a violation. `suspects` lists the nodes involved, each with a cutoff time.
+/// A node's outages after its cutoff are ignored. `at` is the time of the violation.
 pub(super) fn describe(outages: &[Outage], suspects: &[(String, Time)], at: Time) -> Vec<String> {
     let times = || suspects.iter().map(|(_, time)| *time);
     let Some(end) = times().max() else { return vec![] };
@@ -34,8 +34,8 @@ pub(super) fn describe(outages: &[Outage], suspects: &[(String, Time)], at: Time
     described.into_iter().map(Outage::in_words).chain(omitted).collect()
 }
 
-/// The outages of `suspects`, most relevant first. Selects each node's kills since `start`. For a node with no such
-/// kill, selects its last earlier kill. If the node has no kills at all, selects its recent pause nearest to `start`.
+/// The outages of `suspects`, most relevant first. Selects each node's kills since `start`. If a node has none, selects
+/// its last kill before `start`. If the node was never killed, selects a pause close to `start`.
 fn by_relevance<'a>(
     outages: &'a [Outage],
     suspects: &[(String, Time)],

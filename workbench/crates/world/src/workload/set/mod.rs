@@ -65,7 +65,7 @@ impl Workload for ValuesWorkload {
     }
 }
 
-/// Parses the result of a stored read. `others` counts the values at the end of `values` that no client had sent.
+/// Parses the result of a stored read. The last `others` items in `values` were never sent by a client.
 fn elements(mut values: Vec<&RawValue>, others: usize) -> Option<Value> {
     let others = values.split_off(values.len().checked_sub(others)?);
     let others = others.into_iter().map(|other| JsonValue::read(other).ok()).collect::<Option<_>>();

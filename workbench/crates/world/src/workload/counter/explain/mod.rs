@@ -159,8 +159,8 @@ impl Trail<'_> {
         })
     }
 
-    /// Describes each duplicated `cas` that took effect although its node got an error for the other copy. Returns
-    /// nothing unless those requests explain the wrong sum, alone or together with the `clues`.
+    /// Describes each `cas` that the network duplicated: one copy took effect, but the sender got an error for the
+    /// other. Returns nothing unless those requests explain the wrong sum, alone or together with the `clues`.
     fn duplicated_adds(
         &self,
         wrong: &WrongSum,
@@ -194,7 +194,7 @@ impl Trail<'_> {
         added.iter().take(MAX_CLUES).map(sentence).chain(more).collect()
     }
 
-    /// Returns a clue if `wrong.node` stopped getting another node's messages. Skips sums that came from a service.
+    /// Returns a clue if `wrong.node` stopped getting another node's messages.
     fn cut_off(&self, wrong: &WrongSum, shortfall: i128) -> Option<Clue> {
         let (invoked, answered) = (wrong.invocation.time, wrong.completion.time);
         let has_read = self.keys.view(&wrong.node, invoked, answered).is_some();

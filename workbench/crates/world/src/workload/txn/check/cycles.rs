@@ -15,7 +15,7 @@ use crate::compact::{CollectCompact, SortCompact};
 /// cycle. Cycles of the other kinds are still detected by a separate fast test, but without an example.
 const MAX_EDGES: usize = 1_000_000;
 
-/// The kind of a cycle, and the order (process or real-time) whose edges the cycle uses, if any.
+/// A cycle's kind, and which ordering edges it uses: process order, real-time order, or neither (`None`).
 pub type CycleName = (CycleKind, Option<TransactionOrder>);
 
 /// The cycles of a graph.
@@ -223,7 +223,7 @@ impl Walk {
         }
     }
 
-    /// Finds the shortest cycle through `start`, breadth first. Ignores cycles of `below` or more transactions.
+    /// Finds the shortest cycle through `start`, breadth first. The cycle's length must be less than `below`.
     fn cycle(&mut self, component: &Component, start: usize, below: usize) -> Option<Vec<usize>> {
         let mut trail = vec![Stop { node: start, state: 0, before: 0 }];
         let mut level = vec![0];
