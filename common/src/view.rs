@@ -68,8 +68,8 @@ thread_local! {
     static IS_READ_ONLY: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Calls `show`, which must not change the run: any side effect causes a panic. `show` must catch its own panics,
-/// because unwinding through this function would leave `IS_READ_ONLY` set.
+/// Calls `show` with side effects forbidden, so that it can't change the run. Attempting a side effect causes a panic.
+/// `show` must catch every panic itself, or `IS_READ_ONLY` would stay set.
 pub(crate) fn read_only<T>(show: impl FnOnce() -> T) -> T {
     IS_READ_ONLY.set(true);
     let result = show();

@@ -73,8 +73,8 @@ impl Catalogue {
     }
 }
 
-/// If the unknown name `typed` mentions a consensus algorithm, returns advice that lists the key-value challenges. The
-/// usual suggestions are based on spelling alone, so they may name challenges for a different kind of server.
+/// Recommends the key-value challenges if the user typed an unknown name such as `my-raft`. The usual suggestions are
+/// based on spelling alone, so they may be for a different kind of server.
 pub(crate) fn consensus_advice(typed: &str) -> String {
     let typed = typed.to_lowercase();
     match ["raft", "paxos", "consensus"].iter().any(|word| typed.contains(word)) {

@@ -23,7 +23,7 @@ pub struct Server {
 
 type Lists = BTreeMap<u64, Vec<u64>>;
 
-/// One step of a transaction. A read has a key and the list that was read. An append has a key and an element.
+/// One step of a transaction. In JSON, a read is `["r", key, list]`, and an append is `["append", key, element]`.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum Operation {

@@ -123,8 +123,8 @@ fn text(line: &[u8]) -> Result<&str, &'static str> {
     }
 }
 
-/// Serde's error message, escaped and truncated because it may quote untrusted input. Omits the line and column: when
-/// we parse only the body, they count from the start of the body, which would mislead.
+/// Serde's error message, escaped and truncated because it may quote untrusted input. The line and column are omitted,
+/// because they may be relative to the body instead of the whole message.
 fn describe(error: &serde_json::Error) -> String {
     let location = format!(" at line {} column {}", error.line(), error.column());
     let description = error.to_string();

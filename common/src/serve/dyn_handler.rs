@@ -68,8 +68,8 @@ impl<H: Handler> Inspect for Adapter<H> {
     }
 }
 
-/// Polls the handler for `request` once, and returns its reply, or `None` if it hasn't replied yet. `with_outbox` must
-/// return a server that replies through the given outbox. That outbox captures the reply instead of sending it.
+/// Polls the handler for `request` once. Returns the reply, or `None` if the handler hasn't replied yet.
+/// The reply is captured in a temporary outbox and never sent. `with_outbox` must connect the server to that outbox.
 fn reply_at_once(
     request: &Message,
     with_outbox: &dyn Fn(Outbox) -> Arc<dyn DynHandler>,

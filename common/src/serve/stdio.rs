@@ -159,7 +159,6 @@ impl OutputBuffer {
         }
     }
 
-    /// Whether the buffer should be written now, even if more input is ready.
     fn is_full(&self) -> bool {
         self.lines.lock().len() >= BATCH
     }

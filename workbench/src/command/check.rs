@@ -56,7 +56,7 @@ impl CheckArguments {
             ..WorkloadOptions::of_models(&self.consistency_models)
         };
         let has_flags = self.workload.is_some() || flags != WorkloadOptions::default();
-        // A file inside a run's folder selects the whole run, unless the user passed flags for a history file.
+        // Given a path such as `store/latest/history.json`, judge the whole run. With flags, check only that file.
         let is_in_run = Store::folder(self.store.parent().unwrap_or(Path::new(""))).has("run.json");
         if !self.store.is_dir() && (has_flags || self.store.exists() && !is_in_run) {
             return check_history(import::read(&self.store, self.workload)?, &flags);

@@ -43,7 +43,8 @@ pub(super) fn check_for_processes(options: &Options) -> Result<(), Error> {
 // `--no-draw`, for the commands that search many seeds.
 #[derive(Debug, Clone, Args)]
 pub(super) struct DrawByDefault {
-    /// Use the same settings for every seed. By default, each seed randomises them (--draw), and most runs are short
+    /// Use the same settings for every seed. The default is --draw, which randomises the settings and makes most runs
+    /// short
     #[arg(long, conflicts_with = "draw")]
     no_draw: bool,
 }
@@ -52,7 +53,7 @@ impl DrawByDefault {
     /// Turns on `--draw` if it is the default for the command `goal`. The effect is the same as typing `--draw` last.
     pub fn apply(&self, goal: Goal, mut options: Options) -> Options {
         let is_implied = goal.implies_draw(options.seed.is_some(), options.scenario.is_some());
-        // The default doesn't apply under make, which passes `--draw` or omits it according to `DRAW=`.
+        // If make started this command, make has already used `DRAW=` to decide whether to pass `--draw`.
         if is_implied && options.drawing == Drawing::Off && !self.no_draw && !options.is_of_make() {
             options.drawing = Drawing::Except(vec![]);
         }

@@ -192,8 +192,7 @@ fn failures(attempts: &[StageAttempt], draw: bool) -> String {
     text
 }
 
-/// The make command for working on the first unmet challenge. If several stages have that challenge's workload, picks
-/// the stage that has met the most challenges. If no stage has that workload, the command creates a new stage.
+/// Suggests a make command for the first unmet challenge. Prefers the stage that has met the most challenges.
 fn next(challenges: &[Challenge], attempts: &[StageAttempt]) -> String {
     let is_unmet =
         |challenge: &&Challenge| challenge.is_listed() && !is_met(&challenge.name, attempts);

@@ -53,8 +53,7 @@ struct Pruned {
     spared: Vec<(PathBuf, String)>,
 }
 
-/// Removes old runs and sweeps from the store `root`. Keeps the newest `keep` folders, and every folder that is the
-/// target of a link, is still in use, or contains the user's own files.
+/// Removes old runs and sweeps from the store, unless they may still be needed.
 fn prune(root: &Path, keep: usize) -> Result<Pruned, Error> {
     let linked = linked(root)?;
     let is_linked =

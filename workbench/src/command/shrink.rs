@@ -138,8 +138,8 @@ fn store(mut run: ProcessRun, program: &NodeProgram, typed: &Options) -> Result<
     write_scenario(&run.options, run.seed, &store)?;
     run.options.reproduced_by = store.has("scenario.toml").then_some(rerun);
     let (options, seed, console) = (run.options.clone(), run.seed, Console::stderr());
-    // `run.store` consumes `run`, including its error. We need that error afterwards, and it can't be cloned. So take
-    // it out, and leave a stand-in with the same text, which is all that `run.store` uses.
+    // We need the run's error after `run.store` has consumed the run, but errors can't be cloned. So swap the error for
+    // a stand-in with the same text. `run.store` only uses the text.
     let error = run.outcome.as_mut().err();
     let error = error.map(|error| replace(error, Error::Asked(error.to_string())));
     print(&conclude_with(&run.store(&store)?, PlanSource::of(&options), &store, &console)?)?;

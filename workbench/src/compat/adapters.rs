@@ -127,7 +127,7 @@ pub fn telling(run: &MessageWindow) -> Window {
     busiest_window(run, &Explanation::default()).0
 }
 
-/// The outcome of the operation named `f`, given its `reply`. The operation must take no argument. See [`after_reply`].
+/// The outcome of an operation that got `reply`. `f` names an operation without an argument. See [`after_reply`].
 pub fn outcome(
     session: &dyn Session,
     f: &str,

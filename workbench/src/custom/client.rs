@@ -15,7 +15,8 @@ use world::workload::{Client, ClientStep, FinalOperations, MalformedReply, Reque
 use super::bodies::{body, decode_request, decode_response, encode_request};
 use super::{Random, Workload};
 
-/// The first number for *probes*, the requests that check liveness. It is far above the number of any ordinary request.
+/// A *probe* is a request that checks liveness. Probes are numbered from here, so that their numbers don't collide with
+/// the numbers of ordinary requests.
 const FIRST_PROBE: u64 = 1_000_000_000;
 
 /// How many requests `probe` generates to discover the workload's kinds of request.

@@ -13,8 +13,9 @@
 //! Different orders often reach the same *configuration*: the same applied operations and model state. The search
 //! explores it only once. This is the just-in-time algorithm from Lowe, "Testing for linearizability" (2017).
 //!
-//! An operation with an unknown outcome may be applied at any later time, or never. Applying it only removes options.
-//! So the search skips a configuration if an earlier one was the same, except that it applied fewer such operations.
+//! An operation with an unknown outcome may be applied at any later time, or never. Leaving it unapplied keeps more
+//! options open. Suppose the search has already reached a configuration without applying such an operation. If it
+//! later gets to the same point by applying that operation, it has nothing new to try, so it backtracks.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -32,8 +33,8 @@ pub struct Call {
 /// The result of [`search`]. Operations are identified by their index in the list of calls.
 pub enum SearchResult<State> {
     Linearizable,
-    /// No order gets past the response of the operation `rejected`. For one of the orders that get that far, `state` is
-    /// the model's last state, and `changes` lists the last few operations that changed the state.
+    /// No order gets past the response of the operation `rejected`. The other fields describe one order that got stuck
+    /// there: `state` is the model's last state, and `changes` lists the last few operations that changed the state.
     Stuck {
         changes: Vec<usize>,
         state: State,

@@ -44,7 +44,6 @@ impl RequestHead {
         let length = match lengths[..] {
             _ if !self.all("Transfer-Encoding").is_empty() => None,
             [] => Some(0),
-            // Treat a number that doesn't fit into `usize` as over the limit.
             [length] if is_number(length) => Some(length.parse().unwrap_or(usize::MAX)),
             _ => None,
         };

@@ -38,7 +38,7 @@ impl HttpResponse {
         HttpResponse { status, kind: "text/plain; charset=utf-8", bytes }
     }
 
-    /// Sends the response, omitting the body unless `with_content` is set. The `Allow` header lists `methods`.
+    /// Sends the response. The body is sent only if `with_content` is true. `methods` goes into the `Allow` header.
     pub(super) fn send(
         &self,
         mut stream: &TcpStream,

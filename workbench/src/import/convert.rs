@@ -73,7 +73,7 @@ pub struct Converter {
     open: BTreeMap<u64, OperationId>,
     /// The key and the value of every write in a transaction.
     written: BTreeSet<String>,
-    /// For a history without invocations: the completions. They are added at the end, so that all operations overlap.
+    /// If the history has no invocations, its completions wait here until the end, so that all operations overlap.
     postponed: Vec<(OperationId, ForeignEvent)>,
     /// The number that replaces each key. Only used if the history has non-integer keys.
     keys: BTreeMap<String, usize>,
@@ -202,7 +202,7 @@ impl Converter {
         self.imported.history.complete(operation, time, outcome);
     }
 
-    /// The event's time. A first timestamp of a year or more is probably a date, so times are then measured from it.
+    /// The event's time. If the timestamps look like dates, such as Unix time, they are measured from the first one.
     fn time(&mut self, event: &ForeignEvent) -> Time {
         const YEAR: i64 = 365 * 24 * 3_600 * 1_000_000_000;
         self.events += 1;

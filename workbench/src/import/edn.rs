@@ -47,7 +47,7 @@ impl<'a> EdnParser<'a> {
         })
     }
 
-    /// Parses a line of Jepsen's `history.txt`, such as `0 :ok :read 3`. Any text after the value is the error.
+    /// Parses a line of Jepsen's `history.txt`, such as `0 :ok :read 3`. Any further text becomes the event's `error`.
     fn line(&mut self) -> Result<Json, String> {
         let (line, rest) = self.rest.split_once('\n').unwrap_or((self.rest, ""));
         let mut columns = EdnParser { rest: line, mark: line };

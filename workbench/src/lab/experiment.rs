@@ -33,8 +33,8 @@ const NAME: &str = "the scenario";
 /// A cluster's settings, and the requests and faults that are applied to it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Experiment {
-    /// The scenario's top-level keys and their values, written as on a command line. This list also stores the steps
-    /// that `LabStep` can't represent, such as clock changes (see `extra_steps`).
+    /// The scenario's top-level settings, with values written as on a command line. `LabStep` can't represent some
+    /// steps, such as clock changes, so those are stored here too (see `extra_steps`).
     pub settings: Vec<(String, String)>,
     /// The order in which the clients start their final operations. By default, the seed decides.
     pub final_order: Option<Vec<usize>>,
@@ -105,7 +105,7 @@ impl Experiment {
         Ok(self.prepare(&self.cluster()?)?.text)
     }
 
-    /// The settings to write as top-level keys of the scenario file. Omits the settings that store `extra_steps`.
+    /// The settings to write at the top of the scenario file.
     fn keys(&self) -> Vec<(String, String)> {
         let is_key = |name: &str| !extra_steps::SETTINGS.contains(&name);
         self.settings.iter().filter(|(name, _)| is_key(name)).cloned().collect()
@@ -159,7 +159,6 @@ pub(super) struct Prepared {
     pub end: Time,
 }
 
-/// An entry of a scenario: a timed step, or the fault of a single message.
 enum ScenarioEntry {
     Step(Action),
     Message(MessagePlace, MessageFault),

@@ -1,8 +1,11 @@
-//! Three extra kinds of step in an experiment: a *clock step* changes a node's clock, a *hold* delays a link's messages
-//! until a given time, and a *reconfiguration* changes the members. Also stores the latencies of duplicated messages.
+//! Stores the parts of an experiment that `Experiment` has no field for:
+//! - *clock steps*, which change a node's clock
+//! - *holds*, which delay a link's messages until a given time
+//! - *reconfigurations*, which change the cluster's membership
+//! - the latencies of duplicated messages
 //!
-//! Each kind is stored as a JSON list in one of the experiment's settings, because a new field in `Experiment` or a new
-//! variant of `Intervention` would break the public API. The lab's web page shows extra steps like any other step.
+//! A new field, or a new variant of `Intervention`, would break the public API. So these *extra steps* are stored as
+//! JSON lists in the experiment's settings. The lab's web page shows the first three kinds like any other step.
 
 use std::time::Duration;
 

@@ -40,8 +40,8 @@ pub struct LabRun {
     pub verdict: LabVerdict,
     /// The run's [`trace`], for the replay.
     pub trace: Box<RawValue>,
-    /// Each traced message's position on its link: 1 for the first message sent on that link, and so on. Scenarios use
-    /// this position to identify a message. The position is 0 for a message that is not between two servers.
+    /// Scenarios identify a message as the nth one sent on its link. This holds n for each message in `trace`.
+    /// Messages between servers are numbered from 1. Other messages get 0.
     nth: Vec<usize>,
     /// The guarantee that the run broke. For a run without violations, every guarantee that was checked.
     promise: String,
@@ -190,8 +190,7 @@ fn replies(run: &FinishedRun) -> Vec<LabReply> {
         let told = match completed {
             Some(Event { failure: Some(failure), .. }) => truncate(&failure.in_words(), MAX_CHARS),
             None | Some(Event { kind: Kind::Info, .. }) => "no reply".into(),
-            // If a reply just repeats the request's value, show "ok". The exception is a value that contains null: the
-            // user should see that a read found nothing.
+            // Show "ok" if the reply only repeats the request. But keep a null, which shows that a read found nothing.
             Some(event) if event.value == invoked.value && !asked.contains("null") => "ok".into(),
             Some(event) => words(event),
         };

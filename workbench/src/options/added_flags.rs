@@ -25,7 +25,7 @@ pub(super) const LIVENESS_WORKLOADS: &str = "lin-kv, txn-list-append and unique-
 const LIVENESS_SECONDS: std::ops::RangeInclusive<f64> = 1.0..=600.0;
 
 /// The smallest allowed `--max-downtime`. The check sends each node one request per `PROBE_INTERVAL`. If only the
-/// leader accepts requests, even a healthy cluster completes only one per interval, and would fail a smaller limit.
+/// leader accepts requests, successful operations are a whole interval apart, even in a healthy cluster.
 const MIN_DOWNTIME_MILLIS: u64 = PROBE_INTERVAL.as_millis() as u64;
 
 /// The largest `--clock-skew`: an hour.
@@ -42,9 +42,9 @@ pub(crate) struct AddedFlags {
     #[serde(skip)]
     pub churn: bool,
 
-    /// With --churn, make a quarter of the seeds run a race: a planned interleaving of requests and faults.
-    /// --write-free-reads adds a race that tests reads, and --max-disk-overhead adds a race that tests snapshots; each
-    /// runs on an eighth of the seeds. In lin-kv, also forbid reads that report a written key as missing.
+    /// With --churn, make a quarter of the seeds run a race: a planned interleaving of requests and faults. With
+    /// --write-free-reads, an eighth of the seeds run a race that tests reads. With --max-disk-overhead, an eighth run
+    /// a race that tests snapshots. In lin-kv, --consensus also forbids a read to report a written key as missing.
     /// --consensus=false turns this off (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true", help_heading = FAULTS)]
@@ -80,8 +80,8 @@ pub(crate) struct AddedFlags {
     #[serde(serialize_with = "settings::in_seconds")]
     pub liveness: Option<Duration>,
 
-    /// Make --liveness test one random node, with all nodes connected. That node has twice as long to answer. It is
-    /// excused if only the leader accepts requests (not in Maelstrom)
+    /// Make --liveness test one random node, with all nodes connected. That node has twice as long to answer. A
+    /// follower may reject the requests if only the leader accepts them (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true", help_heading = CHECKS)]
     pub probe_one_node: bool,
@@ -236,8 +236,7 @@ impl Options {
         plan
     }
 
-    /// Whether `--consensus` adds its rule that a read must not report a written key as missing. False with `--no-cas`,
-    /// because that flag already enforces the same rule.
+    /// Whether `--consensus` forbids a read to report a written key as missing. `--no-cas` already forbids that.
     pub(super) fn requires_keys(&self) -> bool {
         self.added().consensus && self.workload == WorkloadKind::LinKv && !self.added().no_cas
     }

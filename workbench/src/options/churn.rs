@@ -23,8 +23,8 @@ use super::sample::pick;
 /// The maximum number of operations and faults in a run. There is a limit because they are all planned in advance.
 pub(super) const MAX_STEPS: f64 = 1e6;
 
-/// Churn runs don't check limits on messages, bytes or hot keys. If the flags set such a limit, one seed in this many
-/// is a normal run without churn, so that the limit is still checked.
+/// Churn runs don't check limits on messages, bytes or hot keys. So if the user sets such a limit, we occasionally do a
+/// normal run instead, which does check it.
 const SEEDS_PER_WHOLE_RUN: u64 = 200;
 
 impl Options {

@@ -118,8 +118,8 @@ impl Options {
         self.added().has_clock_faults.then(nemesis)
     }
 
-    /// The maximum clock offset that `--clock-skew` allows, in milliseconds. Returns `None` if there is no skew, if
-    /// `--faults clock` or a scenario controls the clocks instead, or if this system can't simulate wall clocks.
+    /// The value of `--clock-skew` in milliseconds, if it has an effect. It has no effect with `--faults clock` or a
+    /// scenario, or on a system that can't simulate wall clocks.
     pub(crate) fn clock_skew(&self) -> Option<u64> {
         let is_replaced = self.added().has_clock_faults || self.scenario.is_some();
         let max_millis = self.added().clock_skew.filter(|max| *max > 0 && !is_replaced)?;

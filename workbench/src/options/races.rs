@@ -1,5 +1,6 @@
-//! `--consensus`: chooses the seeds that run a race, and their settings. A *race* is a plan that aims for one specific
-//! interleaving of requests and faults (see `world::plan::races`). The other seeds run *churn*: frequent random faults.
+//! With `--consensus`, some seeds run a *race*: a plan that aims for one specific interleaving of requests and faults
+//! (see `world::plan::races`). The other seeds run *churn*, which means frequent random faults. This module decides
+//! which race a seed runs, and with which settings.
 
 use std::time::Duration;
 
@@ -18,8 +19,7 @@ use super::{Drawing, Options};
 /// One seed in this many runs a race from [`TURNS`].
 const SEEDS_PER_RACE: u64 = 4;
 
-/// `--write-free-reads` adds a race that tests reads, and `--max-disk-overhead` adds a race that tests snapshots. Each
-/// of those races runs on one seed in this many.
+/// One seed in this many runs the extra race for a feature. For example, `--write-free-reads` adds [`StaleLeader`].
 const SEEDS_PER_FEATURE_RACE: u64 = 8;
 
 /// If `seed % SEEDS_PER_RACE` has this value, the seed runs one of the races listed in `--races`.
@@ -112,8 +112,8 @@ impl Options {
         self.added_mut().race = Some(race);
         self.added_mut().probe_one_node |= race == Straggler;
         let guess = pick(&TIMEOUTS, &mut random::generator(seed, "race conditions"));
-        // Times are in milliseconds. `timeout` is the assumed election timeout, and is passed to the race in
-        // `nemesis_interval`. `Duel` needs a high latency, so that a node has time to restart between two messages.
+        // Times are in milliseconds. `timeout` is a guess at the servers' election timeout.
+        // `Duel` needs a high latency, so that a node has time to restart between two messages.
         let (latency, timeout, length) = match race {
             ConcurrentWrites | RestartedWriter => (10, 400, 4_000),
             Duel => (40, 400, 12_000),

@@ -101,8 +101,8 @@ impl Options {
         drawn
     }
 
-    /// The last part of a run's one-line description. After `for_seed`, it lists the seed's random choices. Before
-    /// that, it only says that the options vary by seed.
+    /// Describes the effect of `--draw`, for the end of a run's one-line description. The random choices are listed
+    /// only if `for_seed` has already made them.
     pub(super) fn describe_draw(&self) -> String {
         if self.is_drawing() {
             let churn = match (self.draws_churn(), self.draws_races()) {
@@ -208,8 +208,8 @@ impl Options {
         }
     }
 
-    /// Sometimes allows only two writes per key. The final reads see only each key's last write, so they check a larger
-    /// share of the writes if each key has fewer.
+    /// Sometimes allows only two writes per key. The final reads see only the last write to each key. With fewer writes
+    /// per key, more of the writes get checked.
     fn draw_writes_per_key(&mut self, rng: &mut StdRng) {
         if self.workload_options.final_reads && self.may_draw("max_writes_per_key") && rng.random()
         {

@@ -57,8 +57,8 @@ impl Options {
     pub(crate) fn settings(&self, seed: u64) -> Vec<(String, String)> {
         let seed = (seed != DEFAULT_SEED).then_some(seed);
         let mut options = Options { seed, ..self.clone() };
-        // In a scenario, the only effect of `--consensus` is the rule that a read must not report a written key as
-        // missing. Keep the flag only if it adds that rule.
+        // Keep `--consensus` only if it makes a difference. In a scenario, the flag does just one thing: it forbids a
+        // read to report that a written key is missing.
         options.added_mut().consensus = self.requires_keys();
         let mut given = given(&options);
         given.insert(workload_flag::NAME.into(), self.workload().name().into());

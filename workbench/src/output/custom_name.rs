@@ -1,4 +1,5 @@
-//! Stores a custom workload's name in `run.json` and `sweep.json`. Their Rust types can only name built-in workloads.
+//! Stores a custom workload's name in `run.json` and `sweep.json`. This needs extra code, because the structs that are
+//! saved in those files can only represent built-in workloads.
 
 use std::io;
 

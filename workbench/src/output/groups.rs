@@ -29,7 +29,7 @@ pub struct RunGroups {
     passed: BTreeMap<String, PassedRuns>,
     /// The runs with each warning, keyed by the finding's name.
     warned: BTreeMap<String, FailedRuns>,
-    /// Whether any valid run tested a restart, that is, had a kill that could have revealed lost state.
+    /// Whether any valid run had a kill that could have revealed lost state.
     has_tried_restarts: bool,
     /// Whether partitions could explain all the missing values of the failed runs. `None` if no values were missing.
     blames_partitions: Option<bool>,
@@ -50,7 +50,7 @@ pub struct FailedRuns {
 
 const NO_PARTITION: &str = "no partition";
 
-/// Valid runs that had the same faults. Runs with only partitions must also have had the same partition shapes.
+/// Valid runs that had the same kinds of faults. Without kills or pauses, runs are grouped by partition shape.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PassedRuns {
     /// What the runs have in common, such as `majority and one`, `no partition` or `partitions and kills`.

@@ -131,7 +131,7 @@ impl RunInfo {
         Invocation::read(&self.reproduce)?.title()
     }
 
-    /// The kills of a node, in order. Kill `i` ends incarnation `i`, which is the node's process after `i` restarts.
+    /// The kills of a node, in order. The first kill ends the node's incarnation 0, the second ends incarnation 1, etc.
     pub(crate) fn kills(&self, node: usize) -> impl Iterator<Item = &Outage> {
         let kills = self.outages.iter().filter(|outage| outage.kind == OutageKind::Killed);
         kills.filter(move |kill| kill.node == self.nodes[node])

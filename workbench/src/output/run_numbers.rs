@@ -36,7 +36,8 @@ pub struct ValueNumbers {
     pub values: usize,
     /// The number of lost values.
     pub lost: usize,
-    /// The median stable latency (the time until all later reads return a value) in milliseconds, if there is one.
+    /// The median stable latency, in milliseconds. A value's *stable latency* is how long it takes until every read
+    /// returns the value. `None` if no value became stable.
     pub median_latency: Option<u64>,
     /// The longest stable latency, in milliseconds.
     pub max_latency: Option<u64>,

@@ -50,8 +50,8 @@ pub struct SeedOutcome {
     /// How many compare-and-set requests failed because the value had changed.
     #[serde(default)]
     pub failed_comparisons: usize,
-    /// The longest time that a value took to reach every node, in milliseconds. The clock starts at the broadcast, or
-    /// when the last partition or outage ends, if that is later. `None` if there were no values, or one never arrived.
+    /// How long the slowest value took to reach every node, in milliseconds. Time before the end of the last partition
+    /// or outage doesn't count. `None` if there were no values, or if some value never arrived.
     pub converged_millis: Option<u64>,
     /// The median stable latency (the time until all later reads return a value) in milliseconds, if there is one.
     pub stable_median_millis: Option<u64>,
@@ -65,7 +65,7 @@ pub struct SeedOutcome {
     /// How many times a node was paused.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub pauses: usize,
-    /// The real time for which nodes blocked the simulation's thread. Zero unless it was nearly always blocked.
+    /// How long nodes blocked the simulation's thread, in real time. Zero unless they blocked nearly the whole run.
     #[serde(skip)]
     pub slept: Duration,
 }
@@ -134,8 +134,7 @@ impl SeedOutcome {
         self.has_failed() && self.why_not_shrinkable().is_none()
     }
 
-    /// Whether this run should become the sweep's example of a failure. It replaces an `earlier` example only if its
-    /// failure is more severe.
+    /// Whether this run should replace `earlier` as the sweep's example of a failure.
     pub(crate) fn is_better_example_than(&self, earlier: Option<&SeedOutcome>) -> bool {
         self.has_failed() && earlier.is_none_or(|earlier| self.severity() > earlier.severity())
     }
@@ -180,7 +179,7 @@ impl SeedOutcome {
     }
 
     /// Details of the failure: the error, the number of lost values, or the missed targets. Returns `None` if the run
-    /// has a violation other than lost values, because those details would distract from the violation.
+    /// failed because of some other violation, since these details would only distract from it.
     pub fn details(&self) -> Option<String> {
         if let Some(error) = &self.error {
             return error.lines().next().map(str::to_owned);

@@ -32,7 +32,7 @@ pub struct SweepNumbers {
     pub converged_millis: Option<Spread>,
     /// The number of runs in which some value never reached every node. `converged_millis` omits these runs.
     pub never_converged: u64,
-    /// Each run's median stable latency (the time until a value appears in all later reads), in milliseconds.
+    /// Each run's median stable latency, in milliseconds. A value is stable once it appears in all later reads.
     pub stable_median_millis: Option<Spread>,
     /// The longest stable latency of each run, in milliseconds.
     pub stable_max_millis: Option<Spread>,

@@ -185,7 +185,8 @@ impl Tally {
         rows
     }
 
-    /// The summary's closing rows. They show the costs if all runs passed, or else the valid runs. Warnings come last.
+    /// The summary's closing rows. If no run failed, they show the costs. Otherwise they describe the runs that passed.
+    /// Warnings come last.
     pub(crate) fn closing_rows(&self, reproduce: impl Fn(u64) -> String) -> String {
         let mut rows = Rows::default();
         let costs = if self.groups.failed().is_empty() {

@@ -16,8 +16,8 @@ use world::json::file::{read_list, read_value};
 
 use crate::store::Store;
 
-/// Caps the node count in a damaged file, so that the upgrade doesn't generate a huge list of names. The cap is above
-/// the maximum cluster size, so the upgraded file is still rejected when it is parsed.
+/// Limits how many node names we generate for a damaged file. No cluster may be this large, so the file is still
+/// rejected later.
 const TOO_MANY_NODES: u64 = 1001;
 
 /// The fields of `results.json` that the upgrade needs. The other fields, which may be long, are skipped.
@@ -127,8 +127,9 @@ pub fn is_scenario(introduction: &str) -> bool {
     introduction.contains(": a scenario of ")
 }
 
-/// The required availability, parsed from `--availability` in the run's command. A `make` command may have set the flag
-/// implicitly. So if the flag is absent but the check failed, returns `total`, which reproduces that failure.
+/// The availability that the run required, according to `--availability` in its command line.
+/// `make` can set that flag without showing it. If the flag is missing but the availability check failed, we assume
+/// `total`, so that the check fails again.
 fn demanded(command: &str, results: &FirstResults) -> Option<String> {
     let value = command
         .rsplit_once("--availability")

@@ -118,7 +118,7 @@ impl Admission {
         self.running.len()
     }
 
-    /// Adds a run to the queue. Once admitted, it takes at least the share `reserved` of the processor budget.
+    /// Adds a run to the queue. `reserved` is the minimum share of the processor budget that the run will take.
     pub fn enqueue(&mut self, nodes: usize, reserved: f64) -> Ticket {
         self.next_ticket += 1;
         self.waiting.insert(self.next_ticket, Run { nodes, reserved, ..Run::default() });
@@ -187,8 +187,8 @@ impl Admission {
     pub fn remove(&mut self, ticket: Ticket) {
         self.waiting.remove(&ticket);
         let ended = self.running.remove(&ticket);
-        // If a run ended before its first measurement, assume that it was cheap. Skip this until some run has been
-        // measured, because measuring may not work on this system.
+        // A run that was too short to measure is assumed to be cheap. But if no run has been measured yet, assume
+        // nothing: measuring may not work on this system.
         let can_measure = self.estimate.memory_per_node.is_some();
         if can_measure && ended.is_some_and(|run| run.is_set_up && run.usage.is_none()) {
             self.estimate.add_processors(0.0);

@@ -57,8 +57,8 @@ fn cannot_judge(what: &str, cause: &str) -> Error {
     Error::System { doing: "judge the run".into(), source: io::Error::other(why) }
 }
 
-/// If load may have caused `outcome`, returns an error to report instead. `starved` is the largest fraction of time
-/// that any thread spent waiting for a processor, in any measurement interval.
+/// If load may have caused `outcome`, returns an error to report instead.
+/// `starved` measures the peak load: 0.1 means that, at worst, a thread waited for a processor 10% of the time.
 pub(super) fn by_load(
     outcome: &Result<Results, Error>,
     delay: Option<Delay>,

@@ -29,7 +29,6 @@ pub struct Traffic {
     workload: WorkloadKind,
     /// The length of each time interval, in seconds.
     pub stretch: f64,
-    /// The number of intervals.
     stretches: usize,
     /// Messages sent.
     pub sent: Series,
@@ -118,8 +117,8 @@ impl Traffic {
         }
     }
 
-    /// Goes back from `at`, one interval at a time, for as long as the total of the messages fits into `limit`. Returns
-    /// the start of the earliest interval that fits, or `at` if even the interval containing `at` is too large.
+    /// Chooses the start of a time window that ends at `at`. The window covers as many intervals as possible without
+    /// its messages exceeding `limit`. Returns `at` if not even one interval fits.
     pub(super) fn shortly_before(&self, at: Time, limit: Volume) -> Time {
         let index = ((at.seconds() / self.stretch) as usize).min(self.stretches - 1);
         let volumes = self.volumes[..=index].iter().enumerate().rev();

@@ -66,8 +66,8 @@ pub(crate) struct Evidence {
     pub symptoms: Vec<Symptom>,
     /// The lost value, if the violation is that reads are missing a value.
     pub missing: Option<usize>,
-    /// The final reads that reveal the violation but are not in `symptoms`. For some violations, `symptoms` has only
-    /// the writes that caused the problem.
+    /// For some violations, `symptoms` has only the writes that caused the problem. This field then holds the final
+    /// reads that reveal the problem.
     pub final_reads: Vec<Symptom>,
 }
 
@@ -92,7 +92,7 @@ impl FirstViolation {
 
     /// Like [`FirstViolation::explained`], but also uses the history, in two cases:
     ///
-    /// - If a liveness check failed, the check's last request to a failing node is added to the focus.
+    /// - If nodes made no progress after the faults, the focus also includes the last request to any of those nodes.
     /// - If an invalid run has no explanation, the violation consists of the first operations that failed.
     pub fn of(
         info: &RunInfo,
@@ -145,8 +145,7 @@ impl FirstViolation {
         self.symptoms_with(self.operations(info, history).into_iter().map(Symptom::of).collect())
     }
 
-    /// What a replay highlights. Normally, that is the violation's symptoms. If a value was lost, the replay instead
-    /// highlights each node's last read, provided that the value is missing from that read.
+    /// Chooses what a replay highlights. If a value was lost, highlights the nodes whose last read is missing it.
     pub fn evidence(&self, info: &RunInfo, history: &History) -> Evidence {
         let FocusMessages::Value(value) = self.focus.messages else {
             let reveals = |&(operation, invoked, completed): &Pair| {

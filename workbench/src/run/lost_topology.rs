@@ -15,8 +15,7 @@ const PATIENCE: Duration = Duration::from_secs(1);
 /// Returns a sentence that blames a run's missing values on a forgotten topology. The evidence is a restarted node
 /// that acknowledged a broadcast but never contacted another node.
 ///
-/// Returns `None` if the run contradicts this explanation, in either of two ways. A restarted node did contact another
-/// node. Or a node acknowledged a broadcast without contacting another node, although it hadn't restarted yet.
+/// Returns `None` if a restarted node did contact another node, or if a node that hadn't restarted was silent too.
 pub(super) fn lost_topology(run: &FinishedRun) -> Option<String> {
     let (info, values) = (&run.info, run.results.as_ref()?.workload.values()?);
     let kills: Vec<Vec<_>> =

@@ -19,7 +19,7 @@ use crate::output::panics::log_lines;
 use crate::output::rows::Rows;
 use crate::output::run_info::RunOutcome;
 
-/// A summary shows at most this many kinds of rejection, and names at most this many nodes in one sentence.
+/// The maximum number of items, such as rejections or nodes, in one list of the summary.
 const MAX_SHOWN: usize = 3;
 
 /// The errors with which `common` rejects a request before its handler runs.
@@ -194,7 +194,6 @@ impl Rejections {
         rows.to_string()
     }
 
-    /// A sentence about the nodes that loaded a torn write, if any did.
     pub(crate) fn torn_writes(&self) -> Option<String> {
         let nodes = match self.torn.len() {
             0 => return None,

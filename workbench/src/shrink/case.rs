@@ -98,7 +98,8 @@ impl Case {
         self.with_steps(steps)
     }
 
-    /// Replaces the steps, and renumbers the partitions and the values that clients submit.
+    /// Replaces the steps. Renumbers the partitions as 0, 1, 2, …, and does the same for submitted values, such as the
+    /// values that clients broadcast.
     pub fn with_steps(&self, mut steps: Vec<Step>) -> Case {
         let started = steps.iter_mut().filter_map(|step| match &mut step.action {
             Action::Partition(partition) => Some(partition),

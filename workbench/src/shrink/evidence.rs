@@ -16,7 +16,7 @@ use crate::report::violation::is_in_focus;
 use crate::run::{FinishedRun, KeptJournal, check_scenario};
 use crate::shrink::search::invocations;
 
-/// Where to look for the cause of one violation: the operations and the time that its explanation mentions.
+/// Where to look for the cause of one violation. A clue comes from the violation's explanation.
 pub struct Clue {
     /// The operations involved, as indexes in the order of invocation.
     pub operations: Vec<usize>,
@@ -24,8 +24,8 @@ pub struct Clue {
     pub at: Time,
 }
 
-/// A clue for each of the run's first `count` violations. The first violation may depend on lucky timing and be hard to
-/// reproduce, so later clues help too. If the run ended early, the only clue is its last operation.
+/// Returns one clue per violation, up to a maximum of `count`. Several clues are useful because the first violation may
+/// be hard to reproduce. If the run ended early, the only clue is its last operation.
 pub fn clues(run: &FinishedRun, count: usize) -> Vec<Clue> {
     if run.results.is_none() {
         let last = invocations(&run.history).into_iter().enumerate().next_back();

@@ -52,8 +52,8 @@ impl FailureKind {
         !self.is_statistical() && !self.is_after_faults()
     }
 
-    /// Whether the failure disappears under the more lenient checks for scenarios (scripted runs). If so, the run can't
-    /// be shrunk, because shrinking uses those checks. `as_scenario` must return the results of the lenient checks.
+    /// Whether the run would pass if it were checked as a scenario. Scenarios are checked more leniently than random
+    /// runs. Shrinking works on scenarios, so it can't reproduce such a failure.
     pub(crate) fn is_excused_in_scenario(self, as_scenario: impl FnOnce() -> Results) -> bool {
         self.is_statistical() && FailureKind::of(&as_scenario()).is_none()
     }

@@ -16,13 +16,14 @@ pub trait Judge {
     /// Counts the work of building a candidate that started as a copy of `base`.
     fn count_copy(&mut self, _base: &Case) {}
 
-    /// Runs and judges a candidate. Each of the `delays` sets one message's latency, matched by link and send time.
+    /// Runs and judges a candidate. Each of the `delays` sets the latency of one message. It identifies that message by
+    /// its link and the time when it was sent.
     fn attempt(&mut self, case: &Case, delays: &[Delay]) -> Attempt;
 }
 
 /// How an attempt ended.
 pub enum Attempt {
-    /// The run failed. Has the kind of failure, the panic's signature if a node crashed, and the run's recording.
+    /// The run failed. If a node crashed, the string identifies the panic or exception.
     Failed(FailureKind, Option<String>, Box<Recording>),
     /// The run did not fail.
     Passed(Verdict),

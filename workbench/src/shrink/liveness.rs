@@ -1,8 +1,8 @@
 //! Shrinks runs that end with a liveness check, which tests that the cluster makes progress after the faults end.
 //!
-//! If the liveness check or a later check failed, the case (the run that is being shrunk) keeps the failed check. The
-//! simulator generates that check's steps in each attempt, so shrinking can't remove them. If the run failed for any
-//! other reason, the checks are converted to ordinary scenario steps, which can be removed one by one.
+//! The run that is being shrunk is called the *case*. If the failure comes from the liveness check or a later check,
+//! the case keeps that check. The simulator generates the check's steps in each attempt, so shrinking can't remove
+//! them. For any other failure, the checks become ordinary scenario steps, which can be removed one by one.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -130,8 +130,9 @@ impl Case {
 
     /// The longest outage that shrinking may produce, or `None` if there is no limit.
     ///
-    /// A limit applies if the run has a liveness check and too many requests failed. In such a run every outage ends,
-    /// so a correct server may wait for a node to return. A longer outage would make even that server fail requests.
+    /// The limit matters when the failure is that too many requests failed. If the run has a liveness check, every
+    /// outage ends, so a correct server may wait for a node to return. If shrinking made an outage longer, even that
+    /// correct server would fail requests.
     pub(super) fn max_outage(&self, failure: FailureKind) -> Option<Duration> {
         let applies = failure == FailureKind::Found(Finding::FAILURES)
             && self.options.added().liveness.is_some();
@@ -164,8 +165,8 @@ impl Case {
         self.options.added().max_downtime.is_some() && self.options.nodes.count() < MIN_NODES
     }
 
-    /// Whether shrinking `original` to this case could make a correct server fail the liveness check. That is possible
-    /// if the cluster has become too small, or if this case, unlike `original`, delays messages after the faults end.
+    /// Whether shrinking has changed the `original` case so much that even a correct server could fail the liveness
+    /// check. For example, the cluster may have become too small.
     pub(super) fn is_unfair_to_liveness(&self, original: &Case) -> bool {
         self.options.nodes.count() < original.options.nodes.count().min(MIN_NODES)
             || (self.has_latency_after_faults() && !original.has_latency_after_faults())

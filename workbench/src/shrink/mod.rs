@@ -3,7 +3,7 @@
 //! The run's operations and faults are first written out as an editable scenario. A scenario with its flags and seed is
 //! a *case*. Each attempt removes or simplifies something in the case, and simulates the result in virtual time. The
 //! change is kept only if the run still has the same [`FailureKind`], so the result is always a run that was seen to
-//! fail. The kind can change in one situation: if an earlier failure stalled a reconfiguration, that failure is shrunk.
+//! fail. [`Shrunk::failure`] describes the only case in which the kind of failure changes.
 //!
 //! The first attempts are the coarsest: they keep only the operations involved in a violation, or remove a whole kind
 //! of fault, a period of the run, or a node. Then single operations, faults and slow messages are removed by delta
@@ -92,8 +92,8 @@ const MAX_SCENARIO_LINES: usize = 40;
 pub struct Shrunk {
     /// The flags, seed and scenario of the run.
     pub case: Case,
-    /// How the run fails. The original run failed in the same way, except that a stalled reconfiguration may turn out
-    /// to be a failed liveness check.
+    /// How the run fails. The original run failed in the same way, with one exception. If a reconfiguration stalled,
+    /// the cluster may get stuck without that reconfiguration too. The failure then becomes a failed liveness check.
     pub failure: FailureKind,
     /// A description of the original run's size.
     pub from: String,
@@ -109,8 +109,8 @@ impl Shrunk {
         self.failure == MISSED_TARGETS
     }
 
-    /// The options of the smallest run. `options` and `seed` describe the original run. In the returned options, the
-    /// command that reproduces the run is the command that shrinks the original run.
+    /// Returns the options of the smallest run, given the `options` and `seed` of the original run. The smallest run is
+    /// reproduced by shrinking the original run again, so the returned options include that shrink command.
     ///
     /// Fails if the shrunk scenario cannot be parsed, which would be a bug.
     pub fn options(&self, options: &Options, seed: u64) -> Result<Options, Error> {
@@ -223,9 +223,7 @@ impl Shrunk {
     }
 }
 
-/// The explanation's first paragraph. `interrupting` lists the outages that interrupted an operation. If the paragraph
-/// omits any of them, it is rebuilt with the first few of them, and without the outages that ended before the
-/// violation.
+/// The explanation's first paragraph, adjusted to mention the outages that interrupted an operation.
 fn first_paragraph(
     mut explanation: Explanation,
     info: &RunInfo,

@@ -21,7 +21,7 @@ pub struct Search<J> {
     pub judge: J,
     /// Candidates with a longer outage than this are skipped.
     max_outage: Option<Duration>,
-    /// Whether a run costs many messages even if it has few steps. If so, it pays to shorten the run early.
+    /// Whether the nodes send many messages even between steps, such as heartbeats. If so, shortening the run pays off.
     pub is_time_expensive: bool,
     /// Whether `keep_if_fails_with_some_seed` tries other seeds after the case's own seed.
     pub tries_other_seeds: bool,
@@ -35,7 +35,7 @@ pub struct Search<J> {
     pub invocations: Vec<(Time, usize)>,
     /// How many candidates have been tried, including those whose outcome was already known.
     pub runs: usize,
-    /// Caches how each rejected candidate failed, if it did, by fingerprint. The search often proposes a case twice.
+    /// The outcome of each rejected candidate, by fingerprint. The search often proposes the same case twice.
     rejected: BTreeMap<u64, Option<FailureKind>>,
 }
 
@@ -150,8 +150,8 @@ impl<J: Judge> Search<J> {
         Ok(other)
     }
 
-    /// Keeps the first of `cases` that fails in the same way. Stops early if it reaches a case that equals the current
-    /// best case, so `cases` must be ordered simplest first.
+    /// Keeps the first case that fails in the same way. `cases` must be ordered simplest first, because the loop stops
+    /// when it reaches the current best case.
     pub(super) fn keep_first_that_fails(
         &mut self,
         cases: impl IntoIterator<Item = Case>,

@@ -79,8 +79,8 @@ impl Judge for Simulator<'_> {
     }
 }
 
-/// Simulates and judges a case, and adds the run's cost, in messages, to `work`. Each of the `delays` sets one
-/// message's latency, matched by link and send time.
+/// Simulates and judges a case. The run's cost is measured in messages and added to `work`.
+/// Each entry of `delays` identifies a message by its link and send time, and sets that message's latency.
 pub fn attempt(program: &Program, case: &Case, delays: &[Delay], work: &mut u64) -> Attempt {
     let Case { options, seed, scenario } = case;
     let mut plan = options.complete_plan(Plan::written(scenario, options.workers(), *seed), *seed);

@@ -99,8 +99,8 @@ pub fn caveats(program: &Program, options: &Options, seed: u64) -> Result<Vec<Ca
     compare(program, options, seed, Cursor::new(written.take()))
 }
 
-/// Simulates a seed again, and compares the run with the `journal` of the first run. The second run doesn't call the
-/// server's `show` method, which exposes its state. If that method has side effects, the runs may therefore differ.
+/// Simulates a seed again, and compares the run with the `journal` of the first run. The second run never calls the
+/// server's `show` method, so a side effect in `show` can make the runs differ.
 ///
 /// Fails if the run cannot be started, or stalls.
 pub fn compare(

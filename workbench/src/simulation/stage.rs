@@ -35,7 +35,7 @@ impl Stage {
         })
     }
 
-    /// A stage with `flags` as its challenge. They are space-separated flags for `workbench test`, without `--bin`.
+    /// Creates a stage with its own challenge. Write `flags` as you would for `workbench test`, but omit `--bin`.
     pub fn with_flags(name: &str, flags: &str) -> Stage {
         Stage { name: name.to_owned(), flags: flags.to_owned() }
     }
@@ -84,9 +84,8 @@ impl Stage {
     }
 }
 
-/// The root of the repository in which the tests run. It is looked up at run time, because cargo doesn't rebuild after
-/// the repository is copied or renamed, so a compiled-in path may be stale. Outside the repository, this falls back to
-/// the workspace in which this crate was built.
+/// Finds the root of the repository in which the tests run. The path from compile time is only a fallback. That path
+/// may be stale, because cargo doesn't rebuild after the repository is copied or renamed.
 fn workspace_root() -> PathBuf {
     let package = env::var_os("CARGO_MANIFEST_DIR").map(PathBuf::from);
     let start = package.or_else(|| env::current_dir().ok()).unwrap_or_default();

@@ -24,8 +24,8 @@ const STRAY_TASK: &str = "A task from tokio::spawn read the wall clock. The simu
 const SERVICE: &str = "A node called a service, such as lin-kv. Services never crash and are never partitioned, so \
                        relying on one avoids the problem of consensus.";
 
-/// Returns a warning for each unsimulated feature that the nodes used, such as threads or files. Also returns a warning
-/// for each of the `caveats`, unless such a feature already explains it.
+/// Warns about each unsimulated feature that the nodes used, such as threads or files. Also warns about the `caveats`
+/// that these features don't explain.
 pub fn warnings(program: &Program, caveats: &[Caveat]) -> Vec<String> {
     let uses = |used| program.has_used(used);
     let differs = caveats.iter().any(|caveat| matches!(caveat, Caveat::OtherRun(_)));
@@ -53,12 +53,10 @@ pub fn warnings(program: &Program, caveats: &[Caveat]) -> Vec<String> {
     named.map(|(_, text)| text.to_owned()).chain(unexplained).collect()
 }
 
-/// The remark to print if a node has called a service, such as `lin-kv`. Returns `None` unless the run is known to test
-/// consensus.
+/// The remark to print if a node has called a service, such as `lin-kv`. Only a test of consensus gets this remark.
 ///
-/// A run with a liveness check normally tests consensus. There are two exceptions: a run with `--excuse-outages` tests
-/// atomic commit, where services are allowed, and a scenario could test either problem. But with `--churn`, even those
-/// runs count as consensus tests.
+/// A run with a liveness check usually tests consensus. But it may test atomic commit instead, where services are
+/// allowed, so the remark is omitted when in doubt.
 pub fn remark_on_service_call(options: &Options) -> Option<String> {
     let may_be_atomic_commit = options.targets.excuse_outages || options.scenario.is_some();
     let is_about_consensus = options.added().churn || !may_be_atomic_commit;

@@ -21,7 +21,6 @@ pub fn folders(root: &Path) -> Result<Vec<Store>, Error> {
     Ok(newest_first(folders.into_iter().flatten()))
 }
 
-/// The runs and sweeps in one workload's folder, unordered, with their start times.
 fn folders_of_group(group: &Path) -> Result<Vec<(DateTime<Utc>, Store)>, Error> {
     let folders = sub_folders(group)?.into_iter().filter_map(|path| {
         let time = began(&path.file_name()?.to_string_lossy())?;

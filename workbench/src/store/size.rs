@@ -27,8 +27,7 @@ pub(crate) struct Folder {
     pub bytes: u64,
 }
 
-/// The runs and sweeps in the store `root`, newest first. Only `sweep/` and the workloads' folders count, so a run that
-/// the user has moved elsewhere is omitted.
+/// The runs and sweeps in the store at `root`, newest first. Omits any that the user has moved to a custom folder.
 pub(crate) fn folders(root: &Path) -> Result<Vec<Folder>, Error> {
     let names = WorkloadKind::value_variants().iter().map(|workload| workload.name());
     let mut groups: BTreeSet<PathBuf> =

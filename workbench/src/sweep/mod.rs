@@ -179,7 +179,7 @@ pub fn judge_seed(program: &Program, options: &Options, seed: u64) -> SeedOutcom
     judged.unwrap_or_else(|error| SeedOutcome::without_verdict(seed, &error))
 }
 
-/// Saves a failing run of real processes. They aren't deterministic, so the same seed may not fail again.
+/// Saves a failing run of real processes. Such runs aren't deterministic, so the same seed may not fail again.
 #[derive(Clone, Default)]
 pub(crate) struct FirstFailure(Arc<Mutex<Option<(SeedOutcome, ProcessRun)>>>);
 

@@ -1,4 +1,4 @@
-//! Causal broadcast: if value A happened before value B, every node *delivers* A (makes it readable) before B.
+//! Causal broadcast: if value A happened before value B, every node *delivers* A first. To deliver is to make readable.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -93,8 +93,8 @@ impl Server {
         }
     }
 
-    /// Prevents a stale read by first writing a new value to a key that only this node uses. The service keeps each
-    /// node's operations in order, so the next read sees a state that is at least as recent as this write.
+    /// Prevents a stale read by writing a new value to this node's own key. The service keeps each node's operations in
+    /// order, so this node's next read can't see a state from before that write.
     async fn catch_up(&self) -> Result<()> {
         let value = {
             let mut reads = self.reads.lock();

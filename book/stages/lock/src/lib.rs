@@ -72,7 +72,7 @@ impl Handler for Server {
 }
 
 impl Server {
-    /// Takes the lock. If it is held, waits for `LEASE` first. Fails if another request changes the lock meanwhile.
+    /// Takes the lock, even from a holder, who first gets `LEASE` to finish. Fails if the lock changes in the meantime.
     async fn acquire(&self) -> Result<Response> {
         let lock = self.read().await?;
         if lock.is_held {

@@ -128,7 +128,7 @@ impl Server {
 
     /// Collects promises from a majority, and returns the latest proposal that any of those nodes has accepted.
     async fn phase_1(&self, key: u64, ballot: Ballot) -> Result<Proposal> {
-        // Save this node's promise first. New ballots exceed that promise, so none is reused, even after a restart.
+        // Save this node's promise first. Even after a restart, it will then pick a higher ballot, not reuse this one.
         let Response::PrepareOk { accepted, .. } = self.prepare(key, ballot.clone()) else {
             return Err(preempted());
         };
@@ -157,8 +157,8 @@ impl Server {
         Ok(())
     }
 
-    /// Sends a request to every peer, and waits for success from a majority, which includes this node. Returns the
-    /// peers' successful replies, or `None` if too few peers succeed.
+    /// Sends a request to every peer, and waits until a majority has succeeded. This node counts towards the majority.
+    /// Returns the peers' successful replies, or `None` if too few peers succeed.
     async fn ask_majority(&self, request: &Request) -> Option<Vec<Response>> {
         let cluster_size = self.node.peers().len() + 1;
         let mut replies = self.node.rpc_peers(request, RPC_TIMEOUT);
@@ -212,8 +212,8 @@ impl Server {
     }
 }
 
-/// Whether a response grants this request. After a restart, this node can receive late replies to requests from before
-/// the restart. Comparing the key and the ballot filters out those replies.
+/// Whether `response` grants `request`. The key and the ballot must match, because the response could be a late reply
+/// to a different request, which this node sent before a restart.
 fn is_granted(request: &Request, response: &Response) -> bool {
     match (request, response) {
         (Request::Prepare { key, ballot }, Response::PrepareOk { key: k, ballot: b, .. }) => {

@@ -8,8 +8,8 @@
 //! ```
 //!
 //! A transaction sees exactly the writes that were committed before its start timestamp. That is *snapshot isolation*.
-//! It is weaker than serializability, because it allows *write skew*: two concurrent transactions both commit, although
-//! each reads a key that the other writes.
+//! It is weaker than serializability, because it allows *write skew*. For example, one transaction reads x and writes
+//! y, while another reads y and writes x. Both commit, although neither sees the other's write.
 //!
 //! A crashed coordinator can't block other nodes. Each transaction's outcome goes into a write-once *commit record*. A
 //! node that has waited too long for a lock tries to write "aborted" to the lock holder's record. Then the node applies
@@ -53,7 +53,7 @@ impl Coordinator {
         }
     }
 
-    /// Tries to commit a transaction under a new ID. Returns the fetched lists, or `None` if the attempt was aborted.
+    /// Tries to commit a transaction under a new ID. Returns the lists that it read, or `None` if it was aborted.
     async fn attempt(&self, txn: &Txn) -> Option<BTreeMap<Key, List>> {
         let id = self.services.timestamp().await;
         let mut appends = appends_by_key(txn);
@@ -93,7 +93,7 @@ impl Coordinator {
         loop {
             let row: Row = self.services.read(key).await;
             match row.holder() {
-                // Wait for a holder that started earlier, because its write may belong in this transaction's snapshot.
+                // The lock's holder started before this transaction, so its write may belong in the snapshot. Wait.
                 Some(holder) if holder < id => self.wait_or_resolve(key, holder).await,
                 _ => return row.list_at(id),
             }
@@ -108,7 +108,7 @@ impl Coordinator {
             match row.holder() {
                 Some(holder) if holder != lock.txn => self.wait_or_resolve(key, holder).await,
                 Some(_) => return true,
-                // The lock is free but wasn't granted: another transaction wrote the key after this one started.
+                // The lock is free but wasn't granted, so someone has written the key since this transaction started.
                 None => return false,
             }
         }

@@ -69,7 +69,7 @@ impl Row {
 
     /// Phase 2: applies or discards a transaction's appends, and releases its lock.
     pub fn finish(&mut self, id: TxnId, outcome: Outcome) {
-        // Some node may have released this transaction's lock already, and another transaction may hold the lock now.
+        // Release the lock only if this transaction still holds it. Another transaction may have the lock by now.
         let Some(lock) = self.lock.take_if(|lock| lock.txn == id) else { return };
         if let Outcome::Committed(commit_ts) = outcome {
             self.versions.push(Version { commit_ts, appends: lock.appends });

@@ -33,7 +33,7 @@ pub struct Ballot {
     node: String,
 }
 
-/// A write. Ordered by ballot. The value breaks ties, because concurrent writes at one node can share a ballot.
+/// A write. Ordered by ballot, and then by value, because two concurrent writes at one node can get the same ballot.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Proposal {
     ballot: Ballot,
@@ -123,8 +123,8 @@ impl Server {
         Ok(())
     }
 
-    /// Sends a request to every peer, and waits for success from a majority, which includes this node. Returns the
-    /// peers' successful replies, or `None` if too few peers succeed.
+    /// Sends a request to every peer, and waits until a majority has succeeded. This node counts towards the majority.
+    /// Returns the peers' successful replies, or `None` if too few peers succeed.
     async fn ask_majority(&self, request: &Request) -> Option<Vec<Response>> {
         let cluster_size = self.node.peers().len() + 1;
         let mut replies = self.node.rpc_peers(request, RPC_TIMEOUT);

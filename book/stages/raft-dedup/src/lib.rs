@@ -85,8 +85,8 @@ impl Server {
             // An attempt can fail immediately, such as when no leader is known, so wait before the next attempt.
             sleep(BACKOFF).await;
         }
-        // The outcome is unknown even if every attempt was rejected: the network may have duplicated a request, and the
-        // duplicate may have succeeded.
+        // Even if every attempt was rejected, the outcome is unknown. The network may have duplicated a request, and
+        // the duplicate may have succeeded.
         let text = "no attempt was acknowledged, but the transaction may still take effect";
         Err(Error::new(ErrorCode::Timeout, text))
     }

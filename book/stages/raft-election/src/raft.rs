@@ -9,7 +9,7 @@ use tokio::time::Instant;
 
 use crate::messages::{AppendEntries, RequestVote, Response};
 
-/// The minimum election timeout. Each actual timeout is chosen at random, between this value and twice this value.
+/// The minimum election timeout. Each actual timeout is chosen at random, and can be up to twice as long.
 pub const ELECTION_TIMEOUT: Duration = Duration::from_millis(500);
 
 pub struct Raft {
@@ -31,7 +31,7 @@ pub struct Raft {
     count: u64,
 }
 
-/// The state that survives a restart. The node saves each change before sending any message that reflects the change.
+/// The state that survives a restart. The node always saves a change before it tells anyone about that change.
 #[derive(Default, Serialize, Deserialize)]
 struct Persistent {
     current_term: u64,

@@ -58,6 +58,6 @@ pub struct Entry {
 pub struct Conflict {
     /// The term of the follower's entry at `prev_log_index`, or `None` if its log is too short.
     pub term: Option<u64>,
-    /// The index of the follower's first entry in `term`. If `term` is `None`, the index just past the end of its log.
+    /// The index at which `term` starts in the follower's log. If `term` is `None`, this is the log's last index + 1.
     pub index: usize,
 }

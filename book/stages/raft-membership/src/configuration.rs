@@ -11,7 +11,7 @@ pub struct Configuration {
     /// The `version` from the client's `Reconfigure` request. The initial members have version 0.
     pub version: u64,
     pub members: Members,
-    /// Set only during a change, in a *joint configuration*. A quorum then needs a majority of each set of members.
+    /// Set only during a change. In this *joint configuration*, a quorum needs a majority of each set of members.
     pub old_members: Option<Members>,
 }
 
@@ -28,7 +28,7 @@ impl Configuration {
         self.voters().any(|voter| voter == id)
     }
 
-    /// Whether `agrees` returns true for a quorum of nodes.
+    /// Whether the nodes that agree form a quorum.
     pub fn is_quorum(&self, agrees: impl Fn(&str) -> bool) -> bool {
         self.quorum_value(agrees)
     }

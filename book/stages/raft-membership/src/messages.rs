@@ -29,8 +29,8 @@ pub enum Response {
     PreVoteOk { term: u64, vote_granted: bool },
     RequestVoteOk { term: u64, vote_granted: bool },
     AppendEntriesOk { term: u64, success: bool, conflict: Option<Conflict> },
-    // The Raft paper omits `success`. But when a follower rejects a delayed snapshot from an earlier term, its reply
-    // carries the current term. Without `success`, the leader would mistake that reply for an acknowledgement.
+    // The Raft paper omits `success`, but the term alone isn't enough. A follower may reject a delayed snapshot from an
+    // earlier term. Its reply carries the current term, so the leader would mistake the reply for an acknowledgement.
     InstallSnapshotOk { term: u64, success: bool },
 }
 
@@ -88,6 +88,6 @@ pub struct Snapshot {
 pub struct Conflict {
     /// The term of the follower's entry at `prev_log_index`, or `None` if its log is too short.
     pub term: Option<u64>,
-    /// The index of the follower's first entry in `term`. If `term` is `None`, the index just past the end of its log.
+    /// The index at which `term` starts in the follower's log. If `term` is `None`, this is the log's last index + 1.
     pub index: usize,
 }

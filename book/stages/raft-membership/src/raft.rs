@@ -21,7 +21,7 @@ use crate::lists::Txn;
 use crate::messages::{AppendEntries, Conflict, Entry, Request, RequestVote, Response, Snapshot};
 use crate::session::Id;
 
-/// The minimum election timeout. Each actual timeout is chosen at random, between this value and twice this value.
+/// The minimum election timeout. Each actual timeout is chosen at random, and can be up to twice as long.
 pub const ELECTION_TIMEOUT: Duration = Duration::from_millis(500);
 /// The maximum number of entries in one request, even if the follower is far behind.
 const MAX_ENTRIES: usize = 64;
@@ -60,7 +60,7 @@ pub struct Raft {
     pending_changes: Vec<PendingChange>,
 }
 
-/// The state that survives a restart. The node saves each change before sending any message that reflects the change.
+/// The state that survives a restart. The node always saves a change before it tells anyone about that change.
 #[derive(Serialize, Deserialize)]
 struct Persistent {
     current_term: u64,
@@ -121,7 +121,7 @@ impl Raft {
     fn step_down(&mut self) {
         self.role = Role::Follower;
         self.leader_id = None;
-        // Drop the waiting clients. The next leader may replace their transactions with others at the same indexes.
+        // Drop the waiting clients. The next leader may overwrite the log entries that they are waiting for.
         self.waiting.clear();
         self.pending_reads.clear();
         self.pending_changes.clear();
@@ -175,7 +175,7 @@ impl Raft {
         reply(true)
     }
 
-    /// The election restriction (§5.4.1): the candidate's log must not be behind. Compare last terms, then indexes.
+    /// Election restriction (§5.4.1): the candidate's log must not be behind. A later last term beats a longer log.
     fn is_up_to_date(&self, request: &RequestVote) -> bool {
         (request.last_log_term, request.last_log_index) >= (self.last_term(), self.last_index())
     }
@@ -284,12 +284,12 @@ impl Raft {
         if changed {
             self.save();
         }
-        // Don't commit past the last index that this request covers. Later entries may differ from the leader's.
+        // This node's log is known to match the leader's log only up to `last_new_index`, so don't commit past it.
         self.commit(request.leader_commit.min(last_new_index));
         reply(true, None)
     }
 
-    /// The consistency check: returns a conflict unless this log has an entry with that index and term.
+    /// The consistency check: returns a conflict if the entry at `index` is missing, or has a different term.
     fn find_conflict(&self, index: usize, term: u64) -> Option<Conflict> {
         // Entries in the snapshot can't conflict: they are committed, and the leader has every committed entry.
         if index <= self.snapshot_index() {
@@ -343,7 +343,7 @@ impl Raft {
 
     /// Moves `next_index` back by a whole term at a time. Figure 2 moves it back by only one entry.
     fn backtrack(&mut self, peer: &str, conflict: Conflict) {
-        // If the leader has entries of the conflicting term, resume after the last one, which the follower has too.
+        // If the leader also has entries of the conflicting term, the two logs match up to the last of those entries.
         let has_term = |index: &usize| Some(self.term_at(*index)) == conflict.term;
         let last_shared = (self.snapshot_index()..=self.last_index()).rfind(has_term);
         let next_index = last_shared.map_or(conflict.index, |index| index + 1);
@@ -358,9 +358,9 @@ impl Raft {
         // look up an index that has been compacted into the snapshot.
         let index =
             self.configuration().quorum_value(|id| self.match_index(id)).max(self.commit_index);
-        // An entry of an earlier term can be overwritten even though a majority has it (§5.4.2, figure 8). So the
-        // leader waits until a majority has an entry of this term. Committing that entry also commits all earlier
-        // entries.
+        // An entry from an earlier term can be overwritten even though a majority has it (§5.4.2, figure 8).
+        // So the leader waits until a majority has an entry from the current term.
+        // Committing that entry also commits all earlier entries.
         if self.term_at(index) == self.current_term() {
             self.commit(index);
         }
@@ -410,7 +410,7 @@ impl Raft {
 
     fn save(&self) {
         self.node.disk().save(&self.persistent).expect("a disk that works");
-        // Invariant: two logs that end with the same entry are identical (§5.3), so they have the same configuration.
+        // If two logs end with the same index and term, they are identical (§5.3), so their configurations must match.
         let key =
             format!("configuration at entry {} of term {}", self.last_index(), self.last_term());
         self.node.claim(key, self.configuration());

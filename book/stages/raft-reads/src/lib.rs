@@ -89,8 +89,8 @@ impl Server {
             // An attempt can fail immediately, such as when no leader is known, so wait before the next attempt.
             sleep(BACKOFF).await;
         }
-        // The outcome is unknown even if every attempt was rejected: the network may have duplicated a request, and the
-        // duplicate may have succeeded.
+        // Even if every attempt was rejected, the outcome is unknown. The network may have duplicated a request, and
+        // the duplicate may have succeeded.
         let text = "no attempt was acknowledged, but the transaction may still take effect";
         Err(Error::new(ErrorCode::Timeout, text))
     }
@@ -180,7 +180,7 @@ impl Server {
 
     /// Sends one `AppendEntries`, and handles the reply. If the RPC fails, the next heartbeat serves as the retry.
     async fn append_entries(self: Arc<Self>, peer: String) {
-        // Get the heartbeat round before sending, so that the reply confirms only reads that arrived before the send.
+        // Get the heartbeat round before sending. The reply must not confirm a read that arrives after this point.
         let round = self.raft.lock().round();
         let Some(request) = self.raft.lock().append_entries_request(&peer) else { return };
         let last_sent = request.prev_log_index + request.entries.len();

@@ -1,8 +1,8 @@
 //! Raft, part 2: the leader executes transactions, and replicates its whole state.
 //!
-//! The leader executes a transaction, and commits it once a majority has saved the resulting state in the same term.
-//! Every later leader has the transaction too. To win, a candidate needs a vote from some node in that majority, and
-//! that node votes only if the candidate's state is at least as up to date as its own.
+//! The leader executes a transaction, and commits it once a majority has saved the new state during this leader's term.
+//! Every later leader has the transaction too, because a candidate needs a vote from some node in that majority.
+//! A node votes only for a candidate whose state is at least as up to date as the node's own state.
 //!
 //! - `raft.rs` has the rules: figure 2 of the paper. Read it first.
 //! - `messages.rs` has the requests and replies.

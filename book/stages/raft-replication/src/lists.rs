@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-/// The lists, by key. Keys are strings, because serde can't read integer keys inside a tagged enum, such as a message.
+/// The lists, by key. Keys are strings, because messages are tagged enums, in which serde can't read integer map keys.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Lists(BTreeMap<String, Vec<u64>>);
 
@@ -25,7 +25,7 @@ impl Lists {
 
 pub type Txn = Vec<Operation>;
 
-/// One step of a transaction. A read has a key and the list that was read. An append has a key and an element.
+/// One step of a transaction. In JSON, a read is `["r", key, list]`, and an append is `["append", key, element]`.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(untagged, expecting = r#"expected ["r", key, null] or ["append", key, element]"#)]
 pub enum Operation {

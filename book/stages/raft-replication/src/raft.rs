@@ -11,7 +11,7 @@ use tokio::time::Instant;
 use crate::lists::Txn;
 use crate::messages::{AppendEntries, RequestVote, Response, State};
 
-/// The minimum election timeout. Each actual timeout is chosen at random, between this value and twice this value.
+/// The minimum election timeout. Each actual timeout is chosen at random, and can be up to twice as long.
 pub const ELECTION_TIMEOUT: Duration = Duration::from_millis(500);
 
 pub struct Raft {
@@ -30,11 +30,11 @@ pub struct Raft {
 
     // Volatile state of a leader.
     progress: BTreeMap<String, Progress>,
-    /// For each uncommitted transaction, by index: the channel to its client, and the result to send on commit.
+    /// The clients that are waiting for a commit, by transaction index. Each has a channel and the result to send.
     waiting: BTreeMap<usize, (oneshot::Sender<Txn>, Txn)>,
 }
 
-/// The state that survives a restart. The node saves each change before sending any message that reflects the change.
+/// The state that survives a restart. The node always saves a change before it tells anyone about that change.
 #[derive(Default, Serialize, Deserialize)]
 struct Persistent {
     current_term: u64,
@@ -65,7 +65,7 @@ impl Raft {
             self.save();
             self.role = Role::Follower;
             self.leader_id = None;
-            // Drop the waiting clients. The next leader may replace their transactions with others at the same indexes.
+            // Drop the waiting clients. The next leader may overwrite the log entries that they are waiting for.
             self.waiting.clear();
         }
     }
@@ -102,7 +102,7 @@ impl Raft {
         if self.persistent.voted_for.as_ref().is_some_and(|id| *id != request.candidate_id) {
             return reply(false);
         }
-        // The election restriction (§5.4.1): the candidate's log must not be behind. Compare last terms, then indexes.
+        // Election restriction (§5.4.1): the candidate's log must not be behind. A later last term beats a longer log.
         if (request.last_log_term, request.last_log_index) < (self.last_term(), self.last_index()) {
             return reply(false);
         }
@@ -212,8 +212,8 @@ impl Raft {
         indexes.push(self.last_index());
         indexes.sort();
         let index = indexes[indexes.len() - majority(&self.node)];
-        // A follower may have acknowledged `index` but kept a newer state from a deposed leader. In that case, `index`
-        // is from an earlier term. Committing it does nothing, because clients wait only for this term's transactions.
+        // A follower can acknowledge `index` but keep a deposed leader's newer state. This happens only if `index` is
+        // from an earlier term. No client is waiting for such an index, so committing it has no effect.
         self.commit(index);
     }
 

@@ -17,7 +17,7 @@ pub struct DedupLists {
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct Client {
     first_pending: Sequence,
-    /// The results that the client may still need. It has stopped waiting for transactions before `first_pending`.
+    /// The results that the client may still need. Results numbered below `first_pending` are discarded.
     results: Vec<(Sequence, Txn)>,
 }
 

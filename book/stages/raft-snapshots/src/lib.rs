@@ -103,8 +103,8 @@ impl Server {
             // An attempt can fail immediately, such as when no leader is known, so wait before the next attempt.
             sleep(BACKOFF).await;
         }
-        // The outcome is unknown even if every attempt was rejected: the network may have duplicated a request, and the
-        // duplicate may have succeeded.
+        // Even if every attempt was rejected, the outcome is unknown. The network may have duplicated a request, and
+        // the duplicate may have succeeded.
         let text = "no attempt was acknowledged, but the transaction may still take effect";
         Err(Error::new(ErrorCode::Timeout, text))
     }
@@ -195,7 +195,7 @@ impl Server {
     /// Sends one `AppendEntries` or `InstallSnapshot`, and handles the reply. If the RPC fails, the next heartbeat
     /// serves as the retry.
     async fn replicate(self: Arc<Self>, peer: String) {
-        // Get the heartbeat round before sending, so that the reply confirms only reads that arrived before the send.
+        // Get the heartbeat round before sending. The reply must not confirm a read that arrives after this point.
         let round = self.raft.lock().round();
         let Some((request, last_sent)) = self.raft.lock().next_request(&peer) else { return };
         let reply = self.node.rpc(&peer, &request, RPC_TIMEOUT).await;

@@ -92,8 +92,8 @@ impl Coordinator {
         self.log.lock().entries().clone()
     }
 
-    /// Finishes a transaction after a restart. If the log has no outcome, the transaction's appends haven't been
-    /// applied to any key, so aborting is safe.
+    /// Finishes a transaction after a restart. If the log has no outcome, aborts the transaction. That is safe, because
+    /// none of its appends have been applied yet.
     pub async fn recover(&self, id: TxnId, entry: Entry) {
         self.finish(id, &entry.keys, entry.outcome.unwrap_or(Outcome::Aborted)).await;
     }

@@ -21,8 +21,8 @@ impl Renderer for Pages {
     fn render(&self, context: &RenderContext) -> mdbook_renderer::errors::Result<()> {
         let source = context.source_dir();
         let mut context = context.clone();
-        // Stop mdBook from copying files, by telling it that the still empty output folder is the source folder.
-        // mdBook has already loaded the pages, so it still renders them.
+        // Point mdBook's source folder at the output folder. That folder is still empty, so mdBook copies nothing. The
+        // pages are already loaded, so they are rendered anyway.
         context.config.book.src = context.config.build.build_dir.clone();
         HtmlHandlebars::new().render(&context)?;
         for file in files(&source)?.iter().filter(|file| file.extension() != Some("md".as_ref())) {

@@ -67,7 +67,6 @@ impl Server {
     }
 }
 
-/// The modification time of each of the book's source files.
 fn times(book: &Path) -> BTreeMap<PathBuf, SystemTime> {
     // A file that cannot be read counts as absent.
     ["book.toml", "src", "theme"]
@@ -81,7 +80,6 @@ fn times(book: &Path) -> BTreeMap<PathBuf, SystemTime> {
         .collect()
 }
 
-/// Responds to a request with a file of the book, or with the book's version.
 fn answer(path: &str, pages: &Path, version: u64) -> HttpResponse {
     if path == VERSION {
         return HttpResponse { status: 200, kind: "text/plain", bytes: version.to_string().into() };

@@ -63,8 +63,8 @@ impl Book {
         Ok(names)
     }
 
-    /// Checks the book against `made`: the output, picture or recorded run that a test has just produced. `name` is
-    /// what the marks call it. Fails if a block with that name is outdated, or if there is no such block.
+    /// Checks that the book shows what a test has just produced: an output, a picture or a recorded run. Compares
+    /// `made` with every block whose mark refers to `name`. Fails if a block is outdated, or if there is no such block.
     pub fn keep(&self, name: &str, made: &str) -> Result<(), String> {
         let mut problems = Vec::new();
         let (mut is_shown, mut asset) = (false, None);
@@ -106,8 +106,7 @@ impl Book {
         none_or(&check::redirects::problems(&self.repository)?)
     }
 
-    /// Compares each mark's block with `wanted(mark)`, and returns the problems. Skips the mark if `wanted` returns
-    /// `None`. If `accepts` is set, outdated blocks are updated instead of reported.
+    /// Checks or updates the blocks of a page. `wanted` returns the correct block for a mark, or `None` to skip it.
     fn update(
         &self,
         page: &str,

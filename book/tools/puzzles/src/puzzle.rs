@@ -33,7 +33,8 @@ pub struct Puzzle {
     /// The simulated time, in seconds, at which the player takes over. Steps can't be added before this time. The
     /// default is just after the first request.
     pub opens_at: Option<f64>,
-    /// Patterns for the steps that the player may add, such as `{ do = "cut" }`. A step must match one pattern in full.
+    /// Patterns for the steps that the player may add. For example, `{ do = "cut" }` allows any `cut` step. A step
+    /// matches a pattern if it has all of the pattern's keys and values.
     pub allows: Vec<Map<String, Json>>,
     /// The shortest known solution.
     pub solution: Vec<LabStep>,

@@ -108,8 +108,8 @@ impl Make {
         }
     }
 
-    /// Returns the stdout of `make compare`, without the leading empty line. `from` is the baseline's name and program.
-    /// `to` is the program to compare with it; its name comes from `MODULE=`.
+    /// Returns the stdout of `make compare`, without the leading empty line. The argument `from` is the baseline, given
+    /// as a name and a program. The argument `to` is the program of the stage in `MODULE=`.
     ///
     /// Panics if the flags are invalid. Only tests call this.
     pub fn compares(&self, from: (&str, &Program), to: &Program) -> String {

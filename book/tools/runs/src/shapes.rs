@@ -25,7 +25,6 @@ const NODE: f64 = 13.0;
 pub const COLOURS: &str = "svg { --paper: #fff; color: #222; background: var(--paper) } \
     @media (prefers-color-scheme: dark) { svg { --paper: #16181d; color: #ddd } }";
 
-/// One random partition of each shape, for a cluster of `nodes` nodes.
 fn partitions(nodes: usize, seed: u64) -> impl Iterator<Item = Partition> {
     let nodes = NodeNames::numbered(nodes);
     SHAPES
@@ -73,7 +72,6 @@ fn draw(svg: &mut String, partition: &Partition) {
         for other in one + 1..nodes {
             let heard =
                 partition.reachable_from(one, other) && partition.reachable_from(other, one);
-            // A blocked link is dotted and pale.
             let look = if heard { "" } else { " stroke-dasharray=\"1 5\" stroke-opacity=\"0.4\"" };
             let ((x1, y1), (x2, y2)) = (place(one), place(other));
             let _ = write!(

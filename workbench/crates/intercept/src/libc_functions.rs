@@ -217,8 +217,7 @@ fn monotonic_time(system: &dyn System) -> std::time::Duration {
 /// mimalloc reads the clock to decide when to free memory, and this function turns that off. Every read advances the
 /// simulated clock a little, so a node's time would otherwise depend on the state of the heap.
 ///
-/// The first read of the simulated clock calls this function. No node is running yet at that point, because tokio
-/// already reads the clock while it builds a runtime.
+/// This function takes effect before any node runs, because tokio reads the simulated clock while it builds a runtime.
 #[cfg(feature = "mimalloc")]
 fn stop_allocator_from_reading_the_clock() {
     use mimalloc as _;

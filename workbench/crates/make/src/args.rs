@@ -97,9 +97,8 @@ impl MakeArgs<'_> {
         taken
     }
 
-    /// Whether a variable is set and applies to the goal. If two variables exclude each other, the one on the command
-    /// line wins. For example, `MODULE=` on the command line overrules `BIN` in the environment, because that `BIN` was
-    /// probably set for some other tool.
+    /// Whether a variable is set and applies to the goal. If two variables conflict, the one on the command line wins.
+    /// For example, `make run MODULE=echo` ignores `BIN` in the environment, which was probably set for another tool.
     fn applies(&self, goal: Goal, variable: Variable) -> bool {
         let is_maelstrom = goal == Goal::Run && self.value(Bench.name()) == "maelstrom";
         let is_overruled = match variable {

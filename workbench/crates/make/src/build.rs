@@ -23,9 +23,9 @@ pub fn simulation_of(stage: &str) -> String {
     format!("{SIMULATION_PREFIX}{stage}")
 }
 
-/// Turns debug assertions off in the cargo example that simulates a stage. The example has almost no code of its own,
-/// so its assertions would only check the standard library. We can't use a cargo profile for this, because a profile
-/// would also turn off the assertions in the stage's library, which is in the same package.
+/// Turns off debug assertions in the cargo example that simulates a stage. The example has almost no code of its own,
+/// so they would only check the standard library. The stage's library must keep its assertions. A cargo profile can't
+/// treat the example and the library differently, because they are in the same package.
 const WITHOUT_ASSERTIONS: [&str; 2] = ["-Cdebug-assertions=off", "-Coverflow-checks=on"];
 
 /// How much a simulation executable is optimised.
@@ -126,7 +126,7 @@ fn output_folder(mut command: Command, packages: &str) -> Result<PathBuf, MakeEr
     Ok(folder.strip_prefix(here).unwrap_or(folder).to_owned())
 }
 
-/// The last program that cargo's JSON messages name.
+/// The path of the last executable in cargo's JSON messages.
 fn last_program(messages: &str) -> Option<&Path> {
     let (_, rest) = messages.rsplit_once(r#""executable":""#)?;
     rest.split('"').next().map(Path::new)

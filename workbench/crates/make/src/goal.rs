@@ -127,8 +127,8 @@ impl Goal {
 }
 
 impl Variable {
-    /// The name of the corresponding environment variable. We read `MODULE` and `WORKLOAD` from the environment, but
-    /// not their synonyms `STAGE` and `CHALLENGE`, because other programs may set those names.
+    /// The name of this variable in the environment. The names `STAGE` and `CHALLENGE` work only on the command line,
+    /// because other programs may set them in the environment.
     pub(crate) fn environment_name(self) -> &'static str {
         if self == Variable::Challenge { "WORKLOAD" } else { self.name() }
     }

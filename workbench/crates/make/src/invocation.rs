@@ -120,8 +120,8 @@ impl Invocation {
         if self.draws() { run.with(Draw, "yes") } else { run }
     }
 
-    /// Returns the flags for `SEED=` and `FAULTS=`, followed by `more`, the words of `FLAGS=`. `more` comes last,
-    /// because it may end with `--` and the node's arguments.
+    /// Converts `SEED=` and `FAULTS=` to flags, and appends the words in `more`. Callers pass the words of `FLAGS=`,
+    /// which must come last because they may end with `--` and the node's arguments.
     pub fn added_flags(&self, more: &[String]) -> Vec<String> {
         let mut flags = vec![];
         for (flag, variable) in [("--seed", Seed), ("--faults", Faults)] {

@@ -49,7 +49,7 @@ pub enum Standing {
     Joining,
     /// The node is an initial member, or the last acknowledged request named it.
     Member,
-    /// An acknowledged request left the node out. It is still running.
+    /// The node is still running, but an acknowledged request has left it out.
     Removed,
     /// The node and its disk are gone.
     Destroyed,
@@ -76,8 +76,8 @@ impl Membership {
         (0..self.0.len()).filter(|node| standings.contains(&self.0[*node])).collect()
     }
 
-    /// Redirects a client request from `node` to a member if `node` is a spare or destroyed. Otherwise, returns `node`.
-    /// Removed nodes still get requests, which models a client with an outdated list of servers.
+    /// Returns the node that a client contacts when it wants `node`. A spare or destroyed node is replaced by a member.
+    /// A removed node is not replaced, which models a client with an outdated list of servers.
     pub fn contact_for(&self, node: usize) -> usize {
         if !matches!(self.0[node], Standing::Spare | Standing::Destroyed) {
             return node;

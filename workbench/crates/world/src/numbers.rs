@@ -31,8 +31,8 @@ where
     }
 }
 
-/// Formats the error "expected `numbers`", where `numbers` describes the valid values. Adds a hint if the rejected
-/// `text` seems to have a unit or a comma, as in `20s` or `1,000`.
+/// Formats an error such as "expected a fraction from 0 to 1". The argument `numbers` describes the valid values.
+/// Adds a hint if the user's `text` seems to have a unit or a comma, as in `20s` or `1,000`.
 pub fn give(numbers: &str, text: &str) -> String {
     let begins_as_number = text.starts_with(|first: char| first.is_ascii_digit());
     let has_more = begins_as_number && text.parse::<f64>().is_err();

@@ -64,7 +64,8 @@ fn list_notes(typed: &Typed, expanded: &[OsString]) -> Vec<String> {
         _ => return vec![],
     };
     words.extend(expanded.iter().map(|word| word.display().to_string()));
-    // Without `--bin`, the words after `--` are workbench flags too. Drop the `--`, or `notes_on_lists` skips them.
+    // `notes_on_lists` stops reading at `--`. But without `--bin`, the words after `--` are workbench flags too.
+    // So in that case, remove the `--`.
     let flags = words.iter().filter(|word| *word != "--" || typed.has("--bin"));
     notes_on_lists(&flags.map(String::as_str).collect::<Vec<_>>())
 }

@@ -38,8 +38,8 @@ pub(super) struct SweepExample<'a> {
     options: &'a Options,
     sweep: &'a Store,
     failure: Option<SeedOutcome>,
-    /// The original failing run. Set only if it used real processes and can't be shrunk. It is kept because running the
-    /// same seed again may not reproduce the failure.
+    /// The original failing run, if it can't be shrunk. Only runs of real processes are kept here, because their seed
+    /// may not reproduce the failure.
     whole_run: Option<ProcessRun>,
     shrinking: Option<Shrinking<Smallest>>,
     /// The rows of the sweep's summary that describe the smallest run. Set when shrinking ends.

@@ -40,7 +40,7 @@ use crate::sweep::{Next, Sweep};
 /// After Ctrl-C, skip the report if the sweep has more runs than this. Smaller reports render in well under a second.
 const MAX_QUICKLY_RENDERED_RUNS: u64 = 10_000;
 
-/// After this time, a sweep prints the smallest failing run as soon as it is known, as well as in the summary.
+/// A sweep that lasts longer than this prints its smallest failing run early, without waiting for the summary.
 const LONG_SWEEP: Duration = Duration::from_secs(2);
 
 /// Simulates many runs on all cores, and prints a summary
@@ -178,8 +178,8 @@ fn check_nodes(
         Nodes::Simulated(program) => {
             let (program, options, seeds) = (program.clone(), options.clone(), seeds.clone());
             interrupt.run(move || {
-                // `check_server` can only find a problem with a seed that kills a node. Some seeds kill no node, so
-                // check twenty of them, which is enough in practice.
+                // `check_server` looks for state that would survive a kill, so it needs a seed that kills a node. Not
+                // every seed does. In practice, trying twenty seeds is enough.
                 let notes =
                     seeds.take(20).map(|seed| Ok(check_server(&program, &options, seed)?.note));
                 notes.filter_map(Result::<_, Error>::transpose).next().transpose()

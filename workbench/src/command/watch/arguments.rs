@@ -46,8 +46,8 @@ pub struct WatchArguments {
     #[arg(value_name = "STAGE")]
     words: Vec<String>,
 
-    /// The challenge to run. If omitted, runs use only the flags that you pass. If you pass no flags either, a stage
-    /// runs its own challenge
+    /// The challenge to run. By default, a stage runs its own challenge. If you pass flags but no challenge, only your
+    /// flags are used
     #[arg(long, value_name = "NAME")]
     challenge: Option<String>,
 

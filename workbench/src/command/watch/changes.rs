@@ -155,7 +155,7 @@ pub fn announcement(file: &Path) -> String {
     format!("{} has changed.", quoted(file.display()))
 }
 
-/// Whether `file` is a copy of the output of `watch`. Such a file contains the line `FILE has changed.` about itself.
+/// Whether `file` receives the output of `watch`. If `out.txt` does, it will contain the line `out.txt has changed.`
 fn is_transcript(file: &Path) -> bool {
     const MAX_BYTES: u64 = 10_000_000;
     let is_small = stamp_of(file).is_some_and(|stamp| stamp.length <= MAX_BYTES);
@@ -196,8 +196,7 @@ fn build_inputs(dep_info: &Path) -> Vec<OsString> {
     inputs.flat_map(with_manifest).map(OsString::from).collect()
 }
 
-/// Collects the files in `roots`, searching any folders up to `depth` levels deep. Inside a folder, skips entries for
-/// which `counts` returns false. Follows links, but searches each folder only once.
+/// Collects the files in `roots`, searching folders recursively. Follows links, but searches each folder only once.
 fn search(roots: &[PathBuf], counts: Filter, depth: usize) -> SourceFiles {
     let with_metadata = |path: PathBuf| fs::metadata(&path).ok().map(|metadata| (path, metadata));
     let (mut files, mut searched) = (SourceFiles::new(), BTreeSet::new());

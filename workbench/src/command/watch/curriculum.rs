@@ -31,7 +31,7 @@ pub struct Curriculum {
 pub struct RoundSetup {
     /// The complete flags of the round's runs.
     pub flags: Vec<String>,
-    /// A label with the matching tutorial challenge, if any, and the extra flags: `broadcast-3b with --loss 0.2`.
+    /// A label such as `broadcast-3b with --loss 0.2`. `None` if no tutorial challenge matches the flags.
     pub challenge: Option<String>,
     pub next: Option<NextChallenge>,
 }
@@ -65,9 +65,11 @@ impl Curriculum {
         let current =
             current.ok_or_else(|| Error::Asked(format!("there is no challenge `{name}`")))?;
         let listed = challenge_of(&challenges, &current.flags);
-        // Choose the challenge for commands that reproduce a run. The user may edit the stage's own challenge later, so
-        // prefer an identical tutorial challenge. The stage must refer to that challenge by name. A copy of its flags
-        // would give different runs, because `--draw` doesn't vary flags that a stage spells out.
+        // A command that reproduces a run includes a challenge's name. The user may edit the stage's own challenge
+        // later, so use the name of an identical tutorial challenge if possible.
+        //
+        // Equal flags aren't enough: the stage must also refer to the tutorial challenge by name. If the stage only
+        // copies the flags, `--draw` doesn't vary them, so the runs differ.
         let is_same = |listed: &&Challenge| {
             listed.flags == current.flags && current.began_as.as_ref() == Some(&listed.name)
         };
@@ -94,7 +96,6 @@ impl Curriculum {
         }
     }
 
-    /// The flags that the user added, without `--seed` and `--reproduce-with`.
     fn typed(&self) -> impl Iterator<Item = &str> {
         let words = self.flags.iter().map(String::as_str);
         without_flags(words, &["--seed", "--reproduce-with"], &[]).into_iter()

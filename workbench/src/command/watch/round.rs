@@ -127,8 +127,8 @@ impl<O: Observer> Round<'_, O> {
         .await
     }
 
-    /// Shrinks and reports the sweep's failure, and then judges the remaining seeds. Does the same for any more severe
-    /// failure that turns up. `built` is a sentence about the build time, and `warnings` are the compiler's warnings.
+    /// Shrinks and reports the sweep's failure, then resumes the sweep. Repeats this if a worse failure turns up.
+    /// `built` is a sentence such as "Built in 1.2 s." `warnings` holds the compiler's warnings.
     async fn explain_and_count(
         &self,
         mut swept: Swept,
@@ -153,8 +153,7 @@ impl<O: Observer> Round<'_, O> {
                 return Ok(RoundOutcome::broken("The sweep did not finish.", why));
             }
         }
-        // The terminal has already shown the explanation's text. Keep the text only if there is no report, because the
-        // web page then shows the text instead.
+        // The terminal has already shown this text. The web page needs it only if there is no report to show.
         let text = if explained.report.is_some() { String::new() } else { explained.text };
         Ok(RoundOutcome {
             headline: headline(&swept),
@@ -247,8 +246,8 @@ impl<O: Observer> Round<'_, O> {
         Ok(RoundOutcome { headline, ..outcome })
     }
 
-    /// Continues a sweep until the number of judged seeds reaches `seeds`, or a failure needs explaining. Returns
-    /// `Ok(Err(output))` if the sweep's process exits early.
+    /// Continues the sweep, and pauses at a failure that needs explaining. `seeds` is the total number of seeds to
+    /// judge, including those already judged. Returns `Ok(Err(output))` if the sweep's process exits early.
     async fn sweep(&self, swept: &mut Swept, seeds: u64) -> Result<Result<(), String>, Error> {
         // Resume at the first seed that has no outcome. Later seeds may have been judged already, because runs of real
         // processes finish in any order.

@@ -1,7 +1,7 @@
 //! Lets `workbench watch` accept the flags of `workbench test`.
 //!
-//! These flags are added to the flags of the current challenge, which can change during `watch`. Parsing them into
-//! [`Options`] must therefore wait. Clap only recognises the flags, and this module turns them back into words.
+//! The user's flags are added to the current challenge's flags. The challenge can change while `watch` runs, so the
+//! flags can't be parsed into [`Options`] at startup. Instead, this module keeps them as strings, to be parsed later.
 
 use clap::builder::Resettable::Reset;
 use clap::parser::ValueSource;
@@ -10,7 +10,7 @@ use world::compact::SortCompact;
 
 use crate::options::Options;
 
-/// The flags of a run, as words in their original order. `--help` omits them.
+/// The flags that the user typed, in order, such as `["--rate", "2"]`. They are hidden from `--help`.
 #[derive(Debug, Default)]
 pub struct RunFlags(pub Vec<String>);
 

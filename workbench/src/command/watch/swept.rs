@@ -1,5 +1,5 @@
-//! The state of the *sweep* (a test with many seeds) that `watch` runs after a change. `watch` pauses the sweep to
-//! *explain* a failure, which means shrinking and reporting it.
+//! After a change, `watch` runs a *sweep*: a test with many seeds. This module tracks the sweep's progress. When a run
+//! fails, `watch` pauses the sweep to *explain* the failure, which means shrinking and reporting it.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -38,9 +38,9 @@ impl FromArgMatches for WatchedPaths {
         for mut words in matches.get_occurrences::<PathBuf>("watch").into_iter().flatten() {
             let Some(first) = words.next() else { continue };
             // The first word is always a path to watch. A later word is an argument of the program in two cases:
-            // - The word names no existing file or folder.
-            // - The word is an absolute path, but the first word is relative. Nodes run in a different folder, so their
-            //   arguments need absolute paths. A switch to an absolute path therefore suggests an argument.
+            // - No such file or folder exists.
+            // - The paths switch from relative to absolute, as in `--watch lib /home/me/node.py`. Nodes run in a
+            //   different folder, so their arguments need absolute paths.
             let is_watched =
                 |word: &&PathBuf| word.exists() && (word.is_relative() || first.is_absolute());
             let (paths, arguments): (Vec<_>, Vec<_>) = words.partition(is_watched);

@@ -13,7 +13,7 @@ use super::node_arguments::{check_node_arguments, make_variable};
 /// after `--` belong to the node, and are not checked.
 pub fn check_words(command: &Command, words: &[&str]) -> Result<(), Error> {
     let mut own = super::own(words).iter();
-    // Reject make variables such as `SEED=1` for `watch`. It would otherwise read them as the name of a stage.
+    // `watch` would mistake a make variable such as `SEED=1` for the name of a stage, so reject such variables.
     let is_watch = command.get_name() == "watch";
     let variable = |word| make_variable(command, word).filter(|_| is_watch);
     match own.find_map(|word| mistake(word, |flag| has_flag(command, flag)).or(variable(word))) {

@@ -34,11 +34,11 @@ pub(super) fn check_node_arguments(command: &Command, words: &[&str]) -> Result<
     Err(Error::raw(ErrorKind::UnknownArgument, message))
 }
 
-/// Detects a node's flag that clap would misread as one of our short flags: `-host a` as `-h`, or `-name a` as `-n`.
-/// Returns the flag with its value, and the error message.
+/// Detects a flag that is meant for the node, but that clap would misread. For example, clap reads `-host` as `-h`.
+/// Returns the misread words and an error message.
 ///
-/// `-name` could also be a valid way to write `-n ame`. So it is rejected only if the caller has found another mistake
-/// on the command line (`has_mistake`).
+/// Clap reads `-name` as `-n ame`, which the user may have intended. So `-name` is rejected only if the command line
+/// has another mistake too.
 fn misread_flag(command: &Command, words: &[&str], has_mistake: bool) -> Option<(String, String)> {
     let own = super::own(words);
     let flags = flags_for_node(command, own).filter(|_| own.contains(&"--bin"))?;
@@ -66,8 +66,8 @@ pub(crate) fn note_on_node_arguments(command: &Command, words: &[&str]) -> Optio
 /// Finds the first flag that `command` doesn't have, which may be meant for the node. Returns that flag and the
 /// following words, up to the next known flag.
 pub(crate) fn flags_for_node<'a>(command: &Command, words: &'a [&'a str]) -> Option<&'a [&'a str]> {
-    // Clap reads `-workers` as `-w orkers`. Treat such a word as ours only if the attached value is valid. Our `-n`
-    // accepts any value, so validity proves nothing there. Assume that a word like `-name` is for the node.
+    // A short flag can have its value attached. `-wecho` is our flag, but `-workers` isn't: `orkers` is not a workload.
+    // This test doesn't work for `-n`, which accepts any value. So assume that a word like `-name` is for the node.
     let is_own = |word: &str| match flag_in(command, word) {
         Some((flag, Some(value))) if !word.starts_with("--") => {
             flag.get_value_delimiter().is_none() && accepts(flag, value)

@@ -76,10 +76,9 @@ pub(crate) fn window_of(
     (Window { from: first, to: end(&messages, first) }, None)
 }
 
-/// Chooses the window for a violation about one value. `messages` are that value's messages, and must not be empty.
+/// Chooses a window that shows the messages that carry one broadcast value. `messages` must not be empty.
 ///
-/// The window always includes `turning_point`, the time at which the violation starts. If all the messages fit into one
-/// diagram, the window also includes `last`, the time of the last relevant event.
+/// The violation starts at `turning_point`, and the last relevant event happens at `last`.
 fn value_window(messages: &[DiagramMessage], turning_point: Time, last: Time) -> Window {
     let before = messages.partition_point(|message| message.sent < turning_point);
     let skipped =
@@ -90,8 +89,7 @@ fn value_window(messages: &[DiagramMessage], turning_point: Time, last: Time) ->
     Window { from, to: if to < last { last + last.since(from) / 4 } else { to } }
 }
 
-/// Adds the messages that led to a violation to `subject`, the set of messages to draw. Returns a window that contains
-/// all of these messages, and the extended `subject`.
+/// Extends `subject` with the messages that led to the violation, and chooses a window that shows the whole subject.
 fn with_causes(
     messages: &[DiagramMessage],
     violation: &FirstViolation,
@@ -128,14 +126,14 @@ fn with_causes(
     (Window { from, to: last + margin(from, last) }, subject)
 }
 
-/// Takes the first missing value in `explanation`, and returns the earliest time at which a kill may have erased it. A
-/// kill isn't a message, so a window that is chosen only from messages could miss it.
+/// The earliest time at which a kill may have erased the first missing value. A window that is chosen only from
+/// messages could miss this kill.
 fn fatal_kill(explanation: &Explanation) -> Option<Time> {
     let missing = *explanation.of::<MissingValue>().first()?;
     missing.lacking.iter().filter_map(|lacking| Some(lacking.kill.as_ref()?.from)).min()
 }
 
-/// Selects the messages to draw: the messages that `focus` describes, together with their requests and replies.
+/// Selects the messages to draw.
 fn subject(messages: &[DiagramMessage], nodes: &NodeNames, focus: &Focus) -> Subject {
     let Focus { words, messages: shown } = focus.clone();
     let value = if let FocusMessages::Value(value) = shown { Some(value) } else { None };
@@ -166,7 +164,7 @@ fn arrives(message: &DiagramMessage, nodes: &NodeNames, arrivals: &[(String, Tim
     arrivals.iter().any(is_this)
 }
 
-/// The IDs of the matching messages, together with their requests and replies.
+/// The IDs of the matching messages. A request and its reply are always chosen together.
 fn choose(messages: &[DiagramMessage], matches: impl Fn(&DiagramMessage) -> bool) -> BTreeSet<u64> {
     let matching: Vec<&DiagramMessage> =
         messages.iter().filter(|message| matches(message)).collect();

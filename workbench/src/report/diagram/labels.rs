@@ -32,8 +32,8 @@ impl LabelPlacer {
         self.lines.push((from, to));
     }
 
-    /// Positions `text` on the line from `from` to `to`, at the free spot where the text covers the fewest other lines.
-    /// Returns the label's centre, or `None` if no spot is free or the text would cover too many lines.
+    /// Picks the best spot for `text` along a line, and returns the label's centre. Returns `None` if no spot is free,
+    /// or if the text would cover too many other lines.
     pub fn on_line(&mut self, text: &str, from: Point, to: Point) -> Option<Point> {
         let parts = [0.5, 0.4, 0.6, 0.32, 0.68, 0.25, 0.75, 0.2, 0.8];
         let points = parts.map(|part| Point {

@@ -17,8 +17,7 @@ pub struct Lanes<'a> {
 }
 
 impl<'a> Lanes<'a> {
-    /// Orders `nodes` so that nodes on the same side of a partition are adjacent where possible. If there is a ring
-    /// partition but no two-sided partition, uses the ring's order. Services are never partitioned, and come last.
+    /// Orders the lanes so that nodes that can reach each other during a partition are adjacent, where possible.
     pub fn new(
         names: &'a NodeNames,
         nodes: &BTreeSet<usize>,
@@ -68,16 +67,16 @@ impl<'a> Lanes<'a> {
     }
 }
 
-/// Whether the partition splits the nodes into two sides. `blocked` maps each node to the nodes that can't reach it.
-/// For the partition `a b | c`, it is `{a: [c], b: [c], c: [a, b]}`: two distinct lists that together cover all nodes.
+/// Whether the partition splits the nodes into two sides. In that case, each node blocks exactly the other side.
+/// For example, the partition `a b | c` has `blocked = {a: [c], b: [c], c: [a, b]}`.
 fn has_two_sides(partition: &PartitionRecord) -> bool {
     let sets: BTreeSet<&Vec<String>> = partition.blocked.values().collect_compact();
     let members = sets.iter().map(|set| set.len()).sum::<usize>();
     sets.len() == 2 && members == partition.blocked.len()
 }
 
-/// A node's sort key, with one bit per partition. The key keeps each side of a partition together where possible. For
-/// example, with two partitions whose sides are 0 and 1, the nodes are in Gray code order: 00, 01, 11, 10.
+/// A node's sort key. Each partition puts the node on side 0 or side 1. The key sorts these sides in Gray code order,
+/// which keeps more nodes of a side together. With two partitions, the order is 00, 01, 11, 10.
 fn place(node: &str, first: &str, partitions: &[&PartitionRecord]) -> Vec<bool> {
     let mut mirrored = false;
     let side = |partition: &&PartitionRecord| {

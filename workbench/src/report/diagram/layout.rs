@@ -24,7 +24,7 @@ const RIGHT: f64 = 42.0;
 pub const HEADLINE: f64 = 17.0;
 /// The distance from the top of the lifeline area to the first lifeline.
 const FIRST: f64 = 36.0;
-/// The gap between the end of a dropped message and its receiver's lifeline, if no wall is in the message's way.
+/// If a dropped message meets no wall, its line stops this far from the receiver's lifeline.
 const GATE_WIDTH: f64 = 15.0;
 /// The minimum width of an outage's bar, so that even an instant restart is visible.
 const MIN_OUTAGE_WIDTH: f64 = 4.0;

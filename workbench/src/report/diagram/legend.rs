@@ -71,7 +71,7 @@ pub fn signs(layout: &Layout) -> Vec<Sign> {
     signs
 }
 
-/// A message's symbol, and a second symbol if the message is a duplicate or is cut off at the picture's edge.
+/// The symbols for a message. Only a duplicate, or a message cut off at the picture's edge, has a second symbol.
 pub fn of(message: &DiagramMessage, shape: &Shape) -> (Sign, Option<Sign>) {
     match shape {
         Shape::Request(_) => (message.hands_over.map_or(Sign::Request, Sign::Value), None),

@@ -25,7 +25,7 @@ const EDGE: f64 = 15.0;
 const EDGE_NARROW: f64 = 9.0;
 /// The minimum width of the whole axis.
 const WHOLE: f64 = 860.0;
-/// The to-scale part of the axis is at least `LEAST_EACH * (moments + 1)` wide. This minimum is capped at `LEAST`.
+/// The width reserved for the gaps around the moments: `LEAST_EACH` per gap, but no more than `LEAST` in total.
 const LEAST: f64 = 300.0;
 const LEAST_EACH: f64 = 80.0;
 
@@ -156,8 +156,8 @@ impl Moment {
         moment
     }
 
-    /// Assigns a slot to each message sent at this moment. Instantaneous messages get consecutive slots, grouped by
-    /// sender. Their arrows cross other lifelines, so two arrows in the same slot could overlap.
+    /// Assigns a slot to each message sent at this moment. Slanted arrows in one step never share a slot, even if their
+    /// senders differ. These arrows cross other nodes' lifelines, so they could otherwise overlap.
     fn take_slots(&mut self, selection: &Selection, mut slots: Slots) {
         let mut order: Vec<usize> = self.starts.keys().copied().collect();
         order.sort_compact_by_key(|&index| selection.messages[index].sender());
@@ -254,8 +254,8 @@ impl Slots {
         *taken - 1
     }
 
-    /// Takes a step's first free slot for a message from `from` to `to`. For a client's request or a reply to a client,
-    /// `from == to`. These messages are drawn on the node's lifeline, so the node's other messages start after them.
+    /// Takes a slot for the start of a message. Messages between a node and its clients have `from == to`, because they
+    /// are drawn on the node's lifeline. The node's other messages get later slots.
     fn begin(&mut self, step: usize, from: Endpoint, to: Endpoint) -> usize {
         let still = self.0.get(&(step, Some((from, from)))).copied().unwrap_or_default();
         let behind = if from == to { 0 } else { still };

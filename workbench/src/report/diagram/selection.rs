@@ -53,7 +53,7 @@ impl Deref for DiagramMessage<'_> {
     }
 }
 
-/// A message's role. The endpoints here are nodes or services, because clients have no lifelines.
+/// A message's role in the diagram. Clients have no lifelines, so each `Endpoint` here is a node or a service.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Direction {
     /// A client's request to a node.
@@ -131,7 +131,7 @@ impl<'a> DiagramMessage<'a> {
             (from, to) if in_reply_to.is_some() => Direction::Reply { from, to },
             (from, to) => Direction::Forward { from, to },
         };
-        // Skip workloads without broadcast values. Their numbers mean something else, such as a Raft term.
+        // Only some workloads have broadcast values. In the others, a number may be something else, like a Raft term.
         let values = if workload.values().is_some() { values_in(&message.body) } else { vec![] };
         let is_request = matches!(part, Direction::Request(_));
         let hands_over = workload

@@ -102,8 +102,7 @@ impl Picture {
         put!(self, "<path class=\"{class}\" d=\"{path}\"/>");
     }
 
-    /// Draws the background: partitions, lifelines and the time axis. Also shades each instant that is widened to show
-    /// the order of its events. `axis` is the y coordinate of the time axis.
+    /// Draws everything behind the messages. `axis` is the y coordinate of the time axis.
     fn ground(&mut self, layout: &Layout, axis: f64) {
         let (left, right, top, bottom) =
             (layout.left(), layout.right(), layout.top(), layout.bottom());

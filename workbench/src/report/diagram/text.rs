@@ -40,11 +40,10 @@ pub fn headline(selection: &Selection) -> Vec<String> {
     lines
 }
 
-/// A message's label is the first of these that it has: a client's payload, broadcast values, or a type. Messages to
-/// and from services have their own format: see `service_label`.
+/// A short label for a message, such as its type or the broadcast values that it carries.
 ///
-/// A list of more than three values is abbreviated: `3 5 +4` means 3, 5 and four more. If the diagram is about one
-/// broadcast value, pass it as `value`. An abbreviated list that contains `value` shows only that value, as in `17 +5`.
+/// A long list of values is abbreviated: `3 5 +4` means 3, 5 and four more. If the diagram is about one broadcast
+/// value, pass it as `value` to keep it visible. For example, `Some(17)` gives `17 +5`.
 pub fn label(message: &DiagramMessage, value: Option<usize>) -> String {
     if message.service().is_some() {
         return service_label(message);

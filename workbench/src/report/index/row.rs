@@ -146,8 +146,8 @@ fn seed_to_show(store: &Store, info: &SweepInfo) -> Option<u64> {
     Some(first.ok()??.seed)
 }
 
-/// Lists a run's findings (the problems that the checks found). Omits failed operations, which are normal under faults.
-/// The exception is a run that isn't valid and that had a limit on failures, because the limit may be the reason.
+/// Lists the problems that the checks found in a run. Failed operations are normal under faults, so they are listed
+/// only if they may explain why the run isn't valid.
 fn why(info: &RunInfo, findings: &[String]) -> String {
     let is_valid = info.outcome == RunOutcome::Valid;
     let limits_failures = info.availability.is_some() || info.targets.max_failures.is_some();

@@ -78,8 +78,8 @@ pub struct MessageWindow {
     pub(super) membership: Vec<(Time, MembershipEvent)>,
     /// The evidence for the run's first violation. The replay (the run's animation) highlights it.
     pub(super) evidence: Evidence,
-    /// For each node, what a read would have returned at each moment. A second simulation of the run makes these reads.
-    /// Empty if the run was simulated only once.
+    /// What a read at each node would have returned over time. These results come from simulating the run again with
+    /// extra reads. Empty if the run was simulated only once.
     pub(crate) held: Vec<(usize, Track)>,
     /// The state of services and nodes, reconstructed from the run's messages.
     pub(crate) revealed: Revealed,
@@ -102,8 +102,8 @@ pub struct Subject {
     pub messages: BTreeSet<u64>,
 }
 
-/// The state before a window: how far broadcast values had spread, and which entries of a Kafka-style log clients had
-/// seen. Empty if the workload has neither broadcast values nor such logs.
+/// What had happened before a window started. This is tracked only for broadcast values and Kafka-style logs, so it
+/// is empty for a workload that has neither.
 #[derive(Debug, Clone, Default)]
 pub struct StateBefore {
     /// The values that clients had sent.
@@ -212,8 +212,7 @@ impl MessageWindow {
         }
     }
 
-    /// Counts a message, and returns whether to keep it. A message from before the window isn't kept, but updates
-    /// `past`. A message that exceeds the size limit isn't kept either, and is counted in `left_out`.
+    /// Returns whether to keep a message. Also updates `past` and the counters.
     fn takes(&mut self, message: &Message) -> bool {
         let Window { from, to } = self.window;
         if !self.window.meets(message.sent, message.fate.time().unwrap_or(to)) {
@@ -236,7 +235,7 @@ impl MessageWindow {
         true
     }
 
-    /// The two sides of the run's conflict and the crash that ended the run, if any. They may be outside the window.
+    /// The conflicting claims and the fatal crash, if the run had any. These events may be outside the window.
     pub(super) fn node_events(&self) -> Vec<NodeEvent> {
         node_events(&self.info, self.conflict.as_ref())
     }

@@ -36,7 +36,7 @@ pub(crate) struct Revealed {
 struct Seen {
     contents: Contents,
     track: Track,
-    /// The times at which the node is killed, latest first. `add` removes each time once it has processed that kill.
+    /// The times of the node's kills that haven't been processed yet. The next kill is at the end.
     kills: Vec<Time>,
 }
 

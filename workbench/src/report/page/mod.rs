@@ -1,7 +1,7 @@
 //! `report.html`: a self-contained page about a run, which works offline and without a server.
 //!
-//! All node output is either escaped by a template (askama), or embedded as JSON that can't start an HTML tag. In
-//! addition, the page's Content Security Policy allows only its own scripts.
+//! Output from nodes can't inject HTML. The askama templates escape it, and embedded JSON is encoded so that it can't
+//! start a tag. In addition, a Content Security Policy allows only the page's own scripts to run.
 
 pub(crate) mod bars;
 mod history;
@@ -132,9 +132,8 @@ pub fn page(content: &Content) -> io::Result<String> {
     page_with(content, &History::new(), &Rejections::default(), None)
 }
 
-/// Renders the page with extra content. `rejections` (messages that nodes rejected) appear below the verdict. `story`
-/// (a list of the run's events) appears below the explanations. `history` supplies the replay's captions for membership
-/// changes and for delayed links.
+/// Like [`page`], but also shows the messages that nodes rejected, and the `story`, which lists the run's events.
+/// `history` lets the replay announce membership changes and delayed links.
 pub(super) fn page_with(
     content: &Content,
     history: &History,

@@ -1,4 +1,4 @@
-//! The Kafka-style logs in a trace (the replay player's input), reconstructed from the nodes' replies to clients.
+//! Reconstructs the Kafka-style logs from the nodes' replies to clients, so that the replay player can show them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,12 +18,12 @@ pub(super) type TraceLogs = BTreeMap<String, Vec<Shown>>;
 
 /// A log entry that a reply showed, as `(message, node, offset, content)`:
 ///
-/// - `message` is the reply's index, or -1 if the reply came before the window (the trace's time interval).
+/// - `message` is the reply's index in the trace, or -1 if the reply came before the trace starts.
 /// - `node` is the node that replied, or -1 if the reply only acknowledges a `send` request.
 /// - `content` is `None` for a committed offset.
 type Shown = (i64, i64, i64, Option<String>);
 
-/// Collects the logs that clients saw during or before the window. `messages` must be in the trace's order.
+/// Collects the logs that clients saw up to the end of the trace. `messages` must be in the trace's order.
 pub(super) fn logs(message_window: &MessageWindow, messages: &[&Message]) -> TraceLogs {
     let mut logs = TraceLogs::new();
     let Some(read) = message_window.info.workload.logs() else { return logs };

@@ -8,9 +8,8 @@ pub enum Part<'a, T> {
     Gap(usize),
 }
 
-/// Shortens `lines` to at most `max` parts. First, each sequence of non-notable lines has its middle replaced by a gap.
-/// The gaps are as small as `max` allows. If the list is still too long, one more gap replaces the middle of the whole
-/// list, including any notable lines there.
+/// Shortens `lines` to at most `max` parts. It first tries to keep every notable line and the lines around it.
+/// If the result is still too long, it also omits the middle of the list, including any notable lines there.
 pub fn abridge<T>(lines: &[T], max: usize, is_notable: impl Fn(&T) -> bool) -> Vec<Part<'_, T>> {
     let keeping = |ends: usize| {
         let mut parts = vec![];

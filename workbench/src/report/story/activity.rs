@@ -1,4 +1,4 @@
-//! Describes node activity (disks, rejected messages and panics) for the *story*, which lists a run's events as text.
+//! The *story* lists a run's events as text. This module writes the lines about disks, rejected messages and panics.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -92,7 +92,7 @@ pub fn disk_lines(
     let lines = shown.into_iter().map(|(entry, repeats, importance)| {
         let whole = disk_value(entry).unwrap_or_default();
         let previous = previous_values.insert(incarnation(entry), whole);
-        // Show the last write before a kill whole, so that readers can compare it with what the node loads next.
+        // Show the full value of the last write before a kill, so that readers can compare it with the next load.
         let previous = previous.filter(|_| is_write(entry) && importance == Importance::Ordinary);
         let changes = previous.and_then(|previous| quoter.quote_changes(previous, whole));
         let value = changes.unwrap_or_else(|| quoter.quote(whole));
@@ -164,14 +164,14 @@ fn is_write(activity: &Activity) -> bool {
     matches!(activity.kind, ActivityKind::Saved(_) | ActivityKind::Wrote(_))
 }
 
-/// Whether nodes call a key-value service. If so, it may hold their state, and an unused disk isn't worth mentioning.
+/// Whether any node calls a key-value service. Nodes may keep their state there, so an unused disk is no surprise.
 pub fn stores_in_service(message_window: &MessageWindow) -> bool {
     let is_store = |end| matches!(end, Endpoint::Service(service) if service != Service::LinTso);
     message_window.messages.iter().any(|message| is_store(message.dest))
 }
 
-/// Describes what each node had last written to its disk before a kill. Each entry of `relevant_kills` is a node's
-/// index and the number of its killed incarnation.
+/// For each kill in `relevant_kills`, describes the node's last disk write before the kill. A kill is given as
+/// `(node, incarnation)`. For example, `(2, 0)` is the first kill of node 2.
 pub fn disk_notes(
     message_window: &MessageWindow,
     activity: &[Activity],

@@ -19,7 +19,7 @@ use world::workload::Paragraph;
 
 use crate::report::message_window::Message;
 
-/// The kinds of service call to show. Every level omits calls about keys that are unrelated to the violation.
+/// Which service calls to show. Calls about keys that are unrelated to the violation are always omitted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CallDetail {
     All,

@@ -12,7 +12,7 @@ use world::time::Time;
 use super::line::{Importance, Line, Rank};
 use super::quote::unquoted;
 
-/// The lines for a run's claims. `position` places an activity in the story, by a time and a rank that breaks ties.
+/// The story's lines about claims. The function `position` says where in the story an activity belongs.
 pub fn lines(
     activity: &[Activity],
     conflict: Option<&Conflict>,
@@ -45,8 +45,8 @@ pub fn lines(
     lines
 }
 
-/// The lines for the two conflicting claims. Each line comes with its claim's key and value, in the same format as in
-/// `ActivityKind::Claimed`. String values stay quoted in the lines, so that `1` and `"1"` look different.
+/// The lines for the two conflicting claims. Strings keep their quotes, so that `1` and `"1"` look different.
+/// Each line is paired with its claim's key and value, so that the caller can find the matching `Activity`.
 fn conflicting(conflict: &Conflict) -> Vec<((String, String), Line)> {
     let [first, _] = &conflict.claims;
     let details =

@@ -41,8 +41,8 @@ const MAX_LINES: usize = 40;
 /// higher than `MAX_LINES`, because a single leader election takes several events.
 const MAX_FOLDED_LINES: usize = 60;
 
-/// A *symptom* is an event in which the violation becomes visible. For each of the last N symptoms, abridging always
-/// keeps the N messages before the symptom. This constant is N.
+/// When a story is abridged, it keeps this many messages before a symptom (an event that reveals the violation).
+/// The same number limits how many symptoms keep their messages, counting back from the last symptom.
 const ESSENTIAL_MESSAGES: usize = 3;
 
 /// The text for a crash or a fault is cut off at this length. A partition of very many nodes can have a longer text.
@@ -192,8 +192,7 @@ impl<'a> Source<'a> {
         };
         let mut lines = faults(info, history, style);
         self.interruptions.make_essential(&mut lines);
-        // At the lowest level of detail, space is short, and writes to the service matter most. To make room for those
-        // writes, operations that aren't part of the violation are no longer notable.
+        // At the lowest level of detail, make room for the writes to the service, which matter more than operations.
         let is_crowded = detail == Some(CallDetail::AppliedWrites);
         let importance = if is_crowded { Importance::Ordinary } else { importance };
         lines.extend(operations::lines(message_window, history, |invoked| {
@@ -252,8 +251,8 @@ impl<'a> Source<'a> {
         rules: &FoldRules,
     ) -> (Vec<Line>, Option<String>) {
         let (all, nodes) = (&self.messages, &self.message_window.info.nodes);
-        // A symptom is an operation, a conflicting claim or a crash. Normally, the messages that led to any symptom are
-        // highlighted. But if all messages before the final phase are listed anyway, only claims and crashes count.
+        // Highlight the messages that led to each symptom. If the story lists every message before the final phase
+        // anyway, do this only for claims and crashes, and not for operations.
         let is_listed = messages::listed_until(all, self.history).is_some();
         let mut symptoms = if self.is_about_value { vec![] } else { self.symptoms.clone() };
         symptoms.retain(|symptom| !is_listed || symptom.invoked.is_none());

@@ -1,4 +1,4 @@
-//! *Folds* (merges) repeated messages in a story, the list of a run's events, so that only changes remain.
+//! Shortens a *story*, the list of a run's events, by merging repeated messages. This is called *folding*.
 //!
 //! An *exchange* is a message together with its reply, if there is one. An exchange is a repeat if it matches the
 //! previous exchange of the same type on the same link. Repeats are counted instead of shown. If a node sends the same
@@ -33,8 +33,8 @@ use crate::report::message_window::Message;
 /// A message that takes longer than this is shown with its arrival time.
 const SLOW: Duration = Duration::from_millis(20);
 
-/// A message counts as delayed if its latency is above `SLOW` and above `DELAYED` times the median latency. A delayed
-/// message is never folded into a message that was on time.
+/// A message counts as delayed if it takes more than this many times the median latency. It must also take longer than
+/// `SLOW`. A delayed message is never folded into a message that was on time.
 const DELAYED: u32 = 4;
 
 /// How many exchanges at the end are always shown, because they reveal what a stuck node is waiting for.
@@ -147,8 +147,8 @@ fn overtaken(exchanges: &[Exchange]) -> BTreeSet<u64> {
     overtaken
 }
 
-/// Describes the copies of one message as one event. Receivers with the same outcome are listed together. If
-/// `first_seen` shows that the event has occurred before, the line only refers back to it: `as at 0.450 s`.
+/// Describes the copies of one message as one event. Receivers with the same outcome are listed together.
+/// An event that has occurred before may be shortened to a reference, such as `as at 0.450 s`.
 fn line(
     copies: &[Exchange],
     nodes: &NodeNames,

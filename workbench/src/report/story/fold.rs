@@ -86,8 +86,8 @@ impl FoldRules {
             blank_counters(described.iter().map(|(stream, ..)| stream), &mut essences);
         }
         let mut folded: Vec<(T, Repeats)> = vec![];
-        // Maps each stream to its latest fold. The tuple holds the fold's index in `folded`, the text of the fold's
-        // first event, and a key. A later event is a repeat if it has the same key.
+        // For each stream, remember the latest fold: its index in `folded`, its first text, and its key.
+        // The stream's next event joins that fold if it has the same key.
         let mut latest = BTreeMap::<&K, (usize, &str, _)>::new();
         for ((event, (stream, time, text)), essence) in
             events.into_iter().zip(&described).zip(essences)
@@ -123,8 +123,8 @@ fn is_number(token: &str) -> bool {
     token.starts_with(|character: char| character.is_ascii_digit())
 }
 
-/// Replaces counters with empty tokens, so that comparisons ignore them. A stream's events are grouped by their text
-/// without numbers. Within a group, a number is a counter if more than 75% of the events change it.
+/// Replaces counters with empty tokens, so that comparisons ignore them. To find the counters, we compare a stream's
+/// events that differ only in their numbers. A counter is a number that changes more than 75% of the time.
 fn blank_counters<K: Ord>(streams: impl Iterator<Item = K>, events: &mut [Vec<&str>]) {
     let mut groups = BTreeMap::<_, Vec<usize>>::new();
     for (index, (stream, tokens)) in streams.zip(events.iter()).enumerate() {

@@ -11,8 +11,8 @@ use crate::report::violation::{FirstViolation, Symptom};
 
 /// How the outages of a run relate to its violation.
 pub(crate) struct Interruptions<'a> {
-    /// The outages that interrupted the violation's operations. Only the first outage during each operation counts.
-    /// Outages come first in the list if the interrupted operation has an unknown outcome.
+    /// For each of the violation's operations, the first outage that interrupted it, if any. The list starts with the
+    /// outages that hit an operation with an unknown outcome.
     pub outages: Vec<&'a Outage>,
     symptoms: Vec<Symptom>,
     info: &'a RunInfo,
@@ -45,9 +45,8 @@ impl<'a> Interruptions<'a> {
         }
     }
 
-    /// The kills that may explain the violation, since a killed node keeps only what is on its disk. Each kill is
-    /// returned as a node's index and the kill's index among that node's kills. The result is the first of the
-    /// following lists that isn't empty:
+    /// The kills that may explain the violation, since a killed node keeps only what is on its disk. For example,
+    /// `(2, 0)` means the first kill of node 2. Returns the first of these lists that isn't empty:
     ///
     /// 1. The kills that interrupt one of the violation's operations.
     /// 2. For each node involved in the violation, its last kill before the violation, or else its first kill.

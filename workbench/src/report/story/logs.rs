@@ -33,8 +33,8 @@ impl<'a> LogLines<'a> {
         }))
     }
 
-    /// Returns the most relevant lines, and a note about the omitted lines. The limit is `max_lines` or `MIN_LINES`,
-    /// whichever is higher. `position` places a line in the story, by a time and a rank that breaks ties.
+    /// Returns the most relevant lines, and a note about the omitted lines. `MIN_LINES` overrides a lower `max_lines`.
+    /// The function `position` says where a line goes in the story. The story is sorted by time, and then by rank.
     pub fn lines(
         self,
         max_lines: usize,

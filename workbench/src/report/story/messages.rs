@@ -20,9 +20,8 @@ use super::quote::{Quoter, unquoted};
 use crate::report::message_window::{Message, MessageWindow};
 use crate::run::rejections::Rejection;
 
-/// If servers send at most this many messages before the final phase, a story lists all of those messages. Otherwise, a
-/// [`Style::Plain`] story lists only undelivered messages, duplicates, and the last messages before the violation. It
-/// adds the slow messages (1 ms or more in flight) if there are at most this many of them.
+/// A story lists every message between servers if there are at most this many. In a busier run, a [`Style::Plain`]
+/// story selects the noteworthy messages. See `listed_until` and `lines` for the rules.
 pub const MAX_MESSAGES: usize = 12;
 
 /// A plain story shows message bodies as JSON if none of them is longer than this.

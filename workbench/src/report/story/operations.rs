@@ -16,8 +16,8 @@ use crate::report::message_window::{Message, MessageWindow};
 /// How many characters of an error are shown. The limit is high, because the text may explain the whole failure.
 const MAX_ERROR_CHARS: usize = 300;
 
-/// A line for each operation and its result, at the time of its invocation. `importance` is called with each
-/// invocation, and returns the importance of its line, or `None` to omit the operation.
+/// Returns a line for each operation and its result. Each line has the time at which the operation was invoked.
+/// The callback `importance` rates each operation, or returns `None` to omit it.
 pub fn lines(
     message_window: &MessageWindow,
     history: &History,
@@ -30,8 +30,7 @@ pub fn lines(
     let quoter = Quoter::new(events.map(words));
     let first_probe = probes(history).next().map_or(usize::MAX, |(_, invoked, _)| invoked.index);
     let mut lines: Vec<Line> = vec![];
-    // Identical final operations share one line. So do probes (requests from the liveness check) that fail in the same
-    // way. For each shared line, this map holds the line's index and the times of the repeats.
+    // Repeated operations share one line. This map holds the index of that line, and the times of the repeats.
     let mut repeats = BTreeMap::<(bool, String), (usize, Vec<Time>)>::new();
     let mut requests: Vec<&Message> = message_window.messages.iter().collect();
     requests.retain(|message| message.src.is_client());
@@ -65,7 +64,8 @@ pub fn lines(
         let later = later.map_or_else(String::new, |event| format!(", answered at {}", event.time));
         let node = &nodes[operation.node];
         let text = format!("{is_final}{} at {node}: {reply}{later}", request.trim());
-        // Some clients repeat their final operations, and a liveness check sends probes until one succeeds.
+        // Two kinds of operation are merged when they repeat: final operations, and failed probes. A probe is a request
+        // from the liveness check, which keeps sending probes until one succeeds.
         let has_failed = completed.is_some_and(|event| event.failure.is_some());
         let is_probe = invoked.index >= first_probe && importance < Importance::Essential;
         let key = match invoked.is_final {

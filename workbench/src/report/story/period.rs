@@ -1,5 +1,5 @@
-//! Limits a story (the step-by-step account of a run) to the relevant period. This applies only to failures of the
-//! checks that run after the main phase, such as the downtime check.
+//! A *story* is the step-by-step account of a run. This module shortens the story if the failed check is one that runs
+//! after the main phase, such as the downtime check.
 //!
 //! Such a check sends extra requests, called *probes*. Shrinking can't remove probes, so even a fully shrunk run may
 //! have a hundred operations. The story omits most probes, and keeps the main phase, all faults, and the violation.
@@ -21,7 +21,7 @@ const DOWNTIME_SHOWN: Duration = Duration::from_secs(1);
 
 /// The parts of a run that a story shows.
 pub struct ShownPeriod {
-    /// The start of the omitted part: the first probe, or time zero if the main phase has no operations.
+    /// When the story starts to omit events. This is usually the time of the first probe.
     omitted_from: Time,
     shown: Range<Time>,
     /// Whether the violation is about what nodes write to their disks.

@@ -1,7 +1,7 @@
 //! Shortens long values without hiding the differences between them.
 //!
-//! A small object or list keeps all its elements. A large object, a large list or a long text keeps only its start and
-//! its end. If a similar value is quoted too, both values also keep the first position at which they differ:
+//! Small objects and lists keep all their elements. Large ones, and long texts, keep only their start and end. When two
+//! values are similar, the quotes also show the first difference:
 //!
 //! ```text
 //! [0, 1, … 15 more, 17, … 30 more, 48, 49]
@@ -40,7 +40,7 @@ const MAX_DEPTH: usize = 4;
 
 /// Quotes values that a reader will compare with each other.
 pub struct Quoter {
-    /// The long values, and their long elements and fields. The set is sorted, so similar values are neighbours.
+    /// The long values, including nested ones. The set is sorted, so similar values are neighbours.
     long: BTreeSet<String>,
 }
 

@@ -1,8 +1,9 @@
 //! Generates the *candidates* for a round of parallel runs: simpler versions of the best (smallest) failing case.
 //!
-//! Most candidates come from a *dry run* of a shrinking pass. A dry run records each case that the pass tries, and
-//! reports that the case didn't fail, so the pass continues and lists all its cases. The other candidates are
-//! [`guesses`] based on the failure's explanation, and combinations of the last round's successful edits.
+//! Most candidates come from a *dry run* of a shrinking pass. A dry run records the cases that the pass tries, without
+//! running them. It pretends that no case fails, so the pass continues through all its cases.
+//!
+//! Other candidates are [`guesses`] based on the failure's explanation, or combine edits that worked in the last round.
 
 use std::cmp::Reverse;
 
@@ -95,13 +96,14 @@ impl<'a> Candidates<'a> {
             return vec![];
         }
         let simpler = Candidates::new(&cut, failure, self.run).all(&[]);
-        // Discard each candidate's `edit`, because its index is valid only for the shorter case, not for the best case.
+        // Discard the edits. They were made for `cut`, so their indexes would be wrong for the best case.
         let cases = [cut].into_iter().chain(simpler.into_iter().map(|new| new.case));
         cases.map(|case| Candidate { case, edit: None }).collect()
     }
 
-    /// All candidates. Their sources are interleaved, because a round may run only the start of the list. `edits` are
-    /// the simplifications that worked in the last round.
+    /// All candidates. `edits` are the simplifications that worked in the last round.
+    ///
+    /// A round may run only the first few candidates, so the list alternates between the different kinds.
     pub fn all(&self, edits: &[Edit]) -> Vec<Candidate> {
         let base = &self.search.best;
         let mut passes: Vec<Pass<DryRun>> = vec![
@@ -171,7 +173,7 @@ impl<'a> Candidates<'a> {
         same
     }
 
-    /// Applies `edits` to the best case, one on top of another. Returns each intermediate case, the most edited first.
+    /// Combines the edits. For edits A, B and C, returns the best case with A+B+C applied, then with A+B, then with A.
     fn combined(&self, edits: &[Edit]) -> Vec<Case> {
         let mut edits = edits.to_vec();
         // Applying an edit may shift the candidates that have higher indexes, so apply the highest indexes first.

@@ -1,4 +1,4 @@
-//! Runs a *round*: a batch of cases (simplified versions of a failing run) that the shrinking search tries in parallel.
+//! Runs a *round*: a batch of cases that are tried in parallel. Each case is a simplified version of a failing run.
 
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
@@ -76,7 +76,6 @@ impl ProcessExecutor {
         ProcessExecutor { round: pool.scope(), pool, started: Instant::now(), ended: channel().1 }
     }
 
-    /// Abandons the current round, and starts `cases` in `round`.
     fn start_in(&mut self, round: ProcessPool, cases: Vec<Case>) {
         self.round.cancel();
         let (sender, ended) = channel();

@@ -1,5 +1,5 @@
-//! Builds *guesses*: small test cases that may reproduce a failure. Each guess is based on a *clue*: the operations and
-//! the time mentioned in the failure report.
+//! Builds *guesses*: small test cases that may reproduce a failure. A failure report mentions some operations and a
+//! time. We call these a *clue*, and base the guesses on them.
 //!
 //! Delta debugging takes several rounds to find the one operation that matters, but the report often names it: "value
 //! 17 was lost, and its copies were dropped at 1.3 s". One guess is then a case with only the broadcast of 17 and the
@@ -66,8 +66,7 @@ pub fn steadier(case: &Case) -> Vec<Case> {
     vec![calm.spaced(), calm.with_spacing(1_000), calm.racing(), calm.spaced().with_race_latency()]
 }
 
-/// The operations that a clue names, plus the `count` other operations that are nearest to the clue's time. Another
-/// operation qualifies only if `is_wanted` accepts its name.
+/// Selects the clue's operations, and adds up to `count` nearby operations.
 fn suspects(case: &Case, clue: &Clue, count: usize, is_wanted: fn(&str) -> bool) -> Vec<Step> {
     let operations = case.operations();
     let is_other = |position: &usize| {
@@ -82,8 +81,7 @@ fn suspects(case: &Case, clue: &Clue, count: usize, is_wanted: fn(&str) -> bool)
     positions.into_iter().filter_map(|position| operations.get(position).cloned()).collect()
 }
 
-/// The step that started the partition in effect at `time`. If there is no partition at that time, returns the first
-/// partition step within [`MARGIN`] after `time`.
+/// Finds the partition that is active at `time`, or else one that starts soon afterwards.
 fn partition_at(case: &Case, time: Time) -> Option<&Step> {
     let changes = case.scenario.steps.iter();
     let changes = changes.filter(|step| matches!(step.action, Action::Partition(_) | Action::Heal));
@@ -106,9 +104,10 @@ fn excerpt(case: &Case, operations: &[Step]) -> Case {
 }
 
 impl Case {
-    /// Switches to a reliable network and as few settings as possible. Also reorders the final reads, so that nodes
-    /// without operations are read last. A value counts as lost only if the last read misses it, and those nodes are
-    /// the most likely to miss a value.
+    /// Switches to a reliable network and as few settings as possible.
+    ///
+    /// Also moves the final reads of idle nodes to the end. An idle node is the most likely to miss a value, and a
+    /// value counts as lost only if the last read misses it.
     fn plain(&self) -> Case {
         let case = self.without_latency().with_faults_by_name(MessageFaults::default());
         let mut case = case.with_faults(std::iter::empty()).with_default_ends();

@@ -51,7 +51,7 @@ pub(crate) struct Confirmed<R> {
     pub run: R,
     rounds: usize,
     repeats: Reliability,
-    /// Whether the case failed with no other run in progress. It is run that way only if failures are flaky.
+    /// Whether the case failed when it ran alone. This is tried only if failures are flaky.
     fails_alone: Option<bool>,
 }
 
@@ -86,8 +86,10 @@ impl<R: CaseRun> Confirmed<R> {
     }
 }
 
-/// Shrinks the run of `options` and `seed`, unless it only missed a target. `failing` is a failed run of that seed, if
-/// the caller has one. `should_continue` is called regularly, and ends the search if it returns false.
+/// Shrinks the run that `options` and `seed` describe. A run that only missed a target is not shrunk.
+///
+/// If the caller already has a failed run of this seed, it can pass that run as `failing`. The search calls
+/// `should_continue` regularly, and stops if the result is false.
 ///
 /// Fails if the run doesn't fail in several attempts, or cannot be started.
 pub(crate) fn shrink_processes(

@@ -8,8 +8,8 @@ use world::time::Time;
 use crate::options::Concurrency;
 use crate::shrink::case::Case;
 
-/// How long a real node may need to handle a request. If a fault follows a request by less than this, it races with the
-/// node's messages, so the outcome may differ between runs.
+/// How long a real node may need to handle a request. A fault within this time races with the node's messages, so the
+/// outcome may differ between runs.
 pub const MARGIN: Duration = Duration::from_millis(100);
 
 /// The size of a case. Sizes are compared field by field, in this order.

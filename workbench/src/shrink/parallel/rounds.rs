@@ -26,11 +26,11 @@ const MAX_TIDYING: usize = 2;
 /// How long a round continues after a smaller case has failed, so that other runs that are nearly done can finish.
 const GRACE: Duration = Duration::from_secs(3);
 
-/// If failures are flaky, a round repeats this many of the best cases, and runs each candidate up to this many times.
+/// If failures are flaky, a round runs each candidate up to this many times.
+/// This is also the number of top-ranked cases that such a round repeats.
 const HEDGE: usize = 3;
 
-/// If the best case has more operations than this, it will probably be replaced soon. A round then repeats it, to
-/// confirm its failure, only if the round has fewer than `WIDTH` candidates.
+/// A best case with more operations than this will probably be replaced soon, so confirming it has low priority.
 const FEW_OPERATIONS: usize = 12;
 
 /// How many times a flaky case is run alone. If it never fails alone, concurrent runs may have caused its failures.
@@ -53,7 +53,7 @@ pub(super) struct Rounds<R> {
     /// Whether the best case failed when it ran alone. `None` unless that was tried.
     pub fails_alone: Option<bool>,
     pub trials: Trials<R>,
-    /// The last round's simplifications that still failed but didn't win. The next round applies them to the winner.
+    /// The simplifications from the last round's runners-up. The next round tries them on the best case.
     edits: Vec<Edit>,
     /// How many rounds have started.
     pub rounds: usize,
@@ -97,9 +97,8 @@ impl<R: CaseRun> Rounds<R> {
         }
     }
 
-    /// Runs a last round if any case was flaky, because chance may then have affected the ranking. The round repeats
-    /// both the best case and the simplest case, which may rank lower because it failed less reliably. The simplest
-    /// case wins unless the best case fails clearly more often.
+    /// Runs a last round if any case was flaky. With flaky failures, the simplest case may have lost to the best case
+    /// by bad luck, so this round repeats both. The simplest case wins unless the best case fails clearly more often.
     fn confirm(
         &mut self,
         executor: &mut impl Executor<Run = R>,
@@ -165,7 +164,7 @@ impl<R: CaseRun> Rounds<R> {
         };
         let steadier = flaky.map(|flaky| self.derive(flaky, |source| source.steadier()));
         let simpler = self.derive(best, |source| {
-            // Try removing the steps after the failure, unless the last round made no progress: they may be needed.
+            // Try removing the steps after the failure. If the last round made no progress, those steps may be needed.
             let cut = if self.idle == 0 { source.cut_at_failure() } else { vec![] };
             [cut, source.all(&self.edits)].concat()
         });
@@ -198,8 +197,7 @@ impl<R: CaseRun> Rounds<R> {
         })
     }
 
-    /// Runs a round. Once a smaller case has failed, the round ends early. It first waits for any much smaller cases
-    /// (with at most half the operations of the new best case). The remaining runs then get `GRACE` to finish.
+    /// Runs a round. The round ends early once it has found a smaller case, unless a much smaller one is still running.
     fn run_round(
         &mut self,
         round: &[Candidate],
@@ -231,8 +229,8 @@ impl<R: CaseRun> Rounds<R> {
         }
         let best = self.trials.best();
         self.idle = if best.size < before { 0 } else { self.idle + 1 };
-        // Discard the edits that removed operations. An edit is just an index into a list of simpler cases, so on the
-        // new best case it would remove different operations.
+        // Don't reuse edits that removed operations. An edit only means "take this pass's nth candidate", so it would
+        // remove different operations from the new best case.
         failed.retain(|other| {
             other.case != best.case && Size::of(&other.case).operations() == before.operations()
         });

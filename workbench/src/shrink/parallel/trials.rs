@@ -109,8 +109,8 @@ impl<R> Trials<R> {
         if self.failing.iter().any(|trial| trial.is_flaky) { cases } else { vec![] }
     }
 
-    /// Picks the winner among the `finalists`, and discards all other failing cases. Only `repeats` counts, which has
-    /// each finalist's results from the last round.
+    /// Keeps one of the `finalists`, and discards all other failing cases. The simplest finalist wins, unless the best
+    /// one failed clearly more often in the final round. `repeats` holds each finalist's results from that round.
     pub fn decide(&mut self, finalists: &[Case], repeats: &[Reliability]) {
         let last = finalists.len() - 1;
         let (best, simplest) = (repeats[0].failed, repeats[last].failed);
@@ -126,8 +126,7 @@ impl<R> Trials<R> {
         self.failing.iter().take_while(|trial| trial.missing_repeats() > 0)
     }
 
-    /// The simplest flaky case, if it could still beat the best case. To do so, it must be smaller than the best case.
-    /// Equal size is enough if the best case is flaky too, or still needs repeats.
+    /// The simplest flaky case, if it could still beat the best case.
     pub fn flaky(&self) -> Option<&Trial<R>> {
         let flaky = self.failing.iter().filter(|trial| trial.is_flaky);
         let flaky = flaky.min_by_key(|trial| (trial.size, &trial.clutter))?;

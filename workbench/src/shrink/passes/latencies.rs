@@ -39,8 +39,9 @@ impl Case {
 }
 
 impl<J: Judge> Search<J> {
-    /// Tries a [chaotic](Case::is_chaotic) run with a constant latency, which makes its timing less fragile. If the run
-    /// failed because too few requests succeeded, first tries it without outages too, because outages slow shrinking.
+    /// Tries to give a [chaotic](Case::is_chaotic) run a constant latency, which makes its timing less fragile.
+    ///
+    /// If the failure is that too few requests succeeded, also tries to remove the outages. They make shrinking slow.
     pub fn make_latency_constant(&mut self) -> Result<(), Over> {
         if !self.best.is_chaotic() {
             return Ok(());
@@ -76,9 +77,10 @@ impl<J: Judge> Search<J> {
         self.keep_first_that_fails(all.iter().map(|delays| case.with_delays(delays)))
     }
 
-    /// The explicit latencies of the best run (the smallest failing run so far). Empty if its latencies are still
-    /// random. Random latencies can't be reused: each belongs to the nth message on a link, and in another run the nth
-    /// message may be a different one.
+    /// The explicit latencies of the smallest failing run so far. Empty if that run still uses random latencies.
+    ///
+    /// A random latency can't be reused in another run. It belongs to the nth message on a link, and the other run may
+    /// send a different message at that position.
     pub fn named_delays(&self) -> Vec<Delay> {
         if self.best.options.conditions().draws_latencies() { vec![] } else { self.delays.clone() }
     }

@@ -31,9 +31,8 @@ impl<J: Judge> Search<J> {
         thin_out(spans, |left| self.keep_if_fails_as_slow(self.best.with(&[], left))).map(drop)
     }
 
-    /// Finds the shortest prefix of the operations that still fails. Binary search works, because later operations
-    /// can't affect earlier ones. Then makes one quick pass to remove operations from that prefix. Each remaining
-    /// message keeps its latency.
+    /// Finds the shortest prefix of the operations that still fails, and then thins out that prefix in one quick pass.
+    /// A binary search can find the prefix, because later operations can't affect earlier ones.
     pub fn narrow_to_failure(&mut self) -> Result<(), Over> {
         if !self.is_time_expensive || !self.is_long() {
             return Ok(());
@@ -67,8 +66,9 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Reduces a run that seems to need many operations. Testing each operation is expensive, so this removes faults
-    /// first. It then groups operations into bursts, which makes a load-dependent bug less sensitive to timing.
+    /// Shrinks a run that seems to need many operations. Trying to remove each operation is expensive, so faults are
+    /// removed first. The operations are then grouped into bursts. If the bug depends on load, bursts make it less
+    /// sensitive to timing.
     pub fn reduce_long_run(&mut self) -> Result<(), Over> {
         if !self.is_long() {
             return Ok(());

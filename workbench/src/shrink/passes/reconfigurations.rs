@@ -35,8 +35,8 @@ impl Case {
 impl<J: Judge> Search<J> {
     /// Looks for the same failure in a run that has only one of the reconfigurations, and at most one partition.
     ///
-    /// In a random run, a fault must hit a reconfiguration at the right moment, and removing any earlier step shifts
-    /// that moment. So this pass builds new runs, which cut off one of the first few members at many different moments.
+    /// The failure may need a fault at just the right moment of a reconfiguration. Removing earlier steps would shift
+    /// that moment, so this pass builds new runs instead. It tries cutting off a member at many different moments.
     pub fn isolate_reconfigurations(&mut self) -> Result<(), Over> {
         /// When the reconfiguration starts. Most clusters have elected a leader by then.
         const START: Time = Time::from_millis(3_000);
@@ -94,7 +94,7 @@ impl<J: Judge> Search<J> {
         {
             return Ok(());
         }
-        // A run redirects operations from spare or destroyed nodes to members. Assign them to the nodes that got them.
+        // Operations for spare or destroyed nodes were redirected to members. Record that in the scenario.
         self.keep_if_fails(self.best.with_operations_as(&self.invocations))?;
         self.drop_stalled_reconfiguration()?;
         self.drop_steps_of(FaultKind::Reconfiguration)?;

@@ -58,8 +58,8 @@ const SECOND: Duration = Duration::from_secs(1);
 const LONG_OUTAGE: Duration = Duration::from_secs(6);
 
 impl<J: Judge> Search<J> {
-    /// Tries `count` random schedules of the suspects in `first`, which is the recording of the long run `original`.
-    /// Returns true if a schedule has replaced the best run.
+    /// Tries `count` random schedules, and returns true if one of them becomes the new best run. The suspects come from
+    /// the long run `original`. The parameter `first` is that run's recording.
     pub fn reschedule_suspects(
         &mut self,
         original: &Case,
@@ -81,8 +81,7 @@ impl<J: Judge> Search<J> {
     }
 }
 
-/// Chooses the operations for one schedule: the operations of a random violation in `clues`, and then their neighbours.
-/// The result is sometimes shuffled. If there are no `clues`, chooses operations around a random point in the run.
+/// Chooses the operations for one schedule. Takes the operations of a random violation, and adds nearby operations.
 fn suspects(operations: &[Step], clues: &[Clue], rng: &mut StdRng) -> Vec<Step> {
     let mut chosen = clues.choose(rng).map_or(vec![], |clue| clue.operations.clone());
     chosen.retain(|index| *index < operations.len());
@@ -106,9 +105,9 @@ struct Scheduler {
     empty: Case,
     /// The kinds of outage, each as a pair of actions: kill and start, or pause and resume.
     outages: Vec<[Verb; 2]>,
-    /// The lengths from which an outage's length is chosen.
     lengths: Vec<Duration>,
-    /// The messages to delay: n0's first few on each link. Empty if a delay alone could cause the failure.
+    /// The messages that a schedule may delay: the first few that n0 sends on each link. The list is empty if a slow
+    /// network could make even a correct server fail in the same way.
     messages: Vec<MessagePlace>,
 }
 
@@ -194,8 +193,8 @@ impl Scheduler {
         (case, down)
     }
 
-    /// A random time from the start of an operation to the middle of one of its round trips. Early round trips are more
-    /// likely, because many operations are short.
+    /// Chooses a moment during an operation, as the time since its start. The moment falls in the middle of a random
+    /// round trip. Early round trips are more likely, because many operations are short.
     fn time_into_operation(&mut self) -> Duration {
         let limit = if self.rng.random() { ROUND_TRIPS / 2 } else { ROUND_TRIPS };
         self.empty.options.latency * (2 * self.rng.random_range(0..limit) + 1)

@@ -26,7 +26,7 @@ impl Case {
         })
     }
 
-    /// Rounds each step's time up to a whole millisecond. Timers have that resolution, so the step runs then anyway.
+    /// Rounds each step's time up to a whole millisecond, as the timer that runs the step would do anyway.
     pub fn in_whole_millis(&self) -> Case {
         self.retimed(|at| Time::from_millis((at.nanos() + 999_999) / 1_000_000))
     }

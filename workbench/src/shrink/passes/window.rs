@@ -99,8 +99,10 @@ impl<J: Judge> Search<J> {
         self.drop_kinds_of_faults()
     }
 
-    /// Keeps only a window at the end of the run, and doubles the window until the run fails. Moving the window's steps
-    /// earlier changes which node's timer expires first, so each window is tried with several seeds.
+    /// Keeps only a window at the end of the run, and doubles the window until the run fails.
+    ///
+    /// The window is moved to the start of the run. That changes the order in which the nodes' timers expire, so each
+    /// window is tried with several seeds.
     pub fn zoom_in(&mut self) -> Result<(), Over> {
         let (case, end) = (self.best.clone(), self.best.scenario.end());
         let last = case.scenario.timeline().last().map(TimedStep::at);
@@ -146,7 +148,7 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// The best run's message delays, adjusted for removing the period from `start - length` to `start`.
+    /// Adjusts the best run's message delays to match [`Case::shortened`].
     fn delays_moved(&self, start: Time, length: Duration) -> Vec<Delay> {
         let start = start.since(Time::ZERO);
         let mut delays = self.named_delays();

@@ -60,8 +60,8 @@ impl Raft {
 
     pub fn on_pre_vote_reply(&mut self, peer: String, reply: Response) {
         let Response::PreVoteOk { term, vote_granted } = reply else { return };
-        // Adopt a later term from the reply, or peers would keep rejecting this node's pre-votes as outdated. The
-        // cluster might then never get a leader, because this node may be the only one with a recent enough log.
+        // If the peer's term is later, adopt it. Otherwise, peers would keep rejecting this node's pre-votes. If no
+        // other node had a recent enough log to win, the cluster would then never get a leader.
         self.observe_term(term);
         // A pre-vote is not binding, so a late reply must not count as a vote in the real election.
         if vote_granted && self.role == Role::PreCandidate {

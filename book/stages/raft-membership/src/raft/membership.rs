@@ -44,13 +44,13 @@ impl Raft {
         uncommitted.iter().all(|entry| entry.configuration.is_none())
     }
 
-    /// Whether this node may start an election. A removed node may still do so until it learns that its removal is
-    /// committed. Until then, it could be the only node with a recent enough log to win (dissertation, §4.2.2).
+    /// Whether this node may start an election. A removed node must keep campaigning until it knows that its removal is
+    /// committed. The remaining nodes' logs could all be too far behind to win (dissertation, §4.2.2).
     pub fn may_campaign(&self) -> bool {
         self.configuration().has_voter(self.node.id()) || !self.is_configuration_committed()
     }
 
-    /// The nodes that a leader sends its log to: the voters, and the learners (new members that can't vote yet).
+    /// The voters and the learners, who all get the leader's log. A *learner* is a new member that can't vote yet.
     pub fn followers(&self) -> Vec<String> {
         let is_learner = |id: &str| self.target().is_some_and(|target| target.has_voter(id));
         let is_follower = |id: &&String| self.configuration().has_voter(id) || is_learner(id);

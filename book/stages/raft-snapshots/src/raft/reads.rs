@@ -24,8 +24,8 @@ pub struct PendingRead {
 }
 
 impl Raft {
-    /// Queues a read-only transaction, if this node is the leader. The channel gets the result once the no-op entry
-    /// is committed and a majority has confirmed that this node is still the leader.
+    /// Queues a read-only transaction, if this node is the leader. The returned channel gets the result later. First,
+    /// the no-op entry must be committed, and a majority must confirm that this node is still the leader.
     pub fn read(&mut self, txn: Txn) -> Option<oneshot::Receiver<Txn>> {
         if self.role != Role::Leader {
             return None;

@@ -46,7 +46,6 @@ struct Named {
     span: Span,
 }
 
-/// Adds `items` to `named`. Each module is followed by the items inside it.
 fn collect(items: &[Item], named: &mut Vec<Named>) {
     for item in items {
         let mut name = |name: String| named.push(Named { names: vec![name], span: item.span() });
@@ -90,7 +89,7 @@ fn collect(items: &[Item], named: &mut Vec<Named>) {
     }
 }
 
-/// Adds the associated items of the type or trait `of` to `named`, with names such as `Server::init`.
+/// Collects the associated items of a type or trait, under names such as `Server::init`.
 fn inside<T: Spanned>(
     of: &str,
     items: &[T],

@@ -1,4 +1,4 @@
-//! Embeds a *trace* (a recorded run) below a *mark*: a `<!-- replay NAME -->` or `<!-- lab NAME -->` comment.
+//! Embeds a recorded run, called a *trace*, below a `<!-- replay NAME -->` or `<!-- lab NAME -->` comment.
 //!
 //! A page opened from `file://` can't fetch a file, so the trace has to be inside the built page. To keep the trace out
 //! of the Markdown, we generate only the line `<!-- {{#include traces/NAME}} -->`. When mdBook builds the page, it

@@ -19,8 +19,8 @@ pub struct NewStage<'a> {
     pub name: &'a str,
     /// The stage or the solution to copy. If this is `None`, the new stage starts from scratch.
     pub from: Option<&'a str>,
-    /// The name of the new stage's challenge. If the user didn't choose a challenge, pass the name in `from`. The new
-    /// stage then gets the challenge of the copied stage or solution.
+    /// The name of the new stage's challenge. To keep the challenge of the copied stage or solution, set this field to
+    /// the same name as `from`.
     pub challenge: &'a str,
 }
 
@@ -118,8 +118,7 @@ impl NewStage<'_> {
         if let Some(solution) = solution {
             write(&target.join("src/lib.rs"), &read(&root.join(&solution.server))?)?;
         }
-        // Look for a custom workload, first in the stage that is named after the challenge, then in the original stage.
-        // Copy the workload together with `examples/simulate.rs`, which uses it.
+        // If there is a custom workload, copy it together with `examples/simulate.rs`, which uses it.
         let stages = [workspace.stage_crate(self.challenge), original.clone()];
         let with_workload = stages.iter().find(|stage| stage.has_workload(root));
         let mut workload = None;

@@ -133,8 +133,8 @@ impl Context<'_> {
             .find(|stage| stage.has_workload(self.workspace.root()))
     }
 
-    /// Like [`Context::workbench`], but builds an optimised workbench if `flags` or `FLAGS=` set a high `--rate`. If a
-    /// stage defines a custom workload, uses that stage's simulation executable instead, which includes the workload.
+    /// Like [`Context::workbench`], but for a run with real processes. A high `--rate` needs an optimised workbench.
+    /// A custom workload is only compiled into its stage's simulation, so that program replaces the workbench.
     pub(super) fn workbench_for_processes(
         &self,
         packages: &[&str],

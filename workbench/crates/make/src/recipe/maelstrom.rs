@@ -99,9 +99,8 @@ fn print_note(note: &str) {
     let _ = writeln!(io::stderr(), "{note}");
 }
 
-/// Keeps only the last `--nemesis` and the last `--consistency-models`, because Maelstrom would also validate the
-/// overridden values. Maelstrom has no `--reset-…` flags, so this also removes each of them, along with the earlier
-/// flags that it resets.
+/// Removes flags that a later flag overrides, because Maelstrom would still validate their values. Also applies and
+/// removes the `--reset-…` flags, which Maelstrom doesn't have.
 fn without_replaced_lists(words: Vec<String>) -> Vec<String> {
     let mut kept = vec![];
     for word in words {
@@ -122,8 +121,8 @@ fn without_replaced_lists(words: Vec<String>) -> Vec<String> {
     kept
 }
 
-/// Removes `--test-count N` if N > 1, and returns how often to start Maelstrom. A node's disk folder is named after its
-/// parent process, so tests in the same Maelstrom process would share their disks.
+/// Takes `--test-count` out of `words`, and returns how many times to start Maelstrom. Each test needs a new Maelstrom
+/// process. Otherwise the tests would share disks, because a node names its disk folder after its parent process.
 fn take_test_count(words: &mut Vec<String>) -> u32 {
     let mut others = words.clone();
     let count = take_flag(&mut others, "--test-count").and_then(|count| count.parse().ok());

@@ -29,7 +29,7 @@ pub(super) fn serve(make: &Context) -> Result<Command, MakeError> {
     Ok(command)
 }
 
-/// Finds a variable that is set but applies only to stages. Only `PORT=` and `ALLOWED_HOST=` apply to puzzles too.
+/// Finds a variable that the user set, but that makes sense only for a stage.
 fn stage_variable(lab: &Invocation) -> Option<Variable> {
     let is_for_page = |variable| matches!(variable, Variable::Port | Variable::AllowedHost);
     let mut variables = Goal::Lab.takes().iter().copied();

@@ -8,7 +8,7 @@ pub(super) struct Definition {
     pub name: String,
     /// Its line number in `challenges.mk`. `None` if it comes from a `Cargo.toml`.
     pub line: Option<usize>,
-    /// The name in each `$(name)`. The flags of those challenges come first, so the field `flags` overrides them.
+    /// The challenges that it includes with `$(name)`. Their flags come first, so this definition can override them.
     pub references: Vec<String>,
     pub flags: Vec<String>,
     /// Whether the first line that defines it uses `+=` instead of `=`.

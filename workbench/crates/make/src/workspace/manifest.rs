@@ -13,7 +13,7 @@ use crate::error::MakeError;
 
 pub(crate) const STAGE_TABLE: &str = "package.metadata.stage";
 
-/// Reads a stage's challenge. Returns `None` for a crate with neither `STAGE_TABLE` nor `examples/simulate.rs`.
+/// Reads a stage's challenge. Returns `None` if the crate is not a stage.
 pub(super) fn read(root: &Path, name: &str) -> Option<Definition> {
     let folder = root.join(StageCrate::find(root, name).folder);
     let bytes = fs::read(folder.join("Cargo.toml")).ok()?;
@@ -30,7 +30,7 @@ pub(super) fn read(root: &Path, name: &str) -> Option<Definition> {
         (Some(error), _) => {
             stage.mistake = Some(format!("{name}/Cargo.toml: {}", error.to_string().trim_end()))
         }
-        // A user's `counter` without flags gets the challenge of the book's `counter`, and likewise for other names.
+        // The user's stage has the same name as a stage in the book, so default to the book's challenge.
         (None, None) if StageCrate::is_shadowed(root, name) => stage.add(&format!("$({name})")),
         (None, None) => {
             stage.mistake = Some(format!(

@@ -161,8 +161,8 @@ impl Workspace {
         self.names(&|one| self.has_folder(one) && one.is_own())
     }
 
-    /// The stage that `make soak` tests under heavy message loss. No server reliably passes a liveness check under such
-    /// loss, so this is the stage just before the first tutorial stage with `--liveness`.
+    /// The last stage of the tutorial before the stages that use `--liveness`. `make soak` tests this stage under heavy
+    /// message loss. It can't use a later stage, because no server reliably passes a liveness check under such loss.
     pub fn last_stage(&self) -> Option<&str> {
         let checks_liveness = |name| {
             let flags = self.flags(name, FlagsFor::Workbench { draws: false });
@@ -274,8 +274,8 @@ impl Workspace {
         }
     }
 
-    /// Resolves an alias: for a user's stage whose flags are just `$(other)`, returns `other`. Otherwise returns
-    /// `name`. The result still names the same challenge if the user later edits that stage's flags.
+    /// A name for the same challenge that keeps its meaning if the user later edits their stage. For example, if the
+    /// stage `mine` has only the flags `$(echo)`, then `mine` becomes `echo`. A name that isn't such an alias is kept.
     pub fn lasting_name<'a>(&'a self, name: &'a str) -> &'a str {
         let has_targets = self.find(&format!("{name}{TARGETS}")).is_some();
         match self.find(name).map(|one| (&one.references[..], &one.flags[..])) {

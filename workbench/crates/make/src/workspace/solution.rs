@@ -20,9 +20,9 @@ pub struct Solution {
     pub server: PathBuf,
     /// The name of its challenge.
     pub challenge: String,
-    /// The flags that it adds to the challenge.
+    /// Flags to use in addition to the challenge's flags.
     pub flags: String,
-    /// The stage that it is compared with.
+    /// The stage that `make diff` compares this solution with.
     pub previous: String,
     /// Whether it is wrong on purpose.
     pub is_wrong: bool,

@@ -1,8 +1,8 @@
 //! Lines of `challenges.mk` that have no effect.
 //!
-//! An unused line normally causes only a note, because the user may refer to it on the command line, as in
-//! `FLAGS='$(name)'`. But `echo_tragets` is probably a typo for `echo_targets`, which sets the performance targets of
-//! the challenge `echo`. We then reject `echo`, because a run could otherwise pass without meeting those targets.
+//! An unused line normally causes only a note, because the user may still refer to it with `FLAGS='$(name)'`.
+//! A likely typo is an error. For example, if `echo_targets` is misspelt as `echo_tragets`, we reject the challenge
+//! `echo`. Otherwise, a run could pass without meeting the challenge's performance targets.
 
 use std::path::Path;
 
@@ -73,7 +73,7 @@ fn intended_name(line: &Definition, definitions: &[Definition]) -> Option<String
         let as_targets = typos(&line.name, &targets)
             .or(typos(&line.name, &format!("{TARGETS}{name}")))
             .or(follows.then_some(usize::MAX));
-        // A `+=` line that has no earlier line to append to may have a typo in the challenge's name.
+        // For example, `ehco += …` was probably meant to extend the challenge `echo`.
         let as_addition = typos(&line.name, name).filter(|_| line.is_addition);
         let lines_below = lines_below.unwrap_or(usize::MAX);
         [(as_targets, targets), (as_addition, name.clone())]

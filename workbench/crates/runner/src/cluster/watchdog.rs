@@ -41,8 +41,8 @@ pub struct Watchdog {
 pub struct Delay {
     /// How long the delay was.
     pub time: Duration,
-    /// True if the cause was a backlog: the nodes sent messages faster than the workbench could handle them. The run's
-    /// clock keeps running during a backlog. Otherwise, a node that sends forever would prevent the run from ending.
+    /// True if the nodes sent messages faster than the workbench could handle them. The run's clock keeps running
+    /// during such a backlog, so that the run ends even if a node never stops sending.
     ///
     /// False if the workbench or a node was stopped or starved of CPU. The run's clock doesn't count that time.
     pub is_backlog: bool,

@@ -47,7 +47,7 @@ pub struct RunClock {
     read_at: Instant,
     /// How far run time is behind wall time.
     offset: Duration,
-    /// The part of `offset` that is reported as a delay. It excludes the first `WINDOW` of each `skip`.
+    /// The part of `offset` that is reported as a delay.
     delay: Duration,
     /// The wall time and the offset at the start of the current window.
     window: (Instant, Duration),
@@ -106,7 +106,8 @@ impl RunClock {
         self.window = (self.read_at, self.offset);
     }
 
-    /// The total delay to report: all discounted time, plus the excess from each `skip` longer than one [`WINDOW`].
+    /// How long the run was held up in total. A call to `skip` counts only if it skips more than one [`WINDOW`], and
+    /// then only the excess counts.
     pub fn delay(&self) -> Duration {
         self.delay
     }

@@ -82,8 +82,8 @@ impl Clocks {
         ClockState { elapsed, last_wall, offset_nanos: self.offset_nanos(node) }
     }
 
-    /// Call this in a node that runs in a separate process. Sets that process's clocks to the `state` that the
-    /// simulation sent. The process has only one node, so the node's index is 0.
+    /// In a node's separate process, sets the clocks to the `state` that the simulation sent. The node has index 0
+    /// there, because it is the only node in its process.
     pub fn resume_from(&mut self, state: ClockState) {
         (self.elapsed, self.last_wall) = (state.elapsed, state.last_wall);
         self.set_error(0, ClockError::new(state.offset_nanos, 0));

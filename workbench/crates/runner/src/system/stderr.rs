@@ -2,7 +2,7 @@
 
 use std::cell::{Cell, RefCell};
 
-/// Allocated in advance, because we can't allocate if a node writes from a signal handler or has run out of memory.
+/// The buffer's initial capacity. A node may write when we can't allocate: in a signal handler, or when out of memory.
 const RESERVED_BYTES: usize = 4 * 1024;
 
 /// The most that a node may write between two calls of [`take_stderr`]. The rest is dropped.

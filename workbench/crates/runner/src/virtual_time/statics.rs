@@ -53,8 +53,8 @@ pub fn hosting(program: &Program, settings: &RunSettings, plan: &Plan) -> Result
     Ok(Hosting { program, note })
 }
 
-/// Returns why the nodes need separate processes, if they do. In a run without kills, a static isn't reason enough,
-/// because it may be harmless, like a logger. The test in `state_leak` must also find leaked state in a reply.
+/// Returns why the nodes need separate processes, if they do. A static may be harmless, like a logger. So in a run
+/// without kills, a static only counts if the probe in `state_leak` shows that state really leaks.
 fn why_processes(program: &Program, settings: &RunSettings, plan: &Plan) -> Option<String> {
     match (program.server.as_ref()?.own_static(), plan.has_kills()) {
         (Some(name), true) => Some(format!("A kill has to clear the static {name}.")),

@@ -11,7 +11,7 @@ use rustix::time::{ClockId, clock_gettime};
 /// A thread counts as blocked if it uses less than this fraction of the CPU time available to it.
 const LEAST_SHARE: f64 = 0.05;
 
-/// Whether a thread that used `worked` of CPU time, out of an available `could_work`, must have been blocked.
+/// Whether a thread used so little of its available CPU time that it must have been blocked.
 pub fn is_hardly_any(worked: Duration, could_work: Duration) -> bool {
     worked < could_work.mul_f64(LEAST_SHARE)
 }

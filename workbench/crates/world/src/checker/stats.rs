@@ -55,8 +55,8 @@ pub struct StatsResults {
 }
 
 impl StatsResults {
-    /// Sets `unreachable`. With `--excuse-outages`, this can also change the verdict from invalid to unknown. That
-    /// happens if the operations in `never_ok` had no chance, because every attempt failed during an outage.
+    /// Sets `unreachable`. With `--excuse-outages`, an invalid verdict becomes unknown if outages explain it.
+    /// For example, no read succeeded, but every read was sent to a node that was down.
     pub fn with_unreachable(mut self, unreachable: Unreachable) -> StatsResults {
         let had_no_chance = |f: &&str| unreachable.by_f.get(f) == Some(&self.by_f[f].count());
         if unreachable.is_excused

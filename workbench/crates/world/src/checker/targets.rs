@@ -23,7 +23,8 @@ pub struct Targets {
     #[arg(long, value_name = "N", value_parser = whole(0..=u64::MAX))]
     pub max_failures: Option<u64>,
 
-    /// Ignore operations that fail while their node is down or paused, or up to a second later (not in Maelstrom)
+    /// Ignore operations that fail while their node is down or paused, or within a second after the node comes back
+    /// (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true")]
     pub excuse_outages: bool,

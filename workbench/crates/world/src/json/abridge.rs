@@ -21,10 +21,10 @@ const MAX_KEYS: usize = 8;
 /// JavaScript represents every integer with up to this many digits exactly.
 const MAX_DIGITS: usize = 15;
 
-/// Shortens a JSON value. A short value is returned unchanged, unless it has a number that JavaScript would round.
+/// Shortens a JSON value if it is long. A flat array keeps its first few elements. Any other value becomes a truncated
+/// string.
 ///
-/// Otherwise, a flat array keeps only its first elements, each of them abridged. Any other value, including an array of
-/// arrays, becomes a truncated string.
+/// Large integers also become strings, because JavaScript would round them.
 pub(crate) fn abridge(json: &str) -> String {
     if json.len() <= MAX_CHARS && is_exact(json) {
         return json.to_owned();

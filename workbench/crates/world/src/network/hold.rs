@@ -36,8 +36,7 @@ impl Hold {
         self.sent_before.map_or(self.until, |time| time.min(self.until))
     }
 
-    /// Applies the function `time` to each of the hold's times. Returns `None` if that leaves no time between `at` and
-    /// the cutoff, because such a hold would delay nothing.
+    /// Maps each of the hold's times through the function `time`. Returns `None` if the new hold would delay nothing.
     pub fn retimed(self, time: impl Fn(Time) -> Time) -> Option<Hold> {
         let hold = Hold { at: time(self.at), until: time(self.until), ..self };
         let hold = hold.only_sent_before(time(self.cutoff()));

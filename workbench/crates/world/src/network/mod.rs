@@ -16,9 +16,9 @@
 //! from a client arrive at once, and exactly once. Messages to or from a service can be delayed, lost and duplicated,
 //! but partitions only separate nodes from other nodes.
 //!
-//! A [hold](hold::Hold) delays the messages that are sent on a link during some period, and then releases them
-//! together. They arrive in the order of sending, unless a partition drops them on arrival. If the release comes some
-//! time after the end of that period, newer messages can overtake the held messages.
+//! A [hold](hold::Hold) collects the messages on a link for a while, and then releases them together. They arrive in
+//! the order of sending, unless a partition drops them on arrival. A hold can also stop collecting before the release.
+//! Newer messages can then overtake the held messages.
 //!
 //! Random faults are sampled per link (see `link`). A scenario can also specify a fault for a single message, such as
 //! the third message from n0 to n1.

@@ -106,9 +106,9 @@ impl DowntimeCheck {
 
     /// Schedules the check's requests (probes), given that the minority's links failed at the time `failed`.
     ///
-    /// The probes rotate through the nodes that could be the leader. While the majority recovers, one probe is sent per
-    /// `PROBE_INTERVAL`, because some servers elect a leader only when a request arrives. During the measurement, every
-    /// one of these nodes is probed in each interval, because some servers accept requests only at the leader.
+    /// The probes rotate through the nodes that could be the leader. Some servers elect a leader only when a request
+    /// arrives, so a few probes are sent while the majority recovers. Some servers accept requests only at the leader,
+    /// so the measurement probes every possible leader once per `PROBE_INTERVAL`.
     pub fn probes(
         &self,
         failed: Time,

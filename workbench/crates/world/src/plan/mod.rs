@@ -64,7 +64,8 @@ pub struct Plan {
     pub delays: Option<Vec<Delay>>,
     /// The liveness check that follows the main phase (`--liveness`).
     pub liveness: Option<LivenessCheck>,
-    /// After the liveness check, a disk may hold twice the clients' data plus this many bytes (`--max-disk-overhead`).
+    /// Limits the data on each disk after the liveness check (`--max-disk-overhead`). The limit is twice the size of
+    /// the clients' data, plus this many bytes.
     pub max_disk_overhead: Option<u64>,
     /// Whether to test, after the liveness check, that reads need no disk writes (`--write-free-reads`).
     pub requires_write_free_reads: bool,

@@ -26,8 +26,8 @@ const GRACE_PERIODS: [Duration; 2] = [Duration::ZERO, Duration::from_secs(3)];
 /// A reconfiguration starts at most this many network latencies before a fault.
 const MAX_LEAD: u32 = 12;
 
-/// Plans the reconfigurations of a cluster that starts with `initial` members. `faults` has the times of the other
-/// faults, if they are known, and `latency` is the network's mean latency.
+/// Plans a run's reconfigurations. `initial` is the number of members at the start. `faults` lists the times of the
+/// run's other faults, and is empty if those times are unknown. `latency` is the network's mean latency.
 pub fn reconfigurations(
     draw: &Draw,
     initial: usize,

@@ -64,8 +64,8 @@ impl Claim {
     }
 }
 
-/// Returns the rest of the line, starting at the `{` after `claim:`. Returns `None` if a lowercase word precedes
-/// `claim:`, as in `received claim: {…}`, because such a line is an ordinary log message.
+/// Finds the JSON that follows `claim:` in a line. If a lowercase word comes first, as in `received claim: {…}`, the
+/// line is an ordinary log message and not a claim.
 fn after_marker(line: &[u8]) -> Option<&[u8]> {
     const MARKER: &[u8] = b"claim:";
     let (prefix, rest) = line.split_at(line.iter().position(|byte| *byte == b'{')?);

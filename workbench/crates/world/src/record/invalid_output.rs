@@ -34,8 +34,8 @@ pub struct InvalidOutputOf {
 /// The invalid lines of each node, in node order. Nodes without any are omitted.
 pub type InvalidOutput = Vec<InvalidOutputOf>;
 
-/// Counts each sender's invalid lines, and keeps the first few. A faulty node can put a client's name in a message's
-/// `src`, so senders are identified by `Endpoint` rather than by node index.
+/// Counts each sender's invalid lines, and keeps the first few. The sender is an `Endpoint` rather than a node index,
+/// because a faulty node can claim to be a client in a message's `src`.
 #[derive(Debug, Default)]
 pub struct InvalidOutputLog(BTreeMap<Endpoint, (u64, Vec<Kept>)>);
 

@@ -81,10 +81,11 @@ pub struct Journal {
     describe: Option<Describe>,
 }
 
-/// A line of the journal: a JSON object with these fields in this order. The optional fields give the message's fate:
-/// `delivered`, `dropped` (with `partition`), `lost` or `missed`. These fields are all absent if the message was still
-/// in flight when the run ended. If the network duplicates a message (`--duplicate`), each copy has a separate line.
-/// Times are nanoseconds since the main phase started.
+/// A line of the journal: a JSON object with these fields, in this order. Times are nanoseconds since the main phase
+/// started. If the network duplicates a message (`--duplicate`), each copy has a separate line.
+/// 
+/// One of the fields `delivered`, `dropped`, `lost` and `missed` says what became of the message. If the line has none
+/// of them, the message was still in flight when the run ended.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct JournalLine<'a> {
     /// Messages are numbered in the order of sending.

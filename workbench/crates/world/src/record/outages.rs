@@ -89,7 +89,7 @@ pub struct Outage {
     pub kind: OutageKind,
     /// When it began.
     pub from: Time,
-    /// When the node was restarted or resumed. A kill also ends a pause. `None` if the run ended first.
+    /// When the node was restarted, resumed, or killed while paused. `None` if the run ended first.
     pub until: Option<Time>,
     /// What a simulated kill did to the disk, if anything: `lost a write that was not synced`.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -121,8 +121,9 @@ impl Propagation {
         self.values.iter().filter_map(took).max().unwrap_or_default()
     }
 
-    /// Returns `(dropped, recovered)`. `dropped` counts the distinct values in the messages that `partition` dropped.
-    /// `recovered` counts how many of these values reached every node anyway (before the time `healed`, if given).
+    /// Counts the distinct values in the messages that `partition` dropped. Returns `(dropped, recovered)`.
+    /// A dropped value is recovered if it reached every node anyway. If `healed` is given, the value must have reached
+    /// every node before that time.
     pub fn dropped_by(&self, partition: usize, healed: Option<Time>) -> (usize, usize) {
         let Some(dropped) = self.dropped.get(partition) else { return (0, 0) };
         let is_delivered_before_heal = |&value: &usize| {

@@ -8,8 +8,8 @@
 //! 0.102 s  null
 //! ```
 //!
-//! `null` means empty or unknown. A change can be scheduled for a future time, and setting a value cancels such
-//! changes. Here the save scheduled `"synced":true` for 0.105 s, but the kill at 0.102 s cancelled that change.
+//! `null` means empty or unknown. A change can be scheduled for a future time. Setting a value cancels any later
+//! changes. In the example, `synced` was due to become true at 0.105 s, but the kill at 0.102 s cancelled that change.
 //!
 //! A node can read many messages in one instant, and a replay shows the node's state after each message. So each change
 //! also records the last message that the node had read. If two changes have the same time and the same last message,
@@ -115,8 +115,10 @@ pub struct NodeTrack {
     pub kind: StateKind,
     /// The values.
     pub changes: Track,
-    /// For each change, the last message that the node had read in the same instant, if any. This list is empty if the
-    /// workbench couldn't observe when the node read messages. The track then has at most one value per instant.
+    /// `after[i]` is the last message that the node read before change `i`. Only messages in the same instant count.
+    ///
+    /// The list is empty if the workbench couldn't observe when the node read messages. The track then has at most one
+    /// value per instant.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub after: Vec<Option<MessageCopy>>,
 }

@@ -29,7 +29,7 @@ impl ValueSet {
         values_read
     }
 
-    /// Creates a set from two lists: values that clients `issued`, and any `others`.
+    /// Creates a set from values that are already divided into issued values and other values.
     pub fn of(issued: impl IntoIterator<Item = usize>, others: Vec<JsonValue>) -> ValueSet {
         let mut values_read = ValueSet { others, ..ValueSet::none(0) };
         issued.into_iter().for_each(|value| values_read.insert(value));

@@ -167,7 +167,7 @@ mod tests {
         assert_eq!(read, r#"{"type":"read_ok","value":5}"#, "a cas that fails changes nothing");
     }
 
-    /// With `create_if_not_exists`, a `cas` of a missing key ignores `from` and succeeds. Other keys behave as usual.
+    /// With `create_if_not_exists`, a `cas` of a missing key always succeeds. If the key exists, the flag is ignored.
     #[test]
     fn create_if_not_exists_is_on_unless_false_or_null() {
         let cas = |flag: &str| {

@@ -1,9 +1,9 @@
 //! `seq-kv`: a sequentially consistent store. It deliberately returns stale reads, to expose nodes that can't cope.
 //!
-//! The store keeps its recent states, numbered from 0 (empty). For each request, it picks one of them at random, but
-//! never goes back before the last state that the sender saw. If the request changes nothing in the picked state, the
-//! reply comes from that state. Otherwise, the store applies the request to the newest state, and adds the result as a
-//! new state. So a sender can catch up by writing a new value.
+//! The store keeps its recent states, numbered from 0 (empty). For each request, it picks a random state that is at
+//! least as new as the last state that the sender saw. A request that changes nothing in the picked state is answered
+//! from that state. Any other request is applied to the newest state, and the result becomes a new state. So a sender
+//! can catch up by writing a new value.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -22,7 +22,7 @@ const STATES: u64 = 32;
 
 #[derive(Debug)]
 pub struct SeqKv {
-    /// The values of each key, oldest first, each with the state in which it was written.
+    /// Each key's history, oldest first. An entry `(3, value)` means that `value` was written in state 3.
     values: BTreeMap<JsonValue, VecDeque<(u64, JsonValue)>>,
     newest: u64,
     /// The last state that each sender has seen.
@@ -186,7 +186,6 @@ mod tests {
         assert!((3800..4300).contains(&reads), "{reads} stale reads of 1000 readers");
     }
 
-    /// After a sender writes a unique value, its next read returns the newest value.
     #[test]
     fn a_write_of_something_new_is_a_barrier() {
         for seed in 0..200 {

@@ -40,7 +40,8 @@ pub trait Client {
 pub enum ClientStep {
     /// Send this body to the node, with a `msg_id` added, and wait for the reply.
     Send(Json),
-    /// The operation succeeded with this result. For [`Value::None`], the history records the request's value instead.
+    /// The operation succeeded with this result. If the operation has no result, use [`Value::None`]. The history then
+    /// repeats the value from the request.
     Done(Value),
     /// The client crashes: the outcome is unknown.
     Crash,
@@ -178,8 +179,7 @@ pub(super) fn unreadable(name: &str, error: &serde_json::Error) -> MalformedRepl
     )
 }
 
-/// Parses a field of a reply as a `T`. The argument `should` is the start of the error message, such as
-/// `"offset" should be a whole number`.
+/// Parses a field of a reply. An error starts with the text in `should`, such as `"offset" should be a whole number`.
 pub(super) fn read_as<'a, T: Deserialize<'a>>(
     value: &'a str,
     should: impl Into<String>,

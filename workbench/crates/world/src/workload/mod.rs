@@ -149,19 +149,21 @@ pub trait Workload: Sync {
         value.to_string()
     }
 
-    /// Phrases for findings (the problems that checks report), as `(name, phrase)`. For example, a summary says
-    /// `3 runs with unseen messages` for the finding `unseen`. Omit a finding if its name already reads well there.
+    /// Readable phrases for the problems that the checker can find, as `(name, phrase)`. Each phrase completes
+    /// "3 runs with …", as in `("unseen", "unseen messages")`. A name that already fits there needs no phrase.
     fn findings_in_words(&self) -> &'static [(&'static str, &'static str)] {
         &[]
     }
 
-    /// Whether a result is a copy of the argument with the read values filled in, as when `[7, null]` becomes `[7, 3]`.
+    /// Whether an operation's result repeats its argument and fills in the values that were read. For example, the
+    /// argument `[7, null]` may have the result `[7, 3]`.
     fn results_repeat_requests(&self) -> bool {
         false
     }
 
-    /// Parses a result of operation `f` from `history.json`, or returns `None` if the result is invalid. For a read of
-    /// a set, `value` is an array. Its last `never_broadcast` elements are values that no client had sent.
+    /// Parses a result of operation `f` from `history.json`. Returns `None` if the result is invalid.
+    ///
+    /// A read of a set may return elements that no client sent. These come last, and `never_broadcast` counts them.
     fn reread(&self, _f: &str, value: &RawValue, _never_broadcast: usize) -> Option<Value> {
         JsonValue::read(value).ok().map(Value::from)
     }

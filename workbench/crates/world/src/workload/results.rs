@@ -165,17 +165,17 @@ pub fn check(input: &Input) -> Results {
     check_with(|| input.workload.check(input), input)
 }
 
-/// Like [`check`], but for a scenario (a scripted run), which may have too few operations for meaningful statistics.
-/// Two checks are more lenient: availability, and the rule that each kind of operation succeeds at least once. Both
-/// pass if a correct server could have had the same failures. `--availability total` is never relaxed.
+/// Like [`check`], but for a scenario (a scripted run).
+///
+/// A scenario may have too few operations for meaningful statistics. So the checks that count failed operations pass if
+/// a correct server could have had the same failures. The exception is `--availability total`, which is never relaxed.
 pub fn check_scenario(input: &Input) -> Results {
     let mut results = check_with(|| input.workload.check_scenario(input), input);
     let Results { stats, availability, workload, targets, .. } = &mut results;
     if stats.verdict != Verdict::Valid || availability.verdict != Verdict::Valid {
         let unexcused = excuses::unexcused(input);
-        // `never_ok` lists the kinds of operation that never succeeded. Remove a kind if a correct server could have
-        // had the same failures. If the workload's check found a violation, remove all kinds, so that they don't
-        // distract from the violation.
+        // Don't report that an operation never succeeded if all its failures are excused. Don't report it next to a
+        // violation either, because it would distract from the violation.
         stats.never_ok.retain(|f| unexcused.contains(f) && workload.verdict() != Verdict::Invalid);
         if stats.never_ok.is_empty() {
             stats.verdict = Verdict::Valid;
@@ -188,8 +188,7 @@ pub fn check_scenario(input: &Input) -> Results {
     Results { verdict: results.worst_verdict(), ..results }
 }
 
-/// Runs the workload's `check` and the shared checks. For a custom (user-defined) workload, skips `check` and uses the
-/// result that is already stored in the history.
+/// Runs all checks. A user-defined workload has already stored its result in the history, so it skips `check`.
 fn check_with(check: impl FnOnce() -> Arc<dyn WorkloadResults>, input: &Input) -> Results {
     let (history, nodes) = (input.history, input.nodes);
     let workload = history.judgement().map_or_else(check, |judgement| Arc::new(judgement.clone()));

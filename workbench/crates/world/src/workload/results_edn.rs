@@ -12,8 +12,7 @@ use crate::record::journal::MessageCounts;
 use crate::workload::Results;
 
 impl Results {
-    /// The results in the format of Maelstrom's `results.edn`. `:targets` maps each target to its limit and
-    /// measurement. `:invalid-output` and `:unexpected-replies` map each node to a count and the first few examples.
+    /// The results in the format of Maelstrom's `results.edn`, with some added keys.
     pub fn to_edn(&self) -> Edn {
         let checks = [
             ("exceptions", exceptions(&self.exceptions)),

@@ -52,8 +52,8 @@ pub trait Session {
     /// may postpone the operation that it chose, and return a preparatory operation first, such as a Kafka `assign`.
     fn next(&mut self, at: Time, rng: &mut StdRng) -> Request;
 
-    /// Builds the request for operation `f` with the argument `value`, as given in a scenario (a scripted run).
-    /// Scenarios are written in TOML, which has no null, so a list may omit its trailing nulls.
+    /// Builds a request from a step of a scenario (a scripted run). `f` is the operation, and `value` is its argument.
+    /// Scenarios are TOML, which has no null, so nulls at the end of a list may be missing: `[0]` for `[0, null]`.
     ///
     /// Fails with a message if the argument is invalid.
     fn request(&mut self, f: &str, value: Option<&Json>) -> Result<Request, String>;
@@ -64,9 +64,10 @@ pub trait Session {
         vec![]
     }
 
-    /// Returns a probe: a request that must succeed whenever the cluster works. The liveness and downtime checks send a
-    /// series of probes. `number` is this probe's position in the series, and `turn` selects the kind of operation.
-    /// Returns `None` if the workload has no probes.
+    /// Returns a request that must succeed whenever the cluster works, or `None` if the workload has no such request.
+    ///
+    /// The liveness and downtime checks send a series of these probes. `number` is this probe's position in the series.
+    /// A workload with several kinds of probe, such as reads and writes, uses `turn` to cycle through them.
     fn probe(&self, _main_phase: &History, _number: usize, _turn: usize) -> Option<Request> {
         None
     }

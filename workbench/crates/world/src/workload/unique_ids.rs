@@ -287,12 +287,12 @@ pub struct Issued {
     pub node: String,
     /// The client process that requested the ID.
     pub process: u64,
-    /// A kill or pause of the node since the previous reply with the same ID. If there were several, this is the latest
-    /// kill, or else the latest pause.
+    /// An outage of the node between this reply and the previous reply with the same ID. If there were several outages,
+    /// a kill is preferred to a pause, and then the latest is chosen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outage: Option<Outage>,
-    /// Set if `outage` is a kill, and the node's first ID after the restart equals its very first ID. This suggests
-    /// that the node lost its counter. Holds that ID as JSON.
+    /// The node's very first ID, as JSON, if the node started again from that ID after being killed in `outage`.
+    /// Starting again suggests that the node lost its counter.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub began_again: Option<String>,
 }

@@ -14,14 +14,14 @@
 //! | `partitions` | objects with `number`, `shape`, `sides` (as text), `from`, `until` (`null` if never healed) and `blocked` (for each node, the nodes that it can't receive from) |
 //! | `outages` | if nodes were killed or paused: objects with `node`, `kind` (`killed` or `paused`), `from`, `until` (`null` if the outage never ends), and `destroyed` if the node never returns |
 //! | `standings` | if the cluster's membership can change: a list of `[time, letters]`; see `standings.rs` |
-//! | `shapes` | the shapes of message bodies. A shape lists a body's fields in order. A field is `[name]`, or `[name, value]` if its value is the same in all bodies with that shape |
+//! | `shapes` | the field names of each kind of message body, and its type: `[["type", "read"], ["msg_id"]]` |
 //! | `routes` | `[src, dest, shape]`: nodes are numbered from 0, `services` follow the last node, and clients c0, c1, … are -1, -2, … |
 //! | `route` | for each message, ordered by end time: the index of its route |
 //! | `ended` | for each message: when it was delivered, dropped or lost; differences |
 //! | `flight` | for each message: how long it was in flight |
 //! | `fate` | one letter per message; see below |
 //! | `duplicates` | the indexes of the duplicate messages that `--duplicate` added; differences |
-//! | `fields` | the field values of all message bodies in one list, except the values that are in `shapes` |
+//! | `fields` | the field values of all message bodies, in one flat list. Types are in `shapes` instead |
 //! | `values` | the values that clients had broadcast by the end; differences |
 //! | `told` | for each node: the values that it had received before the window; differences |
 //! | `copies` | for each value: the indexes of the messages that carry it to a node; differences |

@@ -1,8 +1,8 @@
 //! The `states` field of a trace (the replay player's input): the state of nodes, disks and services over time.
 //!
-//! A *track* is the history of one piece of state. Its `changes` are pairs of an absolute time and the new value. The
-//! first change may be before the window (the trace's time interval). `null` means that the value is absent or unknown,
-//! as after a kill.
+//! A *track* is the history of one piece of state. Each of its `changes` is a pair: an absolute time, and the new
+//! value. The first change may be from before the trace starts. The value is `null` if it is absent or unknown, for
+//! example after a kill.
 //!
 //! | kind | value |
 //! |---|---|
@@ -13,8 +13,9 @@
 //! | `logged` | one more line of the node's log; `null` if later lines are omitted |
 //! | `service` | a map from keys to values, or the last timestamp of `lin-tso` |
 //!
-//! Most tracks keep only the last value of each instant. A track with the field `after` can keep several. For each
-//! change, `after` gives the index of the message that the node had just read, or -1 if there is none.
+//! A value can change several times in one instant. Most tracks keep only the last of these changes. A track that keeps
+//! several has an `after` list, with one entry per change. The entry is the index of the message that the node had just
+//! read, or -1 if there is no such message.
 //!
 //! Large values are [abridged](world::json::abridge). In a long run, they are abridged further.
 
@@ -45,7 +46,7 @@ pub(super) struct TraceTrack {
     after: Vec<i64>,
 }
 
-/// The tracks of a window's nodes and of `services`, up to the time `to`. `messages` must be in the trace's order.
+/// Builds the tracks of the nodes and services. `messages` must be in the same order as in the trace.
 pub(super) fn states(
     message_window: &MessageWindow,
     messages: &[&Message],
@@ -127,8 +128,8 @@ impl TraceTrack {
     /// Adds a change, unless the value stays the same. Returns how many bytes it has added.
     fn push(&mut self, time: i64, after: Option<i64>, json: String) -> usize {
         let is_same_instant = self.changes.last().is_some_and(|(last, _)| *last == time);
-        // `after` is -1 if the window omits the message that caused this change. That would put this change before
-        // earlier changes of the same instant, so never let `after` decrease within an instant.
+        // Within an instant, `after` must not decrease, or the changes would appear out of order. It could decrease
+        // because a message outside the window has the index -1.
         let after = after.max(self.after.last().copied().filter(|_| is_same_instant));
         if self.kind != "logged" {
             if is_same_instant && after == self.after.last().copied() {

@@ -35,12 +35,12 @@ struct TraceMark {
 }
 
 impl TraceViolation {
-    /// The run's first violation, if the last event that reveals it is between the window's start and `to`.
+    /// Returns the run's first violation, if it becomes visible between the start of the window and `to`.
     pub(super) fn of(message_window: &MessageWindow, to: Time) -> Option<TraceViolation> {
         let MessageWindow { info, window, conflict, evidence, .. } = message_window;
         let Evidence { symptoms, missing, final_reads } = evidence;
-        // A mark finds its claim by node and time. But one node can make both conflicting claims in the same instant,
-        // so each mark removes its claim from this list. That way, no claim is used twice.
+        // One node can make both conflicting claims in the same instant. Two marks then have the same node and time.
+        // So that the two marks get different claims, each mark removes its claim from this list.
         let mut claims = vec![];
         if let Some(conflict) = conflict {
             let texts = conflict.shown_values().map(|value| [conflict.shown_key(), value]);

@@ -23,8 +23,7 @@ pub struct Marks {
     pub limits: Vec<RangeInclusive<u64>>,
 }
 
-/// The range of `RLIMIT_LOCKS` values for a run's nodes, with one value per node. `mark` is the run's unique ID. The
-/// range is derived from the random hexadecimal digits at the end of that ID.
+/// Derives a range of `RLIMIT_LOCKS` values from `mark`, the run's unique ID. Each node gets one value from the range.
 pub fn limits_of_run(mark: &str) -> RangeInclusive<u64> {
     const NODES: u64 = (1 << 16) - 1;
     let digits = mark.rsplit('-').next().unwrap_or(mark);
@@ -112,8 +111,8 @@ impl Marks {
             .collect()
     }
 
-    /// Whether any of the groups still has a process, tested by sending signal 0. Always false except on macOS. On
-    /// Linux, the signal also succeeds for a process that has exited (a zombie), so the test would be wrong.
+    /// On macOS, checks whether any of the groups still has a process. Elsewhere, returns false. The check wouldn't
+    /// work on Linux, where it also counts zombies (processes that have already exited).
     fn has_living_group(&self) -> bool {
         cfg!(target_vendor = "apple")
             && self.groups.iter().any(|&group| test_kill_process_group(group).is_ok())

@@ -240,7 +240,7 @@ impl Processes {
         if self.folders.run_in_own { self.disk(node) } else { self.shared_folder.clone() }
     }
 
-    /// A value of `RLIMIT_LOCKS` that is unique to this node. Child processes inherit it, so we can recognise them.
+    /// The node's unique `RLIMIT_LOCKS` value. We recognise the node's child processes because they inherit this value.
     fn limit(&self, node: usize) -> u64 {
         self.first_limit + node as u64
     }

@@ -162,7 +162,6 @@ pub fn describe(status: io::Result<ExitStatus>) -> String {
     }
 }
 
-/// Writes the queued lines to a node's stdin, in batches.
 async fn write(
     mut stdin: ChildStdin,
     mut lines: mpsc::UnboundedReceiver<String>,

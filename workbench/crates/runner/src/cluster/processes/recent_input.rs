@@ -34,7 +34,7 @@ impl RecentInput {
     /// How many lines are kept. One isn't enough, because more lines may be sent before an exit is noticed.
     const MAX_LINES: usize = 3;
 
-    /// If the process is sent this many more lines after a long line, we no longer blame the long line for an exit.
+    /// A long line is blamed for an exit only if fewer than this many lines were sent after it.
     const LINES_UNTIL_SURVIVED: usize = 32;
 
     /// Adds a line, without its newline.

@@ -14,9 +14,8 @@ use crate::cluster::recent_lines::RecentLines;
 /// Some languages write this UTF-8 byte order mark before their first output.
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
-/// Reads a node's stdout until it ends or the receiver of `events` is closed. Each line produces a `Message` event or
-/// an `InvalidLine` event. A flawed line that still contains a usable message produces both events. `recent_lines`
-/// keeps the last lines, even if the newest line is unfinished.
+/// Reads a node's stdout and sends an event for each line, until stdout or the channel is closed. A line with a minor
+/// flaw produces both an `InvalidLine` and a `Message`. The latest output is also kept in `recent_lines`.
 pub async fn read_stdout(
     node: usize,
     stdout: impl AsyncRead + Unpin,

@@ -7,8 +7,8 @@ use world::text::quoted;
 
 use super::program::NodeCommand;
 
-/// The nodes' shared working directory. `disks` also holds one folder per node, named after that node. The name
-/// `_shared` can't clash with a node's folder, because no node's name starts with `_`.
+/// The nodes' shared working directory. It can't clash with a node's own folder, such as `disks/n0`, because node names
+/// never start with `_`.
 pub fn shared_folder(disks: &Path) -> PathBuf {
     disks.join("_shared")
 }

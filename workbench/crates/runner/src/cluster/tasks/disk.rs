@@ -15,8 +15,8 @@ const SYNC: Duration = Duration::from_millis(5);
 /// How long the simulated operating system takes to sync a write if the node doesn't ask for a sync.
 const WRITE_BACK: Duration = Duration::from_secs(1);
 
-/// With `--separate-saves`, the disk keeps simultaneous writes separately, up to this number. Beyond that, each write
-/// replaces the previous write. Without this limit, a node that writes in a loop could exhaust memory.
+/// How many simultaneous writes the disk keeps with `--separate-saves`. Without a limit, a node that writes in a loop
+/// could exhaust memory.
 const MAX_SEPARATE_WRITES: usize = 16;
 
 /// A detailed replay shows this many bytes from each end of a long value.
@@ -95,8 +95,8 @@ impl SimulatedDisk {
         self.add(Unsynced { bytes, synced_at: now + WRITE_BACK, may_tear: true }, now);
     }
 
-    /// Simulates a power failure. Any number of the newest unsynced writes are lost, and the last
-    /// surviving one may be torn. Returns a description of the damage, if any.
+    /// Simulates a power failure. Of the unsynced writes, those before a random point survive and the rest are lost.
+    /// The last survivor may be torn. Returns a description of the damage, if any.
     pub fn crash(&mut self, now: Instant, rng: &mut StdRng) -> Option<&'static str> {
         self.settle(now);
         self.has_served_torn_write = false;

@@ -28,8 +28,7 @@ const MAX_SHOWN_BYTES: usize = 512 * 1024 * 1024;
 /// The cost of probing is measured in bytes. Each probe costs this much, plus the size of its request and reply.
 const PROBE_OVERHEAD: usize = 50;
 
-/// Whenever a probe's reply changes, we repeat the probe to detect side effects. We stop this extra check once the
-/// total cost of probing reaches this many bytes.
+/// We repeat some probes to detect side effects, but only until probing has cost this many bytes in total.
 const CONFIRMED_BYTES: usize = 16 * 1024;
 
 /// The sender of probes. No other client has this name.

@@ -83,9 +83,8 @@ struct NodeTask {
 }
 
 impl Tasks {
-    /// Starts a node for each name, with random numbers from `seed`. `watchdog` tracks which node is running. If `logs`
-    /// is given, each node logs to `<name>.log` in that folder. If `console` is given, log lines are also printed
-    /// there.
+    /// Starts a node for each name, with random numbers from `seed`. The watchdog tracks which node is running.
+    /// Each node logs to `<name>.log` in the folder `logs`, and also prints to `console`. Both are optional.
     ///
     /// Fails if a log cannot be created.
     pub fn start(

@@ -1,4 +1,5 @@
 //! The input and output of one incarnation of a simulated node: messages, log lines, claims and the disk.
+//! A *claim* is a log line that the workbench checks.
 
 use std::collections::VecDeque;
 use std::io;
@@ -28,8 +29,7 @@ const CANNOT_PAUSE: &str = "A simulated pause cannot stop a thread. It stops the
                             already starts one in a short trial before the run. Use node.spawn, or use `make run`, \
                             which pauses whole processes.";
 
-/// A node's claims (log lines that the workbench checks) are held back during a pause or a disk sync. If this many
-/// claims are already waiting, further claims are dropped.
+/// How many claims can be held back during a pause or a disk sync. Further claims are dropped.
 const MAX_HELD_CLAIMS: usize = 100_000;
 
 /// The handles that a node keeps across restarts, such as its event queue, logs and disk.
@@ -135,8 +135,8 @@ impl Ports {
                 self.log_stderr();
             }
             if self.wiring.finds_stray_tasks {
-                // Count the stray tasks: tasks from `tokio::spawn`, which `spawn_count` doesn't include. Other tasks
-                // can't end during this poll, so a change in the count means that this poll spawned a stray task.
+                // A stray task is a task started with `tokio::spawn`, so `spawn_count` doesn't include it. No other
+                // task can end during this poll. So if the number of strays has changed, this poll spawned one.
                 let counted =
                     self.spawn_count.get().map_or(0, |count| count.load(Ordering::Relaxed));
                 let strays = self.runtime.metrics().num_alive_tasks().wrapping_sub(counted);

@@ -82,8 +82,8 @@ impl Program {
         }
     }
 
-    /// Call this from `main`. Normally, this method calls `simulate`. The simulation may start a copy of this
-    /// executable for each node. In such a child process, this method runs the node instead of calling `simulate`.
+    /// Call this from your `main` function. It normally calls `simulate`. But a simulation may start this executable
+    /// again, as a child process for one node. In that child process, this method runs the node instead.
     pub fn main(self, simulate: fn(Program) -> ExitCode) -> ExitCode {
         if !own_process::is_a_node() {
             let status = simulate(Program { is_main: true, ..self });

@@ -13,8 +13,8 @@ impl EventLoop<'_> {
         }
     }
 
-    /// If no node read its wall clock, then any clock faults had no effect. This notes that in the history, so that the
-    /// report doesn't blame a failure on those faults.
+    /// Clock faults have no effect if no node reads its wall clock. In that case, adds a note to the history, so that
+    /// the report doesn't blame a failure on the clock faults.
     pub(super) fn record_unread_clocks(&mut self) {
         if system::with(|system| system.clocks.borrow().are_errors_unread()) == Some(true) {
             record_unread(&mut self.history);

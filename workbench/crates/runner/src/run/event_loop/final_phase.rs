@@ -52,8 +52,8 @@ impl EventLoop<'_> {
         self.final_phase.as_ref().is_none_or(|phase| phase.unfinished == 0)
     }
 
-    /// Executes an idle worker's final operations until one of them has to wait. Set `follows_previous` if the
-    /// history's last event is the completion of this worker's previous operation.
+    /// Executes an idle worker's final operations until one of them has to wait. `follows_previous` is true if the
+    /// worker has just completed an operation. That completion must be the last event in the history.
     pub(super) fn next_final_operations(&mut self, worker: usize, mut follows_previous: bool) {
         while let Some(phase) = &mut self.final_phase {
             let last = self.history.events().last().filter(|_| follows_previous);

@@ -337,9 +337,9 @@ impl<'a> EventLoop<'a> {
     /// Handles the events that are due. Stops at the end of a phase, so that the caller can start the next phase. Also
     /// stops after `LIMIT` events, because a run that is behind schedule may never run out of due events.
     ///
-    /// Returns true if it stopped early because it injected a fault into real processes. The caller must then yield.
-    /// Injection is slow, so the next fault may already be due. Yielding lets us read the nodes' output and Ctrl-C
-    /// before that fault is injected.
+    /// Also stops after injecting a fault into real processes, and then returns true to ask the caller to yield.
+    /// Injection is slow, so the next fault may already be due. Yielding lets us read the nodes' output and check for
+    /// Ctrl-C between the two faults.
     fn handle_due(&mut self) -> bool {
         const LIMIT: usize = 1000;
         for _ in 0..LIMIT {
@@ -366,8 +366,8 @@ impl<'a> EventLoop<'a> {
                 self.inject_node_faults(planned.time);
                 self.set_clocks(planned.time);
                 self.start_holds(planned.time);
-                // Once the plan has ended, don't ask it for another operation. Later operations come from a check, such
-                // as the liveness check.
+                // Checks, such as the liveness check, schedule operations after the plan has ended. Don't ask the plan
+                // for a next operation in that case.
                 self.may_plan = planned.time < self.plan.end();
                 match planned.assignment {
                     Assignment::Turn(worker) => self.workers.enqueue(worker, planned.request),

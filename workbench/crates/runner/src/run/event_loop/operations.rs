@@ -15,7 +15,7 @@ pub(super) struct OpenOperation {
     worker: usize,
     id: OperationId,
     request: Request,
-    /// If the latest request was sent to a restarted node before `init`, this is the time of the restart.
+    /// When the node restarted. Set only if the node was still waiting for `init` when the latest request was sent.
     before_init: Option<Time>,
 }
 
@@ -36,7 +36,6 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Assigns queued operations to free workers, and then schedules the plan's next operation.
     pub(super) fn invoke_next(&mut self) {
         while let Some((worker, request)) = self.workers.take_turn() {
             self.follow_members(worker);

@@ -187,8 +187,7 @@ impl EventLoop<'_> {
         (init_due.is_some() || init_client.is_some()) && !has_answered_init
     }
 
-    /// Whether a pause may be delaying the reply to the `init` that `client` sent. If so, the caller extends the
-    /// timeout. A pause counts until `SET_UP_LIMIT` after the node has resumed.
+    /// Whether the timeout of an `init` request should be extended, because the node is paused or was paused recently.
     pub(super) fn is_init_held_up(&self, client: u64) -> bool {
         self.unready > 0
             && self.nodes.iter().any(|node| {

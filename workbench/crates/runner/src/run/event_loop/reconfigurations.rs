@@ -20,7 +20,6 @@ use world::workload::client::acknowledgement;
 use super::phases::init;
 use super::{EventLoop, PendingRequest, Scheduled};
 
-/// The time between two attempts.
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The time allowed for finishing a pending change once the faults have ended. `--liveness` may allow more.
@@ -53,7 +52,6 @@ struct ChangeAttempt {
 }
 
 impl PendingChange {
-    /// Counts the attempts made since `start`, by outcome.
     fn outcomes_since(&self, start: Time) -> BTreeMap<String, u64> {
         let mut outcomes = BTreeMap::new();
         for attempt in self.attempts.iter().filter(|attempt| attempt.at >= start) {
@@ -85,7 +83,7 @@ impl EventLoop<'_> {
         request
     }
 
-    /// Returns `node` if clients may contact it. If it is destroyed or still an unused spare, returns a member instead.
+    /// The node that a client should contact. This is usually `node`, but a member replaces a spare or destroyed node.
     pub(super) fn contact_for(&self, node: usize) -> usize {
         self.operator.as_ref().map_or(node, |operator| operator.membership.contact_for(node))
     }

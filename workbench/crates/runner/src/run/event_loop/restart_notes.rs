@@ -1,8 +1,10 @@
 //! Notes that tell the user how restarts work. They are shown when a node seems to have mishandled a restart.
 //!
-//! If the node crashes, a note is added to the error. A note is also printed if a real process mishandles a message
-//! that came before `init`, or is slow to answer `init`. Each of these two notes appears at most once per run.
-//! Simulated nodes never need them, because the `common` crate handles `init`.
+//! If the node crashes, a note is added to the error. Two other notes are printed at most once per run:
+//! - The node mishandled a message that came before `init`.
+//! - The node was slow to answer `init`.
+//!
+//! Simulated nodes never need these two notes, because the `common` crate handles `init`.
 
 use serde_json::value::RawValue;
 use world::checker::RECOVERY_GRACE;
@@ -81,16 +83,14 @@ impl EventLoop<'_> {
         state.init_due.and(state.restart).map(|restart| restart.at)
     }
 
-    /// If the node may still be handling a message that arrived before `init`, returns the time of the restart. We
-    /// assume that the node has finished with such a message at most `RECOVERY_GRACE` after it answers `init`.
+    /// If the node may still be handling a message that arrived before `init`, returns the time of the restart.
     pub(super) fn reacts_to_early_message_since(&self, node: usize) -> Option<Time> {
         let Restart { at, has_early_message, answered } = self.nodes[node].restart?;
         let is_recent = answered.is_none_or(|answered| self.now() < answered + RECOVERY_GRACE);
         (has_early_message && is_recent).then_some(at)
     }
 
-    /// Prints the note about messages that arrive before `init`, at most once per run. The note starts with "n1 was
-    /// restarted at {restarted}, and {what}".
+    /// Prints the note about messages that arrive before `init`. `what` describes what went wrong after the restart.
     pub(super) fn note_early_message(&mut self, node: usize, restarted: Time, what: &str) {
         if !std::mem::replace(&mut self.restart_notes.early_message, true) {
             let rule = "A restarted node can receive other messages before init. \

@@ -12,8 +12,9 @@ use rand::RngExt;
 use super::planner::Group::{self, Left, Middle, Right};
 use super::planner::Planner;
 
-/// Cuts Right off until it starts an election, and then cuts Left off instead. Right gets writes while Left gets reads.
-/// Nothing is written while Right is cut off, so Right's log stays up to date and Right can win.
+/// Moves the leadership from Left to Right. First, Right is cut off until it starts an election. Nothing is written
+/// meanwhile, so Right's log stays up to date and Right can win. Then Left is cut off instead, and clients write to
+/// Right and read from Left.
 pub fn handover(plan: &mut Planner) {
     plan.start_round_with(plan.node(Right));
     plan.isolate(Right);
@@ -50,8 +51,8 @@ pub fn late_replies(plan: &mut Planner) {
     plan.wait(plan.timeout);
 }
 
-/// Cuts the link between Left and Right, so that they keep deposing each other by winning Middle's vote. Middle's
-/// replies to Left are held. Left and Right both get writes at the moment when those replies are released.
+/// Cuts the link between Left and Right. Both can still win Middle's vote, so they keep deposing each other. Middle's
+/// replies to Left are held. When the replies are released, clients write to both Left and Right.
 pub fn slow_link(plan: &mut Planner) {
     plan.start_round();
     plan.cut(&[(Left, Right), (Right, Left)]);
@@ -192,12 +193,13 @@ pub fn interrupted_saves(plan: &mut Planner) {
     }
 }
 
-/// Makes a leader in Left send requests in one term, and receive the replies in a later term. Left loses its majority
-/// and steps down. Only Left can win the next election, because it has the latest write. Left's last requests from the
-/// old term reach Middle after that election. Middle rejects them, and its replies carry the *new* term.
+/// Makes a leader in Left receive replies to requests that it sent in an earlier term.
 ///
-/// The client reads in this round trigger those old requests. The reads also give them high sequence numbers, if Left
-/// numbers its requests. Left may then mistake Middle's replies for answers to its newest requests.
+/// Client reads make Left send requests to Middle, and these requests are held. Left loses its majority and steps down.
+/// It has the latest write, so only Left can win the next election. Then the old requests arrive. Middle rejects them,
+/// and its replies carry the *new* term. Left may mistake these replies for answers to its newest requests.
+///
+/// The round starts with many reads, so that the old requests have high sequence numbers if Left numbers them.
 pub fn reelection(plan: &mut Planner) {
     plan.start_round_with(plan.node(Right));
     for _ in 0..16 {

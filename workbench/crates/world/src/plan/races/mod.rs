@@ -58,8 +58,8 @@ pub enum Race {
     LateDuplicate,
     /// All nodes restart during a burst of writes. Finds updates that should be atomic but are saved in two steps.
     InterruptedSaves,
-    /// Messages are slow during the `--max-downtime` check, so an election exceeds the allowed downtime. Finds
-    /// needless elections, even in servers with short election timeouts.
+    /// Messages are slow, so that an election causes more downtime than `--max-downtime` allows. Finds needless
+    /// elections, even in servers with short election timeouts.
     SlowElection,
 }
 

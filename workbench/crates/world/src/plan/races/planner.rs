@@ -197,7 +197,7 @@ impl Planner {
         self.hold(start..self.now, from, to, self.now);
     }
 
-    /// Holds the messages that one group sends to another during the period `sent`, and releases them at `release`.
+    /// Holds back messages from one group to another until the time `release`. `sent` is the range of their send times.
     pub fn hold(&mut self, sent: Range<Time>, from: Group, to: Group, release: Time) {
         let hold = |link| Hold::new(link, sent.start, release).only_sent_before(sent.end);
         let holds: Vec<Hold> =
@@ -253,8 +253,7 @@ impl Planner {
         value
     }
 
-    /// Sends the request in the form that the workload needs. `register` is the operation's name and argument for
-    /// `lin-kv`. `list` is the micro-operation for `txn-list-append`. Other workloads always send `generate`.
+    /// Sends a request in the workload's format: `register` for `lin-kv`, or `list` for `txn-list-append`.
     fn request(&mut self, group: Group, register: (&'static str, Json), list: Json) {
         let (f, value) = match self.setting.workload {
             WorkloadKind::LinKv => (register.0, Some(register.1)),

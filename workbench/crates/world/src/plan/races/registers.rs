@@ -1,5 +1,7 @@
-//! Races (plans that aim for one interleaving) that don't assume a leader. Each function plans one round of a race.
-//! `Left`, `Middle` and `Right` are groups of nodes, and Middle forms a majority with either of the other two.
+//! Races that don't assume a leader. A *race* is a plan that aims for one interleaving of requests and faults.
+//!
+//! Each function plans one round of a race. The nodes are split into three groups: `Left`, `Middle` and `Right`.
+//! `Middle` forms a majority with `Left`, and also with `Right`.
 
 use rand::RngExt;
 use rand::seq::SliceRandom;

@@ -24,7 +24,7 @@ pub struct Entries<'a> {
 }
 
 impl<'a> Entries<'a> {
-    /// The entries of the table `item`. Error messages call the table `what`.
+    /// Reads `item` as a table. `what` is the table's name in error messages, such as "a step".
     pub fn of(item: &'a Item<'a>, what: &'static str) -> Result<Entries<'a>, Mistake> {
         match item.get_ref() {
             DeValue::Table(table) => {

@@ -133,9 +133,10 @@ impl TimedStep {
         }
     }
 
-    /// Adapts the step to a smaller cluster, `nodes`. `index` maps each old node index to its new index, or to `None`
-    /// if the node was removed. Returns `None` if the step needs a removed node. A partition step is kept even if it no
-    /// longer cuts any link, because it still ends the previous partition.
+    /// Adapts the step to a cluster that has shrunk to `nodes`. Returns `None` if the step needs a removed node.
+    ///
+    /// The function `index` maps a node's old index to its new index, or to `None` for a removed node. A partition step
+    /// is kept even if it no longer cuts any link, because it still ends the previous partition.
     pub fn renumbered(
         mut self,
         nodes: &NodeNames,

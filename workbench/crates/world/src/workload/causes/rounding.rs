@@ -23,9 +23,9 @@ pub fn look_rounded<'a>(values: impl IntoIterator<Item = &'a JsonValue>) -> bool
     let is_shortest =
         |&(text, float): &(&str, f64)| text.contains(['.', 'e', 'E']) || text == float.to_string();
     let is_exact = |&(text, float): &(&str, f64)| text == format!("{float:.0}");
-    // `is_exact` alone doesn't prove rounding. For example, an ID such as `timestamp << 22` ends in many zero bits, so
-    // it can fit a float exactly. Such a float's last mantissa bit is 0, whereas rounding sets that bit half of the
-    // time. So also require that at least one float has the bit set.
+    // An ID such as `timestamp << 22` can pass `is_exact` without being rounded, because it ends in many zero bits. As
+    // a float, such an ID has 0 as its last mantissa bit. In rounded numbers, that bit is 1 half of the time. So
+    // require a 1 in at least one of the numbers.
     let uses_last_bit = |(_, float): &(&str, f64)| float.to_bits() % 2 == 1;
     !large.is_empty()
         && (large.iter().all(is_shortest)

@@ -63,8 +63,7 @@ pub fn read(
     between_nodes: &mut dyn FnMut(MessageRef),
 ) -> io::Result<Vec<ServiceRequest>> {
     let mut requests: Vec<ServiceRequest> = vec![];
-    // Maps (node, service, `msg_id`, arrival time) to an unanswered request's index and body. Each entry is a queue,
-    // because a request and its duplicate may arrive at the same time.
+    // The unanswered requests. Each entry is a queue, because a request and its duplicate may arrive at the same time.
     let mut open: BTreeMap<_, VecDeque<_>> = BTreeMap::new();
     let mut replies = BTreeSet::new();
     read_messages(nodes, journal, &mut |message| match (message.src, message.dest) {

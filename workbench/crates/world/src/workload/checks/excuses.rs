@@ -41,9 +41,9 @@ pub fn unexcused(input: &Input) -> BTreeSet<&'static str> {
             first_success[operation.node] = first_success[operation.node].min(ok.index);
         }
     }
-    // A new cluster may reject requests until it has elected a leader, which can take as long as `RECOVERY`. This
-    // excuse needs evidence that the nodes depend on each other. Any message between servers is evidence. So is an
-    // "unavailable" reply, because servers send no messages before their first election timeout.
+    // A new cluster may reject requests for up to `RECOVERY`, while it elects a leader. That is an excuse only if the
+    // nodes depend on each other. We assume that they do if they exchange messages. An "unavailable" reply also counts,
+    // because a short run may end before the first election timeout. Until then, the nodes send no messages.
     let may_have_no_leader = |failure: &Failure, from: Time| {
         let is_waiting = failure.code() == Some(ErrorCode::TemporarilyUnavailable);
         (is_custom || workload.may_elect_leader())

@@ -59,7 +59,7 @@ impl Exchanges {
     }
 }
 
-/// Splits a message's body into the value of the field `id` and the payload, which omits `msg_id` and `in_reply_to`.
+/// Splits a message's body into an ID and a payload. `id` is the name of the field that holds the ID.
 fn split_id(message: &MessageRef, id: &str) -> Option<(String, String)> {
     let fields = Fields::of(message.body).ok()?;
     let others = fields.iter().filter(|(name, _)| !["msg_id", "in_reply_to"].contains(name));

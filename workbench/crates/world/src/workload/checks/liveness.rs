@@ -51,7 +51,7 @@ pub struct Liveness {
     start: LivenessStart,
     /// How long each kind of operation took to succeed for the first time, measured from the start of the check.
     successes: BTreeMap<&'static str, Option<Duration>>,
-    /// Set if the check targeted a single node instead of a majority. These results then override `successes`.
+    /// The results, if the check targeted a single node instead of a majority. They take precedence over `successes`.
     one_node: Option<OneNode>,
 }
 

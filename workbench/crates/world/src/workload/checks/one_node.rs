@@ -38,8 +38,9 @@ pub(super) struct OneNode {
 }
 
 impl OneNode {
-    /// Evaluates the probes. Returns `None` unless the check targeted a single node. In such a check, `start.majority`
-    /// holds the names of all nodes, so it can be indexed by `operation.node`.
+    /// Evaluates the probes. Returns `None` unless the check targeted a single node.
+    ///
+    /// Despite its name, `start.majority` lists every node here, so `operation.node` is an index into it.
     pub fn of(start: &LivenessStart, history: &History) -> Option<OneNode> {
         let node = start.solo.clone()?;
         let (mut outcomes, mut first_success, mut has_peer_succeeded) =

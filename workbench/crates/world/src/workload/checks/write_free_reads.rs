@@ -2,7 +2,7 @@
 //!
 //! The number of disk writes per operation would be a poor measure: elections raise it, and batching lowers it. So the
 //! check sends one read at a time to an idle cluster. If reads go through a durable log, every read then causes a
-//! write. Elections and periodic saves also cause writes, so up to half of the reads may coincide with a write.
+//! write. Elections and periodic saves also cause writes, so the check tolerates a write after up to half of the reads.
 
 use std::io::{self, BufRead};
 

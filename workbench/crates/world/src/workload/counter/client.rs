@@ -24,8 +24,8 @@ pub struct Counter {
 }
 
 impl Counter {
-    /// The grow-only counter. Only a third of its operations are adds, because Maelstrom generates the operations of
-    /// `pn-counter` and then drops the negative adds.
+    /// The grow-only counter. Maelstrom generates it like `pn-counter`, where half of the operations are adds, and then
+    /// drops the negative adds. That leaves one add for every two reads.
     pub const GROW_ONLY: Counter = Counter { name: "g-counter", deltas: 0..=4, adds: (1, 3) };
 
     /// The counter that goes up and down.

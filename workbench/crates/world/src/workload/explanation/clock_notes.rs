@@ -8,8 +8,8 @@ use crate::time::Time;
 
 const MAX_NODES: usize = 3;
 
-/// Adds notes to each violation about the faulty clocks of the nodes involved. Does nothing if the run had no clock
-/// faults, or if no node read its clock.
+/// If a node involved in a violation had a wrong clock, adds a note to that violation. Does nothing if the run had no
+/// clock faults, or if no node read its clock.
 pub fn mention_clocks(explanation: &mut Explanation, history: &History) {
     let changes = clock_changes(history);
     if changes.is_empty() || were_unread(history) {

@@ -43,9 +43,10 @@ pub trait Reason: Any + fmt::Debug + Send + Sync {
     /// What a picture of the violation should show.
     fn focus(&self) -> Focus;
 
-    /// The nodes whose outages (kills and pauses) may have caused the violation. Each node is paired with a time, and
-    /// outages after that time are ignored. For example, if a read misses a value, use the time of that read. Return an
-    /// empty list if `in_words` already describes the outages.
+    /// The nodes that may have caused the violation by being killed or paused. Return an empty list if `in_words`
+    /// already describes these outages.
+    ///
+    /// Each node comes with a time, and later outages are ignored. If a read missed a value, use the time of that read.
     fn suspects(&self) -> Vec<(String, Time)> {
         self.focus().operations()
     }
@@ -57,10 +58,10 @@ pub trait Reason: Any + fmt::Debug + Send + Sync {
     }
 }
 
-/// Wraps a `Reason` to add notes about its causes. The notes appear in the paragraph, but not in the JSON. A `notes`
-/// field in each `Reason` type would be a breaking change, because those types are public.
+/// A `Reason` with notes about its causes. The notes appear in the paragraph, but not in the JSON.
 ///
-/// Don't add a second wrapper type: [`Explanation::of`] can find a wrapped reason only inside an `Annotated`.
+/// This is a wrapper because adding a `notes` field to the public `Reason` types would be a breaking change.
+/// Don't add another wrapper type, because [`Explanation::of`] can only unwrap an `Annotated`.
 #[derive(Debug)]
 pub(crate) struct Annotated {
     reason: Box<dyn Reason>,
@@ -278,7 +279,8 @@ impl Explanation {
         })
     }
 
-    /// Skips `shown` violations, counts the rest, and says where to find them. Returns `None` if none remain.
+    /// Summarises the violations that weren't displayed: `Not shown: 13 lost values; see results.json`.
+    /// `shown` is the number of violations that were displayed. Returns `None` if there are no others.
     pub fn not_shown(&self, shown: usize) -> Option<String> {
         let counts = self.counts(shown..usize::MAX);
         let hint = match self.unexplained.is_empty() {

@@ -34,8 +34,7 @@ pub(super) fn describe(outages: &[Outage], suspects: &[(String, Time)], at: Time
     described.into_iter().map(Outage::in_words).chain(omitted).collect()
 }
 
-/// The outages of `suspects`, most relevant first. Selects each node's kills since `start`. If a node has none, selects
-/// its last kill before `start`. If the node was never killed, selects a pause close to `start`.
+/// The outages that may explain a violation, most relevant first. `start` is the time when the violation begins.
 fn by_relevance<'a>(
     outages: &'a [Outage],
     suspects: &[(String, Time)],
@@ -58,8 +57,7 @@ fn by_relevance<'a>(
             let recent = all.filter(|pause| pause.meets(start - PAUSE_MATTERS_FOR, Time::MAX));
             chosen.extend(kills.next_back().or_else(|| recent.min_by_key(distance)));
         }
-        // Rank every node's first outage ahead of any node's second, so that as many nodes as possible appear. To break
-        // ties, prefer kills, then the suspect with the latest time, then outages close to `start`.
+        // The nodes take turns in the ranking, so that the explanation mentions as many nodes as possible.
         let rank = |turn, outage| (turn, !is_kill(&outage), *until < end, distance(&outage));
         ranked.extend((0..).zip(chosen).map(|(turn, outage)| (rank(turn, outage), outage)));
     }

@@ -14,9 +14,9 @@ use crate::workload::client::{fields, read, unreadable};
 use crate::workload::session::{is_made_read_only, possible_effects};
 use crate::workload::{Client, ClientStep, MalformedReply, Request, Session};
 
-/// How many operations a key gets before a new key replaces it. Without a limit, operations with unknown outcomes would
-/// accumulate on a key, and each makes the linearizability search harder. For comparison, Maelstrom replaces a key
-/// after about ten unknown outcomes (its limit is 20 Jepsen processes per key).
+/// How many operations a key gets before a new key replaces it. Each operation with an unknown outcome makes the
+/// linearizability search harder, so a key must not collect too many of them.
+/// Maelstrom instead allows 20 Jepsen processes per key, which amounts to about ten unknown outcomes.
 const OPERATIONS_PER_KEY: u32 = 100;
 
 /// The largest value that clients write. The smallest is 0.
@@ -29,7 +29,7 @@ pub struct KeySession {
     /// The next unused key.
     next: i64,
     has_cas: bool,
-    /// If true, a read that finds no value is legal only while the key is empty. Maelstrom ignores such reads.
+    /// Whether a read must find a value once its key has been written. Maelstrom doesn't check this.
     reads_nothing: bool,
     read_fraction: Option<f64>,
 }
@@ -118,9 +118,9 @@ impl Session for KeySession {
         }
     }
 
-    /// Returns a probe: a request that tests whether the cluster is available. Probes use the most recently written
-    /// key. They cycle through a read, a write of 0, and a `cas` from 0 to 0 (if enabled). After that write, a correct
-    /// server accepts all three. If no key has been written yet, the write goes first, so that the read finds a value.
+    /// Returns a probe, which is a request that tests whether the cluster is available. Probes write only 0, so once a
+    /// write has succeeded, a correct server accepts the read and the `cas` too.
+    /// If no key has been written yet, the first probe is a write, so that the read finds a value.
     fn probe(&self, main_phase: &History, _number: usize, turn: usize) -> Option<Request> {
         let written = last_written_key(main_phase);
         let kinds = if self.has_cas { 3 } else { 2 };

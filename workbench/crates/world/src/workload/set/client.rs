@@ -135,8 +135,8 @@ impl Exchange for ValueClient {
     }
 }
 
-/// Parses the `list` that a read returned in `field`. `issued` is how many values clients have added so far. As in
-/// Maelstrom, null counts as an empty list, because Go serialises a nil slice as null.
+/// Parses the values in the reply to a read. `issued` is how many values clients have added so far.
+/// As in Maelstrom, null counts as an empty list, because Go serialises a nil slice as null.
 fn read_list(field: &str, list: &str, issued: usize) -> Result<Value, MalformedReply> {
     if let Some(values) = ValueSet::read_plain(list, issued) {
         return Ok(Value::Set(values));

@@ -65,7 +65,7 @@ impl Workload for ValuesWorkload {
     }
 }
 
-/// Parses the result of a stored read. The last `others` items in `values` were never sent by a client.
+/// Parses the result of a stored read. `values` ends with the items that no client sent, and `others` is their count.
 fn elements(mut values: Vec<&RawValue>, others: usize) -> Option<Value> {
     let others = values.split_off(values.len().checked_sub(others)?);
     let others = others.into_iter().map(|other| JsonValue::read(other).ok()).collect::<Option<_>>();

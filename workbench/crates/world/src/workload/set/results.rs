@@ -155,8 +155,8 @@ fn set_full_rows(results: &SetFullResults) -> Vec<(&'static str, String)> {
 }
 
 impl CheckedValues {
-    /// Whether a read returned a value with the wrong type. That value also counts as missing, so the report shows the
-    /// cause (the wrong type) first.
+    /// Whether a read returned a value with the wrong type, such as `"7"` for 7. The report shows this problem first,
+    /// because it explains why 7 counts as missing.
     fn has_mistyped_values(&self) -> bool {
         self.values.odd_reads.iter().any(|(_, odd)| !odd.mistyped.is_empty())
     }
@@ -179,7 +179,6 @@ impl CheckedValues {
         labelled("Incomplete", rows.into_iter())
     }
 
-    /// If only some of the missing values count as lost, returns a sentence that explains why the counts differ.
     fn why_fewer_are_lost(&self) -> Option<String> {
         let lost = self.values.set_full.with(Outcome::Lost);
         let missing = self.values.incomplete.iter().flat_map(|(_, values)| values);

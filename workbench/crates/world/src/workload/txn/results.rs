@@ -70,8 +70,8 @@ impl TransactionResults {
             if model.is_unchecked() {
                 return Some(format!("{} is not checked at all for transactions", model.name()));
             }
-            // Registers reveal only part of the order of writes, so models stronger than cursor stability can't be
-            // fully checked. Serializable models are the exception: the search for a serial order verifies them.
+            // Registers show only part of the order of writes. That isn't enough to fully check a model stronger than
+            // cursor stability. Serializable models can still be checked, by searching for a serial order.
             let needs_write_order = self.objects == Objects::Registers
                 && model.implies(Model::CursorStability)
                 && *model != Model::CursorStability

@@ -39,7 +39,7 @@ pub fn live(start: &StartNode) -> io::Result<()> {
         let Turn { age, clocks, arrived } = turns::read(&mut simulation)?;
         let arrived: Vec<_> = arrived.into_iter().map(unpacked).collect::<io::Result<_>>()?;
         set_clocks(clocks);
-        // `deliver` can't fail: our inbox is empty, and as large as the parent's inbox that held these messages.
+        // `deliver` can't fail. The messages fitted into the parent's inbox, and ours is empty and just as large.
         runtime.turn(age, || arrived.into_iter().for_each(|message| _ = deliver(message)));
         if is_shown
             && let Some(json) = runtime.enter(|| intercept::suspended(|| host.show()))

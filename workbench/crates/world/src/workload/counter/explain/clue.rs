@@ -22,7 +22,7 @@ pub enum Clue {
         /// The sum that the reader returned.
         returned: i64,
     },
-    /// The reader's sum doesn't match the adds that the reader received from clients and other nodes.
+    /// The reader received adds from clients and other nodes, but returned a sum that doesn't match those adds.
     Disregarded {
         /// The total that clients added at the reader.
         asked: String,
@@ -97,7 +97,7 @@ pub enum Clue {
         #[serde(flatten)]
         fate: Fate,
     },
-    /// An add at another node never reached the reader. The reader received only deltas that were sent before this add.
+    /// An add at another node never reached the reader. Every delta that did reach the reader was sent before this add.
     Untold {
         /// The node.
         node: String,

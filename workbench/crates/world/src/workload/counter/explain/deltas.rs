@@ -1,5 +1,5 @@
-//! Explains a wrong sum in a counter whose nodes send each other their adds, in a field called `delta`. Compares those
-//! deltas with the clients' adds. The "reader" is the node that returned the wrong sum.
+//! Explains a wrong sum in a counter whose nodes forward each `add` operation in a field called `delta`.
+//! We compare the forwarded deltas with what the clients added. The *reader* is the node that returned the wrong sum.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -105,8 +105,8 @@ impl Deltas {
         ledger::balance(reader, accounts.collect())
     }
 
-    /// Returns a clue if `returned` differs from the total of the adds that `reader` got from clients and other nodes.
-    /// Returns `None` if the reader is in `got_other_messages`, because that total is then unknown.
+    /// Totals the adds that `reader` got from clients and other nodes. Returns a clue if the reader returned a
+    /// different sum. Returns `None` if the reader may also have received adds in a form that we don't recognise.
     pub fn disregarded(
         &self,
         reader: &str,
@@ -164,8 +164,8 @@ fn total_received(sent: &[SentDelta], by: Time, deduplicates: bool) -> i64 {
     new.fold(0, |sum: i64, sent| sum.saturating_add(sent.delta))
 }
 
-/// Finds the deltas that `reader` received twice from `node`. Two different adds can have the same delta, so a repeat
-/// counts only if it gave the reader more than clients had added at `node`.
+/// Finds the deltas that `reader` received twice from `node`. Two equal deltas may come from different adds. So we
+/// report the second delta only if the total received then exceeds the total that clients had added at `node`.
 fn twice(node: &str, reader: &str, adds: &[Add], received: &[(&SentDelta, Time)]) -> Vec<Clue> {
     let mut received = received.to_vec();
     received.sort_compact_by_key(|(sent, at)| (sent.sent, *at));

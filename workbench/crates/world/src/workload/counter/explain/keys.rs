@@ -101,9 +101,9 @@ impl Keys {
         keys
     }
 
-    /// Infers which values `reader` added up to get its sum. If the reader read any keys after the time `invoked`, uses
-    /// those values. Otherwise, uses the last value that it read or wrote in each key. Returns `None` if there are no
-    /// values, or if any value is not a number.
+    /// Infers which values `reader` added up. Prefers values that it read while handling the client's request. If there
+    /// are none, uses the last value that it saw in each key.
+    /// Returns `None` if there are no values, or if any value is not a number.
     pub fn view(&self, reader: &str, invoked: Time, answered: Time) -> Option<ReaderView<'_>> {
         let known = self.known.get(reader)?.iter().filter_map(|(key, known)| {
             let known = known.iter().filter(|known| known.replied <= answered);
@@ -202,11 +202,11 @@ impl Keys {
         let (HeldNumber { value, by, since }, wrote) = (before.as_ref()?, (*wrote)?);
         let value = (*value)?;
         let open = || adds.iter().filter(|add| add.is_open(*sent, *at));
-        // This write replaced `value` with `wrote`. A `rival` is an add in progress whose delta equals that difference.
-        // If there is a rival, this write probably just added the rival's delta to `value`, and nothing was lost.
+        // This write replaced `value` with `wrote`, say 5 with 7. If an add of 2 is in progress, that add is a `rival`
+        // explanation: the node probably just computed 5 + 2, and nothing was lost.
         //
-        // The exception is a single rival that was invoked before this node wrote `value`. That earlier write may
-        // already have added the rival's delta, so keep checking.
+        // But if this node wrote the 5 itself after the add started, the 5 may already include the add. Then we keep
+        // checking, unless there is a second rival.
         let mut on_top = open().filter(|add| value.checked_add(add.delta) == Some(wrote));
         let (rival, has_more) = (on_top.next(), on_top.next().is_some());
         if has_more || rival.is_some_and(|add| by != node || add.invoked > *since) {
@@ -222,8 +222,8 @@ impl Keys {
                 |add: &Add| add.invoked <= known.sent && read.checked_add(add.delta) == Some(wrote);
             open().any(is_based_on_it).then_some((read, known.sent))
         })?;
-        // A rival means that nothing was lost, unless the rival had already turned `read` into `value`. For example,
-        // adds of 1 and 2 both read 0, and then write 1 and 2. The second write looks like 1 + 1, but is really 0 + 2.
+        // A rival can be a coincidence. Suppose that adds of 1 and 2 both read 0, and then write 1 and 2. The second
+        // write looks like 1 + 1, but is really 0 + 2. Rule out such a coincidence before trusting the rival.
         if rival.is_some_and(|add| read.checked_add(add.delta) != Some(value)) {
             return None;
         }

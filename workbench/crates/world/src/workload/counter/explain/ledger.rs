@@ -17,8 +17,10 @@ pub struct Account<'a> {
     pub reasons: Vec<Vec<Clue>>,
 }
 
-/// Explains why nodes forwarded wrong totals to the service or node named `to`. For each node, looks for a set of clues
-/// that explains exactly the amount by which its total is wrong. If no set fits, reports just that amount.
+/// Explains why nodes forwarded wrong totals. `to` is the name of the service or node that received the totals.
+///
+/// For example, if a node forwarded 5 too little, this function looks for clues that account for exactly 5. If it finds
+/// none, it reports only the mismatch.
 pub fn balance(to: &str, accounts: Vec<Account>) -> Vec<Clue> {
     let shortfall = |clues: &[Clue]| clues.iter().map(Clue::lacking).sum::<i128>();
     let mut differences = vec![];
@@ -28,9 +30,8 @@ pub fn balance(to: &str, accounts: Vec<Account>) -> Vec<Clue> {
         let other = off.map_or(0, |(_, off)| off + shortfall(losses));
         differences.push((off, other, due));
     }
-    // If one node forwards too much and another too little, the first node may be relaying the second node's adds. A
-    // mismatch is then no evidence of a bug, so only `losses` are reported. The same applies if any node's total is
-    // unknown.
+    // A mismatch isn't always a bug: if n0 forwards too much and n1 too little, n0 may be relaying n1's adds. We can't
+    // rule that out if a total is unknown, either. In both cases, report only `losses`.
     let is_any = |holds: fn(i128) -> bool| differences.iter().any(|(_, other, _)| holds(*other));
     let is_clear = differences.iter().all(|(off, ..)| off.is_some())
         && !(is_any(|other| other > 0) && is_any(|other| other < 0));

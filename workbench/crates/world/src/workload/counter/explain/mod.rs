@@ -159,8 +159,8 @@ impl Trail<'_> {
         })
     }
 
-    /// Describes each `cas` that the network duplicated: one copy took effect, but the sender got an error for the
-    /// other. Returns nothing unless those requests explain the wrong sum, alone or together with the `clues`.
+    /// Describes the duplicated `cas` requests that explain the wrong sum, possibly together with `clues`. When the
+    /// network duplicates a `cas`, one copy can succeed while the sender gets an error for the other copy.
     fn duplicated_adds(
         &self,
         wrong: &WrongSum,
@@ -206,7 +206,7 @@ impl Trail<'_> {
     }
 }
 
-/// Returns a clue if the same node had returned a larger sum earlier. Ignores earlier sums that exceed every valid sum.
+/// Returns a clue if the node's sum decreased. An earlier sum that was impossibly high doesn't count.
 fn went_back(
     wrong: &WrongSum,
     results: &CounterResults,

@@ -81,7 +81,7 @@ pub enum Impossible<'a> {
 pub enum Succession {
     /// They are adjacent in the reply to one poll.
     WithinPoll,
-    /// The first message ended one poll's reply, and the second message started the reply to that process's next poll.
+    /// A process polled twice. One message came last in the first reply, and the other came first in the second reply.
     BetweenPolls,
     /// The same process sent both messages, one after the other.
     BetweenSends,

@@ -8,9 +8,10 @@ use crate::compact::CollectCompact;
 use crate::record::history::{Kind, Process};
 use crate::workload::kafka::log_history::{LogAction, LogHistory, LogOperation};
 
-/// Finds wrong committed offsets in replies. A node may list the offset of either the latest commit or the highest
-/// commit. An offset is too high if it is above every commit. With concurrent clients, several commits could be the
-/// latest. So an offset is too low only if it is below all of those commits.
+/// Finds replies that list a wrong committed offset. A node may list either the latest commit or the highest commit.
+///
+/// When clients commit concurrently, there are several candidates for the latest commit. A listed offset is too low if
+/// it is below every candidate. It is too high if no client committed that far.
 pub fn find<'a>(history: &'a LogHistory<'a>) -> Vec<LogAnomaly<'a>> {
     let listings = history.operations.iter().filter_map(|assign| match &assign.action {
         LogAction::Assign { keys, committed: Some(listed) } => Some((assign, keys, listed)),

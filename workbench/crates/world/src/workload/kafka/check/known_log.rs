@@ -61,8 +61,8 @@ impl<'a> KnownLog<'a> {
         }
     }
 
-    /// The index of a message. In a faulty log, several messages may share an offset: only the first of them then gets
-    /// the offset's index. A message may also appear at several offsets: it then gets the highest index.
+    /// The index of a message. A faulty log may have the message at several offsets, and then the highest index wins.
+    /// If several messages share an offset, that offset counts only for the first message.
     pub fn index(&self, message: &LogMessage) -> Option<usize> {
         let indices = self.indices.get(message)?;
         indices.iter().rev().copied().find(|index| self.offsets[*index].1[0] == message)

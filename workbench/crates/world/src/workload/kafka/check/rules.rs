@@ -69,7 +69,8 @@ pub fn incomplete<'a>(
 
 /// If a message was read, every acknowledged message before it in the log must have been read too.
 ///
-/// If a message has several offsets, it counts at the lowest if it was read, and at the highest if it wasn't.
+/// A faulty log may hold a message at several offsets. If that message was read, this check uses its lowest offset.
+/// Otherwise, it uses the highest.
 fn lost<'a>(log: &KnownLog<'a>) -> Vec<LogFault<'a>> {
     let first = |message: &LogMessage| log.indices.get(message)?.first().copied();
     let last = |message: &LogMessage| log.indices.get(message)?.last().copied();

@@ -39,7 +39,7 @@ impl LogClient {
         LogClient { read_from, ..LogClient::default() }
     }
 
-    /// Switches to polling `keys`. A newly assigned key starts after its `committed` offset, or at 0 if it has none.
+    /// Sets the keys that the client polls. Keys that were already assigned keep their positions.
     fn assign(&mut self, keys: &Json, committed: &BTreeMap<String, i64>) {
         let keys = keys.as_array().into_iter().flatten().filter_map(Json::as_str);
         let position = |key: &str| {

@@ -32,8 +32,7 @@ pub struct LogSession {
     max_writes_per_key: u32,
     /// An operation that was postponed so that an `assign` could go first, as `(key, request)`.
     pending: Option<(u32, Request)>,
-    /// The keys that received messages recently. An `assign` occasionally gives all these keys to one client, so that
-    /// they get polled. The set is then cleared.
+    /// The keys that received messages recently and may still need polling. See `assign`.
     unassigned: BTreeSet<u32>,
     crash_interval: Duration,
     next_crash: Time,

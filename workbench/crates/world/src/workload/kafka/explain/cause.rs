@@ -1,5 +1,4 @@
-//! Recognises three causes of anomalies in a log: a node rounded large offsets, the network duplicated a `cas`, or a
-//! message has several offsets.
+//! Recognises common causes of anomalies in a log, such as a `cas` that the network duplicated.
 
 use super::overwrite::words;
 use crate::json::value::JsonValue;
@@ -33,8 +32,8 @@ pub fn find(
             let mut all = duplicated.iter().filter(|cas| during_send.contains(&cas.sent));
             all.find(|cas| stores(cas, key, message)).map(DuplicatedCas::in_words)
         }
-        // A message with several offsets can cause a false jump. The checker uses only one of the offsets, and the poll
-        // may have seen another. Then even a poll that went from offset 8 to 9 can appear to skip messages.
+        // If a message is stored at several offsets, the checker uses only one of them. A poll may have returned the
+        // message at a different offset. The checker can then report a skip, even if the poll went from offset 8 to 9.
         LogFault::Jump { from, to, .. } => {
             let is_duplicated =
                 |message: &&LogMessage| log.indices.get(*message).is_some_and(|all| all.len() > 1);

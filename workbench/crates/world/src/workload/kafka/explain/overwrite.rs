@@ -66,8 +66,10 @@ pub fn words(name: &str) -> impl Iterator<Item = &str> {
 }
 
 impl Overwrite {
-    /// Whether this write destroyed `message` in the log named `key`. Two storage layouts are recognised: the whole log
-    /// as a list under a key such as `logs/9`, and each message under its own key, such as `logs/9/OFFSET`.
+    /// Whether this write removed `message` from a log. `key` is the name of the log, such as `9`.
+    ///
+    /// A node may store the whole log as one list, for example under `logs/9`. Or it may store each message separately,
+    /// for example under `logs/9/OFFSET`. Both layouts are recognised.
     pub fn loses(&self, key: &str, offset: i64, message: &str) -> bool {
         let name = self.key.to_string();
         let mut words = words(&name);

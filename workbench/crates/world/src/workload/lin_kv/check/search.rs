@@ -29,7 +29,7 @@ pub enum SearchOutcome<'a> {
 pub struct Stuck<'a> {
     /// The first successful operation whose result is impossible in every order.
     pub operation: usize,
-    /// Up to [`MAX_ORDERS`] linearizations of the history just before `operation` completed, longest first.
+    /// Orders that were valid until `operation` completed, longest first. There are at most [`MAX_ORDERS`].
     pub orders: Vec<Order<'a>>,
 }
 
@@ -64,8 +64,7 @@ struct Configuration<'a> {
 }
 
 impl Configuration<'_> {
-    /// Whether this configuration allows every sequence of steps that `other` allows. If so, the search can skip
-    /// `other`.
+    /// Whether the search can skip `other`, because every way to continue from `other` also works from `self`.
     fn covers(&self, other: &Configuration) -> bool {
         self.held == other.held
             && self.writes == other.writes
@@ -74,7 +73,6 @@ impl Configuration<'_> {
     }
 }
 
-/// The start or the end of an operation.
 struct KeyMoment {
     event: usize,
     operation: usize,

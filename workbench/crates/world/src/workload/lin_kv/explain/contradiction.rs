@@ -52,8 +52,8 @@ pub fn find(operations: &[KeyOperation], max_steps: u64) -> Option<UnexplainedAn
     Some(UnexplainedAnswers { answers, failing: stuck.operation, order })
 }
 
-/// Whether `answers` contradict each other, whatever the other operations did. Any other write may take effect at any
-/// time after its invocation, or never. A write is ignored if it failed, or if it started after event `end`.
+/// Whether the results in `answers` contradict each other, whatever the other operations did. The other writes are
+/// treated as unfinished: each may take effect at any time after its invocation, or never.
 fn is_contradiction(operations: &[KeyOperation], answers: &[usize], end: usize) -> bool {
     let known: BTreeSet<usize> = answers.iter().copied().collect_compact();
     let mut useful: BTreeSet<&JsonValue> =
@@ -64,8 +64,8 @@ fn is_contradiction(operations: &[KeyOperation], answers: &[usize], end: usize) 
             && operation.ending() != Kind::Fail
     });
     let open: Vec<&KeyOperation> = open.map(|(_, operation)| operation).collect();
-    // A write matters only if it writes a `useful` value. A value is useful if one of `answers` observed it, or if a
-    // `cas` can replace it with another useful value.
+    // Find the values whose writes could explain a result. For example, a read of 3 makes the value 3 useful. If there
+    // is also a `cas` from 2 to 3, then 2 is useful too.
     loop {
         let before = useful.len();
         for operation in &open {

@@ -19,7 +19,7 @@ use crate::workload::explanation::{MAX_EXPLAINED, got};
 /// An explanation shows only the end of a linearization order: at most this many operations.
 const MAX_SHOWN: usize = 10;
 
-/// For context, an explanation adds the writes whose values were observed, unless there are more than this many.
+/// An explanation also shows the writes that the observed values came from, but only if there are at most this many.
 const MAX_SOURCES: usize = 2;
 
 /// A set of results that can't all be true for one key, whatever the other operations did. In the fields below, a value
@@ -32,7 +32,7 @@ pub struct ImpossibleAnswers {
     pub answers: Vec<ShownOperation>,
     /// Whether each operation started after the previous one had completed.
     pub one_by_one: bool,
-    /// An observed value that only the operations in `answers` can have written. `None` if there is no such value.
+    /// An observed value that must have come from an operation in `answers`, if there is such a value.
     pub only_source: Option<JsonValue>,
     /// Indeterminate writes of an observed value. They may have taken effect at any time, or never.
     pub in_doubt: Vec<ShownOperation>,
@@ -97,7 +97,6 @@ impl ImpossibleAnswers {
         let last = answers.iter().map(|index| operations[*index].end()).max().unwrap_or_default();
         let needed: Vec<&JsonValue> =
             answers.iter().filter_map(|index| operations[*index].action.needs()).collect();
-        // Finds the operations that write one of the given values, have the outcome `kind`, and start before `last`.
         let writers = |value: &[&JsonValue], kind: Kind| -> Vec<usize> {
             let is_writer = |index: &usize| {
                 let operation = &operations[*index];

@@ -16,7 +16,7 @@ use crate::record::outages::outages;
 pub struct ValuesResults {
     /// The outcome of each value, by the rules of Jepsen's `set-full`.
     pub set_full: SetFullResults,
-    /// Each node whose final read is missing acknowledged values, with those values in ascending order.
+    /// The acknowledged values that are missing from final reads, by node. Each node's values are in ascending order.
     pub incomplete: Vec<(String, Vec<usize>)>,
     /// Whether `--strict` is on. It requires that final reads contain every acknowledged value, and that reads return
     /// only values that a client had sent. Maelstrom checks neither rule.

@@ -55,9 +55,9 @@ pub struct Element {
     pub value: usize,
     /// The value's outcome.
     pub outcome: Outcome,
-    /// For a stable value, how long it took to appear: the milliseconds from `known` to `last_absent`. For a lost
-    /// value, how long it survived: from `known` to `last_present`. The latency is zero if the second event is missing
-    /// or precedes `known`. It is `None` if the outcome is `NeverRead`.
+    /// How long a stable value took to appear, or how long a lost value survived. `None` for a never-read value.
+    /// It is measured in milliseconds, from `known` to `last_absent` (if stable) or to `last_present` (if lost).
+    /// It is zero if there is no such read, or if that read started before the value was known.
     pub latency: Option<u64>,
     /// The first event that proved the value was in the set: an acknowledgement or a read.
     pub known: Option<usize>,
@@ -216,8 +216,8 @@ fn all(length: usize) -> FixedBitSet {
     all
 }
 
-/// Removes values from `waiting`, and passes each to `found`. If `present` is true, takes the values that `read`
-/// contains. Otherwise takes the values that `read` omits. Skips values that were added after the read completed.
+/// Removes from `waiting` the values that the read contains, or, if `present` is false, the values that it omits.
+/// Calls `found` with each removed value. Values that were added after the read completed stay in `waiting`.
 fn take(waiting: &mut FixedBitSet, read: &Read, present: bool, mut found: impl FnMut(usize)) {
     const BITS: usize = usize::BITS as usize;
     let contained = read.elements.issued().as_slice();

@@ -25,7 +25,7 @@ pub struct MessageContent {
 /// entries of an object whose keys are node names or numbers.
 #[derive(Debug, Default)]
 pub struct FieldIds {
-    /// Each field's ID, keyed by the ID of its parent field and then by its name.
+    /// `ids[parent][name]` is the ID of a field.
     ids: BTreeMap<FieldId, BTreeMap<String, FieldId>>,
     count: usize,
 }

@@ -41,7 +41,7 @@ pub struct SentCopy {
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Copies {
     pub sent: usize,
-    /// How many copies were delivered before the start of the node's read that was missing the value.
+    /// How many copies were delivered in time: before the node started the read that missed the value.
     pub delivered: usize,
     /// How many copies were delivered after that read started.
     pub late: usize,
@@ -99,8 +99,8 @@ impl SentValues<'_> {
     /// Scans `journal`, the record of all messages, for copies of the values in `misses`. `added_at` says when clients
     /// sent each value.
     ///
-    /// `watched` maps each value of interest to a node that held it. An entry ends up in `unsent` if, during the
-    /// holder's interval, none of the holder's messages could have carried the value.
+    /// `watched` lists the values that may never have been forwarded, each with its holder. If a holder sent a message
+    /// that could have carried its value, that entry is removed. The remaining entries are stored in `unsent`.
     pub fn read<'a>(
         nodes: &'a NodeNames,
         added_at: &'a [Time],

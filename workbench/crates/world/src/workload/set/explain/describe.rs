@@ -12,7 +12,7 @@ use crate::text::{ID, counted, cut, joined};
 use crate::time::Time;
 use crate::workload::explanation::{ENDS, Focus, FocusMessages, Paragraph, Reason};
 
-/// If a node was sent more than this many copies (messages that carry the value), only the first and last are shown.
+/// A *copy* is a message that carries the value. With more copies than this, only the first and last are shown.
 const MAX_COPIES: usize = 4;
 
 /// If a partition's description is longer than this, only the blocked link is named.
@@ -96,11 +96,10 @@ impl Reason for MissingValue {
         paragraph
     }
 
-    /// The nodes whose outages may explain the missing value, each with the latest time at which an outage is relevant.
+    /// If the value was never sent to a node, an outage may be the reason. The suspects are that node and the node that
+    /// the client contacted. Outages after the client's request are ignored.
     ///
-    /// If the value was never sent to some node, the suspects are that node and the node that the client contacted.
-    /// Only outages up to the client's request are relevant. But the value may have been sent in an encoding that we
-    /// can't read. In that case, the receiver's outages are relevant up to the receiver's last read.
+    /// An `opaque` node may have received the value in encoded form, so its outages count until its last read.
     fn suspects(&self) -> Vec<(String, Time)> {
         let unsent = self
             .lacking

@@ -77,12 +77,12 @@ pub struct MissingOn {
     /// Evidence that this node once had the value, or at least that a client sent the value to this node.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub forgot: Option<Proof>,
-    /// The kill that may have erased the value: the first kill after the node last had the value, but before `read`.
+    /// The first kill since the node last had the value. It may have erased the value. Kills after `read` don't count.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kill: Option<Outage>,
-    /// How many copies of the value were sent to the node. A copy is a message that carried the value. If there were no
-    /// clear copies, messages count if they had the value's digits inside a string or a float. A message that the
-    /// network duplicated (`--duplicate`) counts twice.
+    /// How many messages carried the value to the node. Each such message is a *copy*. A duplicate made by the network
+    /// (`--duplicate`) is another copy. If no message clearly carried the value, possible matches are counted instead:
+    /// messages with the value's digits inside a string or a float.
     pub sent: usize,
     /// How many of these copies were delivered before the read started.
     pub delivered: usize,
@@ -160,7 +160,6 @@ pub fn explain(
 struct ValueReads<'a> {
     /// The operation that added each value.
     adds: Vec<(&'a Operation, &'a Event, Option<&'a Event>)>,
-    /// Each node's successful reads.
     reads: BTreeMap<usize, Vec<OkRead<'a>>>,
     outages: Vec<Outage>,
 }

@@ -93,7 +93,7 @@ impl<'a> Component<'a> {
         }
     }
 
-    /// Searches for each kind of cycle, most serious first. A first pass ignores `order`'s edges; a second uses them.
+    /// Searches for each kind of cycle, most serious first. Then searches again with the edges of `order` included.
     fn search(
         &self,
         order: Option<TransactionOrder>,
@@ -160,8 +160,8 @@ impl<'a> Component<'a> {
         edges.filter(is_on_a_cycle).map(|(from, _, _)| from).collect_compact()
     }
 
-    /// The transactions on the path that ends at `trail[at]`, or `None` if the path visits a transaction twice. Such a
-    /// path contains a shorter cycle of a more serious kind, and the search for that kind has already run.
+    /// Lists the transactions on the path to `trail[at]`. Returns `None` if a transaction appears twice. The path then
+    /// contains a shorter cycle of a more serious kind, which an earlier search has already covered.
     fn along(&self, trail: &[Stop], mut at: usize) -> Option<Vec<usize>> {
         let mut nodes = vec![trail[0].node];
         while at > 0 {
@@ -175,12 +175,14 @@ impl<'a> Component<'a> {
     }
 }
 
-/// A search for cycles of one kind. A [`SomeOverwritten`] cycle can't have two read-write edges in a row, so the search
-/// tracks a *state*: 1 if the next edge must not be a read-write edge, and 0 otherwise.
+/// A search for cycles of one kind.
+///
+/// A [`SomeOverwritten`] cycle can't have two read-write edges in a row, so the search tracks a *state*. In state 1,
+/// the next edge must not be a read-write edge. State 0 has no such restriction.
 struct Walk {
     kind: CycleKind,
     order: Option<TransactionOrder>,
-    /// For each pair of node and state, which search last visited it. A search is identified by its start node.
+    /// For each pair of node and state, the `start` of the last call to `cycle` that visited the pair.
     seen: Vec<Option<usize>>,
     edges: usize,
 }

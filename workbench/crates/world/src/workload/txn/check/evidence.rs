@@ -31,17 +31,17 @@ pub enum Evidence {
     Altered(usize),
     /// A read of a value that no client wrote.
     Unwritten(StepId),
-    /// A read of null, although `writer` had written the key. `since` is the time from which the reader's node could
-    /// have known of the write. That is normally when the write was acknowledged. But a partition or an outage may have
-    /// delayed replication from another node. In that case, `since` is when that fault ended.
+    /// A read that returned null, although `writer` had written the key. The reader's node could have known of the
+    /// write from the time `since`. Normally, `since` is when the write was acknowledged. If a partition or an outage
+    /// may have delayed replication, `since` is when that fault ended.
     Missing { read: StepId, writer: usize, since: Time },
     /// The node `reader` returned many values, but none that was written at the node `writer`.
     NeverShown { writer: usize, reader: usize },
     /// The nodes disagree on `key`. `reads` holds each node's final read of the key.
     Diverged { key: KeyId, reads: Vec<StepId> },
-    /// The write `lost` was acknowledged, but the final `reads` don't reflect it. `known` is an earlier step in which
-    /// the same node read or wrote the final value. That step proves that the final value is older than `lost`. `known`
-    /// is `None` if the final value is a list or null, because no proof is needed then.
+    /// An acknowledged write, `lost`, that is missing from the final `reads`. For a register, we must also show that
+    /// the final value didn't simply overwrite it. The step `known` shows this: the write's node had already read or
+    /// written the final value in that step. `known` is `None` if the final value is a list or null.
     LostWrite { key: KeyId, lost: StepId, known: Option<StepId>, reads: Vec<StepId> },
     /// The anomaly is certain, but there is no example to show.
     Certain,

@@ -100,13 +100,13 @@ struct EndedRun<'a> {
     history: &'a History,
     transactions: &'a Transactions,
     objects: Objects,
-    /// The writes to each key. For registers, only a transaction's last write to the key counts. A transaction's writes
-    /// are omitted if it failed, or if its reply doesn't match the request.
+    /// The writes to each key that may have taken effect. Omits any transaction whose reply doesn't match its request.
+    /// If a transaction writes to a register several times, only its last write counts.
     writes: Vec<Vec<Write>>,
     /// The step that wrote each value. `None` if no step wrote the value, or if several steps did.
     writers: Vec<Option<StepId>>,
-    /// For each transaction, when one of its writes was first read by another transaction. The time is given as the
-    /// index of the reader's completion event.
+    /// When each transaction was first seen, as an event index. A transaction is seen when another transaction reads
+    /// one of its writes and completes.
     seen: Vec<Option<usize>>,
     /// Maps `(value, node)` to the first successful step that read or wrote the value at the node. Covers only the
     /// values that final reads returned.
@@ -219,9 +219,8 @@ impl<'a> EndedRun<'a> {
 
     /// Finds the latest acknowledged write that the final `reads` should reflect but don't.
     ///
-    /// A register's final value may legitimately have overwritten the write. So the write counts as lost only if it is
-    /// known to be newer than the final value. A write is known to be newer if its node had already read or written the
-    /// final value.
+    /// In a register, a write may simply have been overwritten. So it counts as lost only if it is provably newer than
+    /// the final value. For example, a node reads 1 and later writes 2. If the final value is 1, the 2 was lost.
     fn lost_write(&self, key: KeyId, reads: Vec<StepId>) -> Option<Evidence> {
         let all = &self.transactions.all;
         let kept = self.shown(reads[0]);

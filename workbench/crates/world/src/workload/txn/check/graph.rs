@@ -33,8 +33,9 @@ pub enum Relation {
     Ordered(TransactionOrder),
 }
 
-/// The dependency graph. Node `i` is transaction `i`. Any further nodes are *junctions*, which save edges: linking n
-/// transactions to m others takes about n + m edges instead of n × m. Edges from a junction carry no `Relation`.
+/// The dependency graph. Node `i` is transaction `i`. The remaining nodes are *junctions*, which keep the graph small.
+/// For example, linking 100 transactions to 100 others takes 10,000 direct edges, but only 200 through one junction.
+/// An edge that leaves a junction has no `Relation`.
 pub type Graph = DiGraph<(), Option<Relation>>;
 
 /// Builds the graph of `transactions` from the `versions` of all keys, plus the edges of `order`.
@@ -127,9 +128,8 @@ fn link_processes(graph: &mut Graph, transactions: &[Transaction]) {
     }
 }
 
-/// Adds a path from each successful transaction to every transaction that started after its completion. The paths run
-/// through a chain of junctions, one for each point in time. A junction has edges from the transactions that have just
-/// completed, and edges to the transactions that start next.
+/// Adds a path from each successful transaction to every transaction that started after it completed.
+/// To save edges, the paths share a chain of junctions, which acts as a timeline.
 fn link_times(graph: &mut Graph, transactions: &[Transaction]) {
     let starts =
         transactions.iter().enumerate().map(|(index, started)| (started.invoked, index, true));

@@ -22,7 +22,7 @@ use crate::workload::txn::objects::Objects;
 pub struct Levels {
     /// The strongest models that the history satisfies.
     pub kept: BTreeSet<Model>,
-    /// The serializable models that no anomaly rules out, but for which no serial order explains the reads.
+    /// The serializable models that were ruled out only by the search: no serial order explains the reads.
     pub unexplained: BTreeSet<Model>,
     /// Whether `kept` is only a lower bound: the history may satisfy a stronger model too.
     pub is_least: bool,
@@ -49,8 +49,8 @@ const WITHOUT_SNAPSHOTS: [Model; 6] = [
 ];
 
 impl Levels {
-    /// Finds the strongest models that a history satisfies. `models` must be the models that were used to create
-    /// `analysis`, because they show whether the analysis included process order or real-time order.
+    /// Finds the strongest models that a history satisfies. Pass the same `models` that you used to create `analysis`.
+    /// They determine whether the analysis checked process order or real-time order.
     pub fn of(analysis: &Analysis, objects: Objects, models: &[Model]) -> Levels {
         let Analysis { transactions, anomalies, contradiction } = analysis;
         let is_ruled_out =

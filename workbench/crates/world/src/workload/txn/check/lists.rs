@@ -53,7 +53,7 @@ fn lists_read(transactions: &Transactions) -> Vec<Vec<&[ValueId]>> {
     lists.into_iter().map(|lists| lists.into_iter().map(|(_, list)| list).collect()).collect()
 }
 
-/// Finds the first pair of a key's `lists` in which neither list is a prefix of the other.
+/// Finds two reads of a key that disagree on the order of appends, such as `[1, 2]` and `[1, 3]`.
 fn conflict((key, lists): (KeyId, &Vec<&[ValueId]>)) -> Option<Evidence> {
     let pair = lists.windows(2).find(|pair| !pair[1].starts_with(pair[0]))?;
     Some(Evidence::Lists { key, lists: [pair[0].to_vec(), pair[1].to_vec()] })
@@ -80,9 +80,10 @@ fn writers(transactions: &Transactions) -> Vec<Option<usize>> {
     writers
 }
 
-/// The versions of each list. A version is identified by its last element, or by null if the list is empty. `orders`
-/// has the known order of each key's elements. If an appended element isn't in `orders`, it is assumed to come after
-/// all the ordered elements.
+/// The versions of each list. A version is identified by the list's last element, or by null for the empty list.
+///
+/// `orders` has each key's elements in the order in which reads showed them. An element may have been appended but
+/// never read. Such an element is assumed to come after all the elements in `orders`.
 fn versions(transactions: &Transactions, orders: &[Vec<ValueId>]) -> Vec<Version> {
     let known = &transactions.known;
     let mut before: Vec<Option<ValueId>> = vec![None; known.values.len()];

@@ -74,14 +74,16 @@ pub struct TransactionResults {
     pub final_reads: Option<String>,
     /// The longest time that a node kept returning null for a key after it could have known of a write to the key.
     pub staleness: Duration,
-    /// Pairs of node names `(writer, reader)`: `reader` returned many values, but none that was written at `writer`.
+    /// Pairs of nodes that seem not to replicate. For example, `("n0", "n1")` means that clients wrote values at n0,
+    /// but n1 never returned any of them, although n1 returned many other values.
     pub never_shown: Vec<(String, String)>,
     /// `:anomalies` in `results.edn`.
     pub entries: Edn,
 }
 
-/// Checks the transactions of a run. An empty dependency graph normally counts as an anomaly. A scenario (a scripted
-/// run) may have an empty graph, as long as its replies match the requests and hold only values that clients wrote.
+/// Checks the transactions of a run.
+///
+/// An empty dependency graph normally counts as an anomaly. It is allowed in a scenario, unless a reply is wrong.
 pub fn check(objects: Objects, input: &Input, is_scenario: bool) -> TransactionResults {
     let models = input.options.consistency_models();
     let mut analysis = analyse(input.history, objects, order(&models));

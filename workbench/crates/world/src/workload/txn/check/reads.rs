@@ -6,7 +6,7 @@ use super::evidence::Evidence;
 use super::transaction::{Access, KeyId, Transactions, ValueId};
 use crate::record::history::Kind;
 
-/// The writers of the values that must stay hidden from other transactions. Both lists are indexed by [`ValueId`].
+/// Values that other transactions must not see. Both lists are indexed by [`ValueId`], and hold each value's writer.
 pub struct Hidden {
     /// Values whose writer aborted.
     pub aborted: Vec<Option<HiddenWriter>>,
@@ -17,8 +17,8 @@ pub struct Hidden {
 #[derive(Debug, Clone, Copy)]
 pub struct HiddenWriter {
     transaction: usize,
-    /// Whether the writer may read its own value. False only if the request overwrites the value, but the reply omits
-    /// that second write. Elle, Jepsen's checker, then reports the writer's own read as an intermediate read.
+    /// Whether the writer may read its own value. It normally may. The exception comes from Jepsen's checker Elle:
+    /// if a request overwrites the value but the reply omits the overwrite, reading the value is an intermediate read.
     may_read: bool,
 }
 

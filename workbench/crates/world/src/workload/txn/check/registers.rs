@@ -78,7 +78,8 @@ fn external(transaction: &Transaction) -> BTreeMap<KeyId, External> {
     keys
 }
 
-/// Returns the versions that successful transactions used, and the known order of non-null values: `(earlier, later)`.
+/// Finds the versions that successful transactions used. Also returns a pair `(a, b)` for each transaction that read a
+/// non-null value `a` and overwrote it with `b`.
 fn versions(transactions: &Transactions) -> (Vec<Version>, Vec<(ValueId, ValueId)>) {
     let mut versions = vec![Version::default(); transactions.known.values.len()];
     let mut orders = vec![];

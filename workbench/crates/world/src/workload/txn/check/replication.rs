@@ -15,8 +15,8 @@ use crate::record::outages::outages;
 use crate::time::Time;
 use crate::workload::txn::objects::Objects;
 
-/// The default for how long a write may take to reach the other nodes on a healthy network. It applies only without
-/// `--max-staleness`. Stale reads then aren't anomalies, so the default affects only `Replication::never_shown`.
+/// How long a write may take to reach the other nodes on a healthy network, if `--max-staleness` is not given.
+/// This default affects only `Replication::never_shown`. Without the flag, stale reads aren't anomalies.
 const MAX_STALENESS: Duration = Duration::from_secs(1);
 
 /// A reader is reported in `never_shown` only if it has returned at least this many values on a healthy network.
@@ -33,8 +33,8 @@ pub struct Replication {
     pub never_shown: Vec<(usize, usize)>,
 }
 
-/// Checks that replies match their requests, and that reads return only values that clients wrote. Once a node could
-/// have known of a write to a key, `max_staleness` (if given) limits how long the node may keep returning null.
+/// Checks that replies match their requests, and that reads return only values that clients wrote. If `max_staleness`
+/// is given, also checks that a node stops returning null for a written key in time. See [`Evidence::Missing`].
 pub fn check(
     history: &History,
     transactions: &Transactions,

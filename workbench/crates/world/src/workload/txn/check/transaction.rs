@@ -75,7 +75,8 @@ pub struct MicroOperation {
 /// What a micro-operation does.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Access {
-    /// A read of a register's value or a list's elements. A read of null holds only the ID of the key's initial value.
+    /// A read, with its result: a register's value or a list's elements.
+    /// If the read returned null, the vector holds just [`KnownKey::initial`].
     Read(Vec<ValueId>),
     /// A write or an append of this value.
     Write(ValueId),

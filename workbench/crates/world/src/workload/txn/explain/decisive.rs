@@ -10,10 +10,9 @@ use crate::workload::txn::check::transaction::{
 };
 
 impl Transactions {
-    /// The list elements that the explanation of `evidence` must show. `named` holds the explanation's transactions.
+    /// Chooses the list elements to show when explaining `evidence`. `named` lists the transactions being explained.
     ///
-    /// An element must be shown if a sentence of the explanation mentions it. If two lists of the same key differ, the
-    /// first pair of differing elements must be shown too.
+    /// Shows the elements that the explanation mentions, and the first difference between lists of the same key.
     pub(super) fn decisive(&self, evidence: &Evidence, named: &[usize]) -> BTreeSet<ValueId> {
         let mut steps: Vec<&MicroOperation> =
             named.iter().flat_map(|index| self.all[*index].steps()).collect();

@@ -61,8 +61,7 @@ impl Reason for BrokenLog {
         paragraph
     }
 
-    /// The nodes whose outages may explain the anomaly, as `(node, time)`. Outages after that time don't matter. For a
-    /// missing message, the time is `Time::MAX`, because a node can lose the message at any point in the run.
+    /// A node can lose a message at any point in the run. So if a message is missing, even later outages are suspects.
     fn suspects(&self) -> Vec<(String, Time)> {
         let mut suspects: Vec<_> =
             self.answers.iter().map(|answer| (answer.node.clone(), answer.at)).collect();

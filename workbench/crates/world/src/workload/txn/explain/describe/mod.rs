@@ -224,8 +224,7 @@ impl Explainer<'_> {
 
     /// Describes why the transaction named `before` must precede the one named `after`.
     fn link(&self, link: &Dependency, before: &str, after: &str) -> String {
-        // `first` and `next` are evaluated lazily. A process-order or real-time dependency may involve a transaction
-        // that has no steps, and describing a missing step would panic.
+        // These are closures because a transaction may have no steps. Describing a missing step would panic.
         let (first, next) = (|| self.did(link.before), || self.did(link.after));
         let written = |step: StepId| match &self.transactions().micro_operation(step).access {
             Access::Write(value) => self.value(*value),
