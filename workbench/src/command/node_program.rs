@@ -50,7 +50,7 @@ pub(super) struct DrawByDefault {
 }
 
 impl DrawByDefault {
-    /// Turns on `--draw` if it is the default for the command `goal`. The effect is the same as typing `--draw` last.
+    /// Adds `--draw` to the end of the flags, if the current command uses it by default.
     pub fn apply(&self, goal: Goal, mut options: Options) -> Options {
         let is_implied = goal.implies_draw(options.seed.is_some(), options.scenario.is_some());
         // If make started this command, make has already used `DRAW=` to decide whether to pass `--draw`.

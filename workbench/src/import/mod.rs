@@ -55,7 +55,7 @@ fn parse(bytes: &[u8], workload: Option<WorkloadKind>) -> Result<ImportedHistory
     Ok(converter.finish())
 }
 
-/// Calls `take` with each event of a client. Adds the line number to any error.
+/// Calls `take` with each client event, and skips other events. Adds the line number to any error.
 fn for_each_event(
     text: &str,
     take: &mut dyn FnMut(ForeignEvent) -> Result<(), String>,

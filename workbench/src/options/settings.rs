@@ -57,8 +57,8 @@ impl Options {
     pub(crate) fn settings(&self, seed: u64) -> Vec<(String, String)> {
         let seed = (seed != DEFAULT_SEED).then_some(seed);
         let mut options = Options { seed, ..self.clone() };
-        // Keep `--consensus` only if it makes a difference. In a scenario, the flag does just one thing: it forbids a
-        // read to report that a written key is missing.
+        // Keep `--consensus` only if it makes a difference. In a scenario, its only effect is one extra rule: once a
+        // key has been written, a read must not report it as missing.
         options.added_mut().consensus = self.requires_keys();
         let mut given = given(&options);
         given.insert(workload_flag::NAME.into(), self.workload().name().into());

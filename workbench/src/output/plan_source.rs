@@ -10,7 +10,7 @@ use super::upgrade;
 use crate::options::Options;
 use crate::store::Store;
 
-/// A scenario with fewer operations than this is too small for statistics. Final reads don't count.
+/// Below this many operations (excluding final reads), a scenario's failure rate isn't meaningful.
 const MIN_OPERATIONS: usize = 20;
 
 /// Where a run's operations and faults came from. `run.json` stores this beside the fields of [`RunInfo`], because

@@ -2,9 +2,9 @@
 //!
 //! Runs start in the order in which they were queued. The next run starts if the pool is idle, or if all of these hold:
 //!
-//! - **It fits.** The runs together stay within a budget of processors, memory, threads and open files. A run counts
-//!   against the budget with the resources that it used in the last half second. For a run that hasn't been measured
-//!   yet, the pool uses an estimate based on earlier runs.
+//! - **It fits.** The runs together stay within a budget of processors, memory, threads and open files. The pool counts
+//!   what each run used in the last half second. If a run hasn't been measured yet, the pool uses an estimate based on
+//!   earlier runs.
 //! - **Few nodes are starting.** A program can need a hundred times more processor time to start than to run.
 //! - **Few runs are starved of processor time.** Starved runs show that other programs are loading the machine.
 //!

@@ -13,7 +13,7 @@ pub trait Judge {
     /// Whether the search may try another candidate. `best` is the smallest failing case after `runs` runs.
     fn may_continue(&mut self, best: &Case, failure: FailureKind, runs: usize) -> bool;
 
-    /// Counts the work of building a candidate that started as a copy of `base`.
+    /// Charges the cost of copying `base` to the search's work budget.
     fn count_copy(&mut self, _base: &Case) {}
 
     /// Runs and judges a candidate. Each of the `delays` sets the latency of one message. It identifies that message by

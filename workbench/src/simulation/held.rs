@@ -23,7 +23,7 @@ use super::caveat::{Caveat, compare, repeat};
 use crate::options::Options;
 use crate::run::FinishedRun;
 
-/// The probes' budget is this many bytes, plus half the journal's size. It limits how much they slow down a run.
+/// Probing slows a run down, so it stops after this many bytes of messages, plus half the journal's size.
 const BASE_BUDGET: usize = 32 * 1024;
 
 #[derive(Default)]

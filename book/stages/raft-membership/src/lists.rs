@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-/// The lists, by key. Keys are strings, because messages are tagged enums, in which serde can't read integer map keys.
+/// The lists, by key. The keys are strings because serde can't read integer keys inside a tagged enum.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Lists(BTreeMap<String, Vec<u64>>);
 

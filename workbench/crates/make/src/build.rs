@@ -23,9 +23,9 @@ pub fn simulation_of(stage: &str) -> String {
     format!("{SIMULATION_PREFIX}{stage}")
 }
 
-/// Turns off debug assertions in the cargo example that simulates a stage. The example has almost no code of its own,
-/// so they would only check the standard library. The stage's library must keep its assertions. A cargo profile can't
-/// treat the example and the library differently, because they are in the same package.
+/// Flags for rustc that turn off debug assertions in the cargo example that simulates a stage. The example has almost
+/// no code of its own, so its assertions would only check code from `std`. We can't use a cargo profile, because a
+/// profile applies to the whole package, and the stage's own code must keep its assertions.
 const WITHOUT_ASSERTIONS: [&str; 2] = ["-Cdebug-assertions=off", "-Coverflow-checks=on"];
 
 /// How much a simulation executable is optimised.

@@ -1,7 +1,7 @@
 //! The program to which the Makefile passes a goal. Only the Makefile and its scripts call it:
 //!
 //! ```text
-//! workbench-make GOAL 'ALL GOALS' 'NAMES OF TYPED VARIABLES' FOLDER_OF_THE_CALLER [WORDS OF FLAGS=]…
+//! workbench-make GOAL 'ALL_GOALS' 'VARIABLES_SET_BY_THE_USER' CALLER_FOLDER [FLAG]…
 //! workbench-make --own-stages                lists the stages that the user has created
 //! workbench-make --stage-packages            lists the packages of the tutorial's stages
 //! workbench-make --package STAGE             prints the name of a stage's package

@@ -142,7 +142,7 @@ fn number_of_runs(command: &Command, typed: &Typed) -> Option<String> {
 fn challenge_as_workload(typed: &Typed) -> Option<String> {
     let value = typed.value(WORKLOAD).filter(|value| !is_workload(value))?;
     let catalogue = Catalogue::open().ok()?;
-    // If a challenge uses `value` as its workload, the user didn't confuse the two. Let clap report the error.
+    // `value` may be a challenge's custom workload, which this program doesn't include. Let clap report that.
     if catalogue.challenges().ok()?.iter().any(|challenge| challenge.workload() == value) {
         return None;
     }

@@ -201,7 +201,7 @@ fn advice(
     // Warn if runs aren't deterministic, because their verdicts then mean little.
     let caveats = match Caveat::blocked(tally.slept()) {
         Some(blocked) => vec![blocked],
-        // The check reruns a seed. Skip it if the first failure has an unknown verdict, because such runs may be slow.
+        // Don't check determinism if the first failure has an unknown verdict, because rerunning it may be slow.
         None if tally.first_failing() != tally.first_invalid() => vec![],
         None => {
             let seed = tally.first_invalid().unwrap_or(options.seeds(1).start);

@@ -126,8 +126,7 @@ fn with_causes(
     (Window { from, to: last + margin(from, last) }, subject)
 }
 
-/// The earliest time at which a kill may have erased the first missing value. A window that is chosen only from
-/// messages could miss this kill.
+/// Looks up the first missing value in `explanation`. Returns the time of the earliest kill that may have erased it.
 fn fatal_kill(explanation: &Explanation) -> Option<Time> {
     let missing = *explanation.of::<MissingValue>().first()?;
     missing.lacking.iter().filter_map(|lacking| Some(lacking.kill.as_ref()?.from)).min()

@@ -66,7 +66,7 @@ impl Quoter {
     /// Quotes only what changed between two versions of a long object. Returns `None` if the versions have different
     /// fields, or if little space is saved. Example: `{"term":2, "log":[… 3 as before, 7], … the rest as before}`.
     pub fn quote_changes(&self, old: &str, new: &str) -> Option<String> {
-        // Values that have been truncated may only look equal.
+        // Truncated values can look equal even when the originals differ.
         let fields = |json| parts(json).filter(|_| json.starts_with('{') && !json.contains('…'));
         let (old_fields, new_fields) = (fields(old)?, fields(new)?);
         if !old_fields.iter().map(|field| &field.0).eq(new_fields.iter().map(|field| &field.0)) {

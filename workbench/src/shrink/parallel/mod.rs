@@ -6,10 +6,10 @@
 //! parallel, and the simplest one that fails becomes the next best case:
 //!
 //! ```text
-//! round   best case                               runs
-//! 1       96 operations, 5 nodes, 3 partitions    guesses from the explanation, halves, quarters, …
-//! 2       1 operation, 2 nodes, 1 partition       1 node, no partition, tidier versions; 5 repeats
-//! 3       the same, with fewer settings           1 node, no partition; 5 repeats, which all fail: done
+//! round   best case                               examples of what the round tries
+//! 1       96 operations, 5 nodes, 3 partitions    only the operations in the failure report; half of all operations
+//! 2       1 operation, 2 nodes, 1 partition       removing a node; removing the partition; removing settings
+//! 3       the same, with fewer settings           nothing simpler fails, so the search ends
 //! ```
 //!
 //! The simplifications come from the passes of the sequential search: see `candidates`. `rank` compares cases.
@@ -91,7 +91,7 @@ impl<R: CaseRun> Confirmed<R> {
 /// If the caller already has a failed run of this seed, it can pass that run as `failing`. The search calls
 /// `should_continue` regularly, and stops if the result is false.
 ///
-/// Fails if the run doesn't fail in several attempts, or cannot be started.
+/// Returns an error if the failure can't be reproduced in several attempts, or if the run can't be started.
 pub(crate) fn shrink_processes(
     pool: &ProcessPool,
     options: &Options,

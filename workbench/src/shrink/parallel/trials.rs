@@ -109,8 +109,9 @@ impl<R> Trials<R> {
         if self.failing.iter().any(|trial| trial.is_flaky) { cases } else { vec![] }
     }
 
-    /// Keeps one of the `finalists`, and discards all other failing cases. The simplest finalist wins, unless the best
-    /// one failed clearly more often in the final round. `repeats` holds each finalist's results from that round.
+    /// Keeps one of the `finalists`, and discards all other failing cases. Prefers the simplest finalist, unless the
+    /// top-ranked finalist reproduced the failure clearly more often in the final round. `repeats` holds each
+    /// finalist's results from that round.
     pub fn decide(&mut self, finalists: &[Case], repeats: &[Reliability]) {
         let last = finalists.len() - 1;
         let (best, simplest) = (repeats[0].failed, repeats[last].failed);

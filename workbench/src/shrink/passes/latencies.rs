@@ -10,7 +10,7 @@ use crate::shrink::judge::Judge;
 use crate::shrink::minimize::{minimize, thin_out};
 use crate::shrink::search::{Over, Search};
 
-/// A round latency that is long enough for other operations to run while the message is in flight.
+/// The latency of a slow message. It is long enough for other operations to run while the message is in flight.
 const SLOW: Duration = Duration::from_millis(100);
 
 impl Case {
@@ -88,8 +88,8 @@ impl<J: Judge> Search<J> {
     /// Runs `case` with the same slow messages as the best run, and keeps it if it fails. Messages are matched by link
     /// and send time. If the case doesn't fail and the best run is small, two other ways of matching are tried:
     ///
-    /// 1. Each delay moves to an earlier message that was sent on the same link at the same instant.
-    /// 2. Each delay applies to the message that has the same position on the link, whenever it was sent.
+    /// 1. Each delay moves to an earlier message that was sent on the same link at the same instant. 2. Messages are
+    /// matched by their position on the link, regardless of send time.
     pub fn keep_if_fails_as_slow(&mut self, case: Case) -> Result<bool, Over> {
         let mut delays = self.named_delays();
         if delays.is_empty() || case == self.best {

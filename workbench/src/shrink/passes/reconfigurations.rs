@@ -73,7 +73,8 @@ impl<J: Judge> Search<J> {
         )
     }
 
-    /// Removes the last reconfiguration if the cluster gets stuck without it too. The failure becomes `NO_PROGRESS`.
+    /// If a reconfiguration stalled, tries removing it. If the cluster still gets stuck, keeps the smaller case and
+    /// changes the failure to `NO_PROGRESS`.
     fn drop_stalled_reconfiguration(&mut self) -> Result<(), Over> {
         let no_progress = FailureKind::Found(Finding::NO_PROGRESS);
         let (mut steps, others) = self.best.split_off(FaultKind::Reconfiguration);

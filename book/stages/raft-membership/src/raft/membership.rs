@@ -45,7 +45,7 @@ impl Raft {
     }
 
     /// Whether this node may start an election. A removed node must keep campaigning until it knows that its removal is
-    /// committed. The remaining nodes' logs could all be too far behind to win (dissertation, §4.2.2).
+    /// committed. It may be the only node whose log is recent enough to win (dissertation, §4.2.2).
     pub fn may_campaign(&self) -> bool {
         self.configuration().has_voter(self.node.id()) || !self.is_configuration_committed()
     }

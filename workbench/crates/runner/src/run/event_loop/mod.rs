@@ -366,8 +366,8 @@ impl<'a> EventLoop<'a> {
                 self.inject_node_faults(planned.time);
                 self.set_clocks(planned.time);
                 self.start_holds(planned.time);
-                // Checks, such as the liveness check, schedule operations after the plan has ended. Don't ask the plan
-                // for a next operation in that case.
+                // Ask the plan for another operation only before the plan's end. Later operations don't come from the
+                // plan: the liveness check, for example, schedules some.
                 self.may_plan = planned.time < self.plan.end();
                 match planned.assignment {
                     Assignment::Turn(worker) => self.workers.enqueue(worker, planned.request),

@@ -41,9 +41,9 @@ pub fn unexcused(input: &Input) -> BTreeSet<&'static str> {
             first_success[operation.node] = first_success[operation.node].min(ok.index);
         }
     }
-    // A new cluster may reject requests for up to `RECOVERY`, while it elects a leader. That is an excuse only if the
-    // nodes depend on each other. We assume that they do if they exchange messages. An "unavailable" reply also counts,
-    // because a short run may end before the first election timeout. Until then, the nodes send no messages.
+    // A new cluster may reject requests for up to `RECOVERY`, while it elects a leader. We excuse such a failure only
+    // if the nodes exchanged messages, or if the reply was "unavailable". The second case covers a short run that ends
+    // before the first election timeout, when no node has sent a message yet.
     let may_have_no_leader = |failure: &Failure, from: Time| {
         let is_waiting = failure.code() == Some(ErrorCode::TemporarilyUnavailable);
         (is_custom || workload.may_elect_leader())

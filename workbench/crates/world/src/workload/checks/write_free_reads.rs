@@ -2,7 +2,8 @@
 //!
 //! The number of disk writes per operation would be a poor measure: elections raise it, and batching lowers it. So the
 //! check sends one read at a time to an idle cluster. If reads go through a durable log, every read then causes a
-//! write. Elections and periodic saves also cause writes, so the check tolerates a write after up to half of the reads.
+//! write. Elections and periodic saves also cause writes, so the check fails only if more than half of the reads are
+//! followed by a write.
 
 use std::io::{self, BufRead};
 

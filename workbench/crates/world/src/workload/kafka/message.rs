@@ -87,7 +87,7 @@ pub fn read_assigned(value: &Value) -> Option<Vec<String>> {
     parse(value)
 }
 
-/// The committed offsets in the result of an `assign`. `None` unless the client resumed from them.
+/// The committed offsets in the result of an `assign`. `None` if the client didn't use committed offsets.
 pub fn read_committed(value: &Value) -> Option<BTreeMap<String, i64>> {
     parse(value)
 }

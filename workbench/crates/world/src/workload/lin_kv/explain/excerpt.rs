@@ -20,7 +20,7 @@ pub enum Excerpt<T> {
     /// The failing operation observed a value that had been overwritten. The array holds the last write of that value,
     /// and a later operation that wrote or read a different value.
     Overwritten([T; 2]),
-    /// The operations that completed last. If the failing operation read 3, say, the last write of 3 may be added.
+    /// The operations that completed last. May also include the last write of the value that the failing operation saw.
     Recent(Vec<T>),
 }
 

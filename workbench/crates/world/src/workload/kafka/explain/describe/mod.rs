@@ -61,7 +61,7 @@ impl Reason for BrokenLog {
         paragraph
     }
 
-    /// A node can lose a message at any point in the run. So if a message is missing, even later outages are suspects.
+    /// A node can lose a message at any point in the run. So if a message is missing, every outage is a suspect.
     fn suspects(&self) -> Vec<(String, Time)> {
         let mut suspects: Vec<_> =
             self.answers.iter().map(|answer| (answer.node.clone(), answer.at)).collect();
