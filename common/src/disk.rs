@@ -47,7 +47,7 @@ impl Disk {
     }
 }
 
-/// Serde makes many small writes. They are faster through a `BufWriter` than to a bare `Vec`, because they get inlined.
+/// A `BufWriter` is faster here than a bare `Vec`, because it lets the compiler inline serde's many small writes.
 fn to_json(value: &impl Serialize) -> io::Result<Vec<u8>> {
     let mut writer = BufWriter::new(Vec::new());
     serde_json::to_writer(&mut writer, value)?;

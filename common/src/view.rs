@@ -39,7 +39,7 @@ impl View {
     }
 
     /// Like [`View::log`], for a log whose first `compacted` entries were replaced by a snapshot.
-    /// `log` holds the remaining entries. `committed` counts from the start, so it includes the compacted entries.
+    /// `log` holds the remaining entries. The number `committed` includes the entries in the snapshot.
     pub fn compacted_log<'a, E, C: Serialize>(
         &mut self,
         compacted: usize,

@@ -68,8 +68,8 @@ impl<H: Handler> Inspect for Adapter<H> {
     }
 }
 
-/// Polls the handler for `request` once. Returns the reply, or `None` if the handler hasn't replied yet.
-/// The reply is captured in a temporary outbox and never sent. `with_outbox` must connect the server to that outbox.
+/// Returns the server's reply to `request`, or `None` if the handler doesn't reply immediately. The reply is not sent.
+/// `with_outbox` receives an outbox that captures the reply. It must return a server that uses this outbox.
 fn reply_at_once(
     request: &Message,
     with_outbox: &dyn Fn(Outbox) -> Arc<dyn DynHandler>,

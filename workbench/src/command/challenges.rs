@@ -74,8 +74,7 @@ fn row(catalogue: &Catalogue, name: &str) -> [String; HEADINGS.len()] {
 fn details(catalogue: &Catalogue, name: &str) -> Result<String, Error> {
     let flags = catalogue.flags(name, FlagsFor::Maelstrom)?;
     let mut targets = catalogue.flags(name, FlagsFor::Workbench { draws: true })?;
-    // Remove `flags` and `--draw`, so that only the performance targets remain. One pass is enough, because the shared
-    // words are in the same order in both lists.
+    // `targets` still contains `--draw` and all of `flags`, in their original order. Remove them.
     let mut shared = flags.iter().peekable();
     targets.retain(|word| shared.next_if_eq(&word).is_none() && word != "--draw");
     Ok(format!(

@@ -12,8 +12,8 @@ use crate::options::{Drawing, Options};
 // `--bin`, and the program's arguments. Don't make this a doc comment: clap would print it as the command's help.
 #[derive(Debug, Clone, Args)]
 pub(super) struct NodeProgram {
-    /// The program to run as each node. Use absolute paths in its arguments, because each run gets a new working
-    /// directory. If nodes are killed or paused, each node gets its own directory
+    /// The program to run as each node. It starts in a new working directory, so use absolute paths in its arguments.
+    /// The nodes share that directory, except in runs that kill or pause nodes
     #[arg(long, value_name = "PROGRAM")]
     pub bin: PathBuf,
 
@@ -53,7 +53,7 @@ impl DrawByDefault {
     /// Adds `--draw` to the end of the flags, if the current command uses it by default.
     pub fn apply(&self, goal: Goal, mut options: Options) -> Options {
         let is_implied = goal.implies_draw(options.seed.is_some(), options.scenario.is_some());
-        // If make started this command, make has already used `DRAW=` to decide whether to pass `--draw`.
+        // Don't add `--draw` if `make` started this command, because that would override the user's `DRAW=` setting.
         if is_implied && options.drawing == Drawing::Off && !self.no_draw && !options.is_of_make() {
             options.drawing = Drawing::Except(vec![]);
         }

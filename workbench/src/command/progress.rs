@@ -25,7 +25,7 @@ use crate::options::words::has;
 /// How many seeds a stage must pass.
 const SEEDS: u64 = 100;
 
-/// Replaces `SEEDS` under `--churn` (rapid faults), where runs are short and a bug may show up in only a few seeds.
+/// Challenges with `--churn` need more seeds, because their runs are short and few of them may expose a bug.
 const CHURN_SEEDS: u64 = 1000;
 
 const MAX_REASON_CHARS: usize = 60;

@@ -50,7 +50,7 @@ impl RunInfo {
 }
 
 impl FinishedRun<'_> {
-    /// Writes the history, the nodes' states and `run.json`. If nodes claimed conflicting values, also records that.
+    /// Writes the files that record what happened in the run, such as the history and `run.json`.
     pub fn write_record(&self, store: &Store) -> Result<(), Error> {
         self.write_record_with(PlanSource::inferred(&self.info), store)
     }
@@ -127,7 +127,7 @@ pub fn telling(run: &MessageWindow) -> Window {
     busiest_window(run, &Explanation::default()).0
 }
 
-/// The outcome of an operation that got `reply`. `f` names an operation without an argument. See [`after_reply`].
+/// The outcome of the operation `f`, given its `reply`. The operation is built with no argument. See [`after_reply`].
 pub fn outcome(
     session: &dyn Session,
     f: &str,

@@ -19,7 +19,7 @@ use super::{Random, Workload};
 /// the numbers of ordinary requests.
 const FIRST_PROBE: u64 = 1_000_000_000;
 
-/// How many requests `probe` generates to discover the workload's kinds of request.
+/// To find out which kinds of request a workload has, we generate this many sample requests.
 const PROBE_CANDIDATES: u64 = 100;
 
 const MAX_FINAL_REQUESTS: u32 = 1_000;
@@ -61,7 +61,7 @@ impl<W: Workload> Session for CustomSession<W> {
         }
     }
 
-    /// Cycles through the workload's kinds of request as `turn` increases.
+    /// Picks one kind of request for each `turn`, in round-robin order.
     fn probe(&self, _main_phase: &History, number: usize, turn: usize) -> Option<Request> {
         let (number, rng) =
             (FIRST_PROBE + number as u64, &mut random::generator(number as u64, "probes"));

@@ -146,7 +146,6 @@ impl Timeline {
         Timeline { open, unknown }
     }
 
-    /// The next operation to try at the response of `open[0]`. `tried` counts the candidates that were already tried.
     fn candidate(&self, calls: &[Call], open: &[usize], tried: usize) -> Option<usize> {
         let has_started = |operation: &&usize| Some(calls[**operation].start) < calls[open[0]].end;
         open.get(tried)
@@ -168,7 +167,8 @@ impl Timeline {
 /// The configurations that the search has reached, and the work that it has done.
 #[derive(Default)]
 struct Visited {
-    /// The visits to each pair of frontier and state hash. A visit is stored as its `Branch::used` set.
+    /// The key is a frontier and the hash of a state. The search can reach the same key several times, so the value
+    /// lists the `Branch::used` set of each recorded visit.
     used: BTreeMap<(Frontier, u64), Vec<Vec<usize>>>,
     work: u64,
 }

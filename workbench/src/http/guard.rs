@@ -69,8 +69,8 @@ impl Guard {
         Ok(())
     }
 
-    /// Whether the `Origin` header names this server, by matching either the `Host` header or `allowed`. Comparing with
-    /// `Host` isn't enough, because some port forwarders rewrite `Host` to a local name but leave `Origin` unchanged.
+    /// Whether the `Origin` header refers to this server. Normally, `Origin` matches `Host`. But some port forwarders
+    /// rewrite only `Host`, so we also accept an `Origin` with the host name in `self.allowed`.
     fn is_own_origin(&self, head: &RequestHead) -> bool {
         let &[origin] = head.all("Origin").as_slice() else { return false };
         let own = head.all("Host").first().and_then(|host| HostName::with_port(host));

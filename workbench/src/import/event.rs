@@ -19,7 +19,7 @@ pub struct ForeignEvent {
 }
 
 impl ForeignEvent {
-    /// Parses a client's event, or returns `None` for a nemesis event. Keywords may keep their colon, as in `":ok"`.
+    /// Parses a client's event. Returns `None` for a nemesis event.
     pub fn of_client(json: Json) -> Result<Option<ForeignEvent>, String> {
         let Json::Object(fields) = json else {
             return Err(format!("expected an event such as {EXAMPLE}"));

@@ -50,7 +50,7 @@ impl Experiment {
         if options.latency.is_zero() {
             options.latency = LATENCY;
         }
-        // If some nodes start outside the cluster's membership, leave room for at least one of them.
+        // With `--initial-members`, allow enough nodes for all the members and one spare node.
         let nodes = NODES.max(options.added().initial_members.map_or(0, |members| members + 1));
         if options.nodes.count() > nodes {
             options.nodes = NodeNames::numbered(nodes);
@@ -151,7 +151,6 @@ impl Experiment {
 
 /// An experiment that is ready to run.
 pub(super) struct Prepared {
-    /// The text of the scenario file.
     pub text: String,
     pub options: Options,
     pub seed: u64,

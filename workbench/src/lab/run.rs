@@ -209,8 +209,7 @@ fn replies(run: &FinishedRun) -> Vec<LabReply> {
     replies.collect()
 }
 
-/// For each message in `window`, returns its position among the messages on its link. Messages that were sent during
-/// set-up count too, although they come before the window.
+/// Computes `LabRun::nth`. The numbering includes the messages sent during set-up, which aren't in `window`.
 fn positions(run: &FinishedRun, window: &MessageWindow) -> Result<Vec<usize>, Error> {
     let mut links = BTreeMap::<_, Vec<u64>>::new();
     run.messages(|message| {

@@ -18,7 +18,7 @@ use super::names::Name;
 use super::{CHECKS, FAULTS, KEYS, NETWORK, Options, settings};
 use crate::custom::registry::KnownWorkload;
 
-/// The workloads that support `--liveness`, as error messages list them.
+/// The workloads that support `--liveness`. This text is used in error messages.
 pub(super) const LIVENESS_WORKLOADS: &str = "lin-kv, txn-list-append and unique-ids";
 
 /// The range of `--liveness`, in seconds. A shorter check could not try every kind of operation.
@@ -80,8 +80,8 @@ pub(crate) struct AddedFlags {
     #[serde(serialize_with = "settings::in_seconds")]
     pub liveness: Option<Duration>,
 
-    /// Make --liveness test one random node, with all nodes connected. That node has twice as long to answer. A
-    /// follower may reject the requests if only the leader accepts them (not in Maelstrom)
+    /// Make --liveness test one random node, with all nodes connected. That node has twice as long to answer. If only
+    /// your leader accepts requests, a follower is allowed to reject them (not in Maelstrom)
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_value = "false",
         default_missing_value = "true", help_heading = CHECKS)]
     pub probe_one_node: bool,
@@ -184,7 +184,6 @@ fn liveness(text: &str) -> Result<Duration, String> {
 }
 
 impl Options {
-    /// The flags that were added after `Options` was released.
     pub(crate) fn added(&self) -> &AddedFlags {
         &self.maelstrom.added
     }
@@ -236,7 +235,7 @@ impl Options {
         plan
     }
 
-    /// Whether `--consensus` forbids a read to report a written key as missing. `--no-cas` already forbids that.
+    /// Whether `--consensus` adds the rule that reads must find every written key. `--no-cas` already has this rule.
     pub(super) fn requires_keys(&self) -> bool {
         self.added().consensus && self.workload == WorkloadKind::LinKv && !self.added().no_cas
     }

@@ -23,8 +23,8 @@ use super::sample::pick;
 /// The maximum number of operations and faults in a run. There is a limit because they are all planned in advance.
 pub(super) const MAX_STEPS: f64 = 1e6;
 
-/// Churn runs don't check limits on messages, bytes or hot keys. So if the user sets such a limit, we occasionally do a
-/// normal run instead, which does check it.
+/// Churn runs don't check cost limits such as `--max-bytes-per-op`. If the user sets a cost limit, one in this many
+/// seeds gets a normal run, so that the limit is still checked.
 const SEEDS_PER_WHOLE_RUN: u64 = 200;
 
 impl Options {

@@ -1,5 +1,5 @@
-//! Declares and parses `--faults`. The flag accepts the values of `FaultChoice`, and also `clock`. Adding `clock` to
-//! that enum would break existing programs.
+//! Declares and parses `--faults`. The flag accepts the values of `FaultChoice`, and also `clock`. We handle `clock`
+//! separately, because a new variant of `FaultChoice` would break existing programs.
 
 use std::sync::LazyLock;
 

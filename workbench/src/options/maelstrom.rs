@@ -1,4 +1,4 @@
-//! Maelstrom flags that have no effect here. Passing one only prints a note, so Maelstrom command lines still work.
+//! Maelstrom flags that the workbench ignores. It accepts them and prints a note, so Maelstrom command lines work.
 
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, Error, FromArgMatches};
@@ -21,7 +21,6 @@ pub struct MaelstromFlags {
     pub(super) added: AddedFlags,
 }
 
-/// Serializes the added flags that a scenario may set.
 impl Serialize for MaelstromFlags {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         self.added.serialize(serializer)

@@ -30,7 +30,7 @@ impl Options {
         plan.with_reconfigurations(reconfigurations(draw, initial, faults, self.latency, seed))
     }
 
-    /// Chooses the node count for `--churn`. It often omits some spares, so that faults are more likely to hit members.
+    /// Chooses the node count for `--churn`. Small counts are favoured: with fewer spares, more faults hit members.
     pub(super) fn draw_node_count_with_spares(&self, rng: &mut StdRng) -> Option<usize> {
         let initial = self.added().initial_members?;
         Some(pick(&[initial + 2, 2 * initial, self.nodes.count()], rng))

@@ -16,10 +16,10 @@ use super::churn::MAX_STEPS;
 use super::sample::pick;
 use super::{Drawing, Options};
 
-/// One seed in this many runs a race from [`TURNS`].
+/// Every fourth seed runs a race from [`TURNS`].
 const SEEDS_PER_RACE: u64 = 4;
 
-/// One seed in this many runs the extra race for a feature. For example, `--write-free-reads` adds [`StaleLeader`].
+/// Some flags add a race of their own, on every eighth seed. For example, `--write-free-reads` adds [`StaleLeader`].
 const SEEDS_PER_FEATURE_RACE: u64 = 8;
 
 /// If `seed % SEEDS_PER_RACE` has this value, the seed runs one of the races listed in `--races`.
@@ -48,7 +48,7 @@ const TURNS: [Race; 14] = [
 const TIMEOUTS: [u64; 6] = [200, 300, 400, 600, 1_000, 2_000];
 
 impl Options {
-    /// Whether some seeds run races. Races need partitions, at least three nodes, and no `--rate` after `--draw`.
+    /// Whether the flags allow races. A `--rate` that comes after `--draw` is fixed, and so rules out races.
     pub(super) fn draws_races(&self) -> bool {
         self.added().consensus
             && self.draws_churn()

@@ -32,7 +32,7 @@ impl Options {
         }
     }
 
-    /// The command that opens a `make shrink` result in the lab. `None` if this run isn't one, or has clock faults.
+    /// The command that opens this run in the lab, if the run came from `make shrink` and has no clock faults.
     pub(crate) fn lab_command(&self) -> Option<Invocation> {
         if self.has_clock_faults() {
             return None;

@@ -1,7 +1,7 @@
-//! `--draw`: each seed randomises a challenge's latency, rate, length and clients.
+//! `--draw`: each seed randomises its run's latency, rate, length and clients.
 //!
-//! A *challenge* is the set of flags before randomisation. The random choices must expose bugs, but must not make a
-//! correct node fail. So they follow these rules:
+//! The *challenge* is the run that the flags describe before randomisation. The random choices must expose bugs, but
+//! must not make a correct node fail. So they follow these rules:
 //!
 //! - A run is never longer than its challenge.
 //! - A run has more operations than its challenge only if operations cause no messages between nodes.

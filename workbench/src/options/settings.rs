@@ -57,8 +57,8 @@ impl Options {
     pub(crate) fn settings(&self, seed: u64) -> Vec<(String, String)> {
         let seed = (seed != DEFAULT_SEED).then_some(seed);
         let mut options = Options { seed, ..self.clone() };
-        // Keep `--consensus` only if it makes a difference. In a scenario, its only effect is one extra rule: once a
-        // key has been written, a read must not report it as missing.
+        // In a scenario, `--consensus` does just one thing: it requires reads to find every key that has been written.
+        // Omit the flag if it doesn't add that rule to this run.
         options.added_mut().consensus = self.requires_keys();
         let mut given = given(&options);
         given.insert(workload_flag::NAME.into(), self.workload().name().into());

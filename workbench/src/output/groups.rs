@@ -161,8 +161,8 @@ impl RunGroups {
         }
     }
 
-    /// A sentence on why the runs in `group` may have passed. Empty if the reason is unrelated to the sweep's failures.
-    /// For example, "values took another route around the partition" is irrelevant if kills caused the failures.
+    /// Suggests why the runs in `group` passed. Returns an empty string if the explanation would be irrelevant.
+    /// For example, if the other runs failed because of kills, it doesn't matter how values got around a partition.
     pub(crate) fn why_passed(&self, group: &PassedRuns) -> String {
         let is_relevant = group.incomplete > 0 || self.blames_partitions == Some(true);
         if is_relevant { group.luck() } else { String::new() }

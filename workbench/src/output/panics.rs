@@ -101,7 +101,7 @@ pub(crate) struct PanicSearch {
 
 /// The line that the search is waiting for, in the middle of a multi-line panic or exception.
 enum Awaited {
-    /// The message of a Rust panic. The field holds the preceding line, which has the panic's location.
+    /// The message of a Rust panic. The string is the `panicked at` line that came before the message.
     Message(String),
     /// The exception that ends a Python traceback. Its line is indented by at most this many characters.
     Exception(usize),

@@ -65,7 +65,7 @@ pub struct SeedOutcome {
     /// How many times a node was paused.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub pauses: usize,
-    /// How long nodes blocked the simulation's thread, in real time. Zero unless they blocked nearly the whole run.
+    /// How long nodes blocked the simulation's thread, in real time. Zero unless it was nearly always blocked.
     #[serde(skip)]
     pub slept: Duration,
 }
@@ -172,7 +172,7 @@ impl SeedOutcome {
 
     /// Why the run is not valid, in a few words. Empty for a valid run.
     pub fn reason(&self) -> String {
-        // If there is a violation, omit the `failures` finding. Under faults, some operations fail in every run.
+        // Failed operations are normal under faults, so don't mention them if the run has a violation.
         let is_reason = |name: &&str| *name != Finding::FAILURES.name() || !self.has_violation();
         let findings = self.findings.iter().map(String::as_str).filter(is_reason);
         self.details().unwrap_or_else(|| findings.collect::<Vec<_>>().join(", "))

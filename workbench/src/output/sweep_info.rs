@@ -1,4 +1,4 @@
-//! `sweep.json`: the settings and statistics of a sweep, which runs many seeds. Their outcomes are in `runs.jsonl`.
+//! `sweep.json`: the settings and statistics of a sweep, a test of many seeds. Each run's outcome is in `runs.jsonl`.
 
 use std::ops::Range;
 

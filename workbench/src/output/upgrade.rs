@@ -16,8 +16,8 @@ use world::json::file::{read_list, read_value};
 
 use crate::store::Store;
 
-/// Limits how many node names we generate for a damaged file. No cluster may be this large, so the file is still
-/// rejected later.
+/// One more than the largest valid node count. A damaged file can claim a huge count, so we cap the count at this
+/// value before generating node names. The capped count is still invalid, so the file is rejected later.
 const TOO_MANY_NODES: u64 = 1001;
 
 /// The fields of `results.json` that the upgrade needs. The other fields, which may be long, are skipped.

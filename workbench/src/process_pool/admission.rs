@@ -107,8 +107,8 @@ impl Admission {
         }
     }
 
-    /// The maximum number of concurrent runs. The thread budget also limits this number, because each run occupies one
-    /// of the workbench's threads, even while the run is queued.
+    /// The maximum number of concurrent runs. Each run occupies a workbench thread, even while it is queued, so a small
+    /// thread budget lowers the maximum.
     pub fn max_runs(&self) -> usize {
         let [_, _, threads, _] = self.budget;
         (RUNS_PER_PROCESSOR * self.processors).min(threads as usize / 8).min(self.jobs).max(1)

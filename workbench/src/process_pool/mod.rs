@@ -58,7 +58,7 @@ pub(crate) struct ProcessPool {
 #[derive(Default)]
 struct Scope {
     is_cancelled: AtomicBool,
-    /// Counts the scope's runs. Each queued or running run holds a clone of this `Arc`.
+    /// Each queued or active run holds a clone of this `Arc`, so the reference count shows whether any runs remain.
     runs: Arc<()>,
 }
 

@@ -81,7 +81,7 @@ pub(super) fn by_load(
     }
 }
 
-/// Whether the run's only failures are missed latency targets that the wait for a processor could explain.
+/// Whether the run is invalid only because of latency targets, and load could explain each miss.
 fn is_barely_too_slow(results: &Results, starved: f64) -> bool {
     let checks = [results.workload.verdict(), results.stats.verdict, results.availability.verdict];
     let mut missed = results.targets.iter().filter(|target| target.verdict() == Verdict::Invalid);

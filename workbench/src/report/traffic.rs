@@ -117,8 +117,8 @@ impl Traffic {
         }
     }
 
-    /// Chooses the start of a time window that ends at `at`. The window covers as many intervals as possible without
-    /// its messages exceeding `limit`. Returns `at` if not even one interval fits.
+    /// Finds the longest time window that ends at `at` and whose messages fit within `limit`. Returns its start.
+    /// Messages are counted by whole intervals.
     pub(super) fn shortly_before(&self, at: Time, limit: Volume) -> Time {
         let index = ((at.seconds() / self.stretch) as usize).min(self.stretches - 1);
         let volumes = self.volumes[..=index].iter().enumerate().rev();

@@ -176,7 +176,7 @@ impl FirstViolation {
         [self.start, ends.fold(self.start, Time::max)]
     }
 
-    /// Appends a symptom to `operations` for each claim or crash in the violation, and sorts the result by time.
+    /// Returns the given symptoms together with the violation's claims and crash, in time order.
     pub fn symptoms_with(&self, mut operations: Vec<Symptom>) -> Vec<Symptom> {
         let of_event =
             |&NodeEvent { node, at, .. }: &NodeEvent| Symptom { node, invoked: None, at };
@@ -245,8 +245,8 @@ pub(crate) fn leading_messages(
             };
             let ids: Vec<u64> =
                 instant.iter().filter(is_relevant).map(|message| message.id).collect();
-            // Showing only some of the messages that were sent at one instant would mislead. So stop if they don't all
-            // fit. The exception is a symptom with no messages yet, which takes as many as fit.
+            // Take all of this instant's messages or none, because showing only some would mislead. But if that would
+            // leave the symptom without any messages, take as many as fit.
             let capacity = limit - chosen.len();
             if ids.len() > capacity && chosen.len() > before {
                 break;

@@ -12,10 +12,8 @@ use super::FinishedRun;
 /// How long a correct node may wait before it forwards a value, for example to collect a batch.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// Returns a sentence that blames a run's missing values on a forgotten topology. The evidence is a restarted node
-/// that acknowledged a broadcast but never contacted another node.
-///
-/// Returns `None` if a restarted node did contact another node, or if a node that hadn't restarted was silent too.
+/// Looks for a *silent* node: one that acknowledged a broadcast but never contacted another node. If nodes are silent
+/// only after a restart, they have probably forgotten the topology. In that case, returns an explanation for the user.
 pub(super) fn lost_topology(run: &FinishedRun) -> Option<String> {
     let (info, values) = (&run.info, run.results.as_ref()?.workload.values()?);
     let kills: Vec<Vec<_>> =

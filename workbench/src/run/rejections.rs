@@ -85,7 +85,7 @@ impl Rejection {
         format!("{node} {verb} {}: {}", self.message, self.reason)
     }
 
-    /// A key for grouping similar rejections: the reason without its quoted values, which vary between messages.
+    /// Similar rejections have the same kind. Quoted values vary between messages, so the kind omits them.
     fn kind(&self) -> String {
         let unquoted = self.reason.split('"').step_by(2).flat_map(str::chars);
         unquoted.filter(|character| character.is_alphabetic()).collect()

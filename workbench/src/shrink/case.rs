@@ -162,8 +162,8 @@ impl Case {
         case
     }
 
-    /// Removes the node `gone`, and gives its operations to the next node. Returns `None` if `gone` is the only node or
-    /// the only initial member, or if an operation is assigned to a worker rather than a node.
+    /// Removes a node, and gives its operations to the next node. Returns `None` if the cluster would be left without
+    /// nodes or without initial members. Also returns `None` unless every operation is assigned to a fixed node.
     pub fn without_node(&self, gone: usize) -> Option<Case> {
         let nodes = &self.options.nodes;
         let left = nodes.count() - 1;

@@ -46,8 +46,8 @@ impl FailureKind {
         [Finding::NEVER_OK, Finding::FAILURES].map(FailureKind::Found).contains(&self)
     }
 
-    /// Whether the failure indicates a bug even on a very slow network. This is false for failed requests and for a
-    /// lack of progress, because high latency causes both in a correct server too.
+    /// Whether this failure would still prove a bug on a very slow network. Some failures wouldn't. For example, high
+    /// latency can make even a correct server time out or stop making progress.
     pub(super) fn is_independent_of_latency(self) -> bool {
         !self.is_statistical() && !self.is_after_faults()
     }

@@ -40,8 +40,8 @@ impl FailureKind {
 const MIN_NODES: usize = 3;
 
 impl Case {
-    /// Removes the end-of-run checks that aren't needed to detect `failure`. If no such check is needed, they all
-    /// become ordinary steps, whose requests are copied from `history`. Returns `None` if nothing changes.
+    /// Keeps only the end-of-run checks that are needed to detect `failure`. If none is needed, replaces the checks
+    /// with ordinary steps that repeat the requests in `history`. Returns `None` if nothing changes.
     pub(super) fn with_fewer_checks(
         &self,
         failure: FailureKind,
@@ -54,7 +54,7 @@ impl Case {
         // Set the kind of link failure explicitly, so that the scenario file records it.
         case.options.added_mut().minority_links =
             self.options.downtime_check(self.seed).map(|check| check.links());
-        // The `WRITES_ON_READ` check can report `NO_PROGRESS` too, if every read was rejected. It must then be kept.
+        // If every read is rejected, the `WRITES_ON_READ` check reports `NO_PROGRESS`. Keep the check in that case.
         let has_rejected_reads =
             finding == Finding::NO_PROGRESS && DiskWrites::find(history).is_some();
         case.options.keep_steady_state_check(Some(if has_rejected_reads {

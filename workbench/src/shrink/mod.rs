@@ -3,7 +3,7 @@
 //! The run's operations and faults are first written out as an editable scenario. A scenario with its flags and seed is
 //! a *case*. Each attempt removes or simplifies something in the case, and simulates the result in virtual time. The
 //! change is kept only if the run still has the same [`FailureKind`], so the result is always a run that was seen to
-//! fail. [`Shrunk::failure`] describes the only case in which the kind of failure changes.
+//! fail. The kind of failure can change in just one situation: see [`Shrunk::failure`].
 //!
 //! The first attempts are the coarsest: they keep only the operations involved in a violation, or remove a whole kind
 //! of fault, a period of the run, or a node. Then single operations, faults and slow messages are removed by delta
@@ -80,7 +80,8 @@ const MISSED_TARGETS: FailureKind = FailureKind::Found(Finding::MISSED_TARGETS);
 /// If a node runs in its own process, each switch to that process counts as several messages.
 pub const MAX_MESSAGES: u64 = 10_000_000;
 
-/// The error for a run that fails, but passes once it is written as a scenario. Scenarios are judged more leniently.
+/// Explains why a failing run can't be shrunk. Shrinking turns the run into a scenario, and this run then passes,
+/// because scenarios are judged more leniently.
 pub(crate) const TOO_FEW_SUCCESSES: &str = "this run fails only because too few operations succeeded, which can happen \
     to a correct server in a short or faulty run. Try a longer --time-limit, or fewer faults";
 
@@ -109,8 +110,8 @@ impl Shrunk {
         self.failure == MISSED_TARGETS
     }
 
-    /// Returns the options of the smallest run, given the `options` and `seed` of the original run. The smallest run is
-    /// reproduced by shrinking the original run again, so the returned options include that shrink command.
+    /// Returns the options of the smallest run. The arguments describe the original run. To reproduce the smallest run,
+    /// the user shrinks the original run again. The command for that is stored in `reproduced_by`.
     ///
     /// Fails if the shrunk scenario cannot be parsed, which would be a bug.
     pub fn options(&self, options: &Options, seed: u64) -> Result<Options, Error> {
@@ -248,10 +249,12 @@ fn first_paragraph(
     Some(paragraph)
 }
 
-/// Shrinks the run of `options` and `seed`, unless it only missed a target. Before each attempt,
-/// `should_continue` gets the best case and the number of runs so far, and can end the search.
+/// Shrinks a failing run. A run that only missed a performance target is left as it is.
 ///
-/// Fails if the run does not fail, or cannot be started.
+/// Before each attempt, `should_continue` is called with the best case so far and the number of runs tried. It can
+/// return false to end the search.
+///
+/// Returns an error if the run has no failure to shrink, or cannot be started.
 pub fn shrink(
     program: &Program,
     options: &Options,

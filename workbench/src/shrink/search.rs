@@ -79,8 +79,8 @@ impl<J: Judge> Search<J> {
         self.best.operations().len() > MANY
     }
 
-    /// Whether `case` should be skipped, because it can't show the original bug. For example, if a checker rejects a
-    /// run that has no requests, the cause must be a different bug.
+    /// Whether `case` can't show the original bug, and so isn't worth running. For example, a run without requests
+    /// can't show a lost write.
     pub(super) fn is_pointless(&self, case: &Case) -> bool {
         match self.failure {
             _ if self.max_outage.is_some_and(|max| case.longest_outage() > max) => true,
@@ -164,8 +164,8 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Tries a case with its own seed, and then with other seeds. The seed can matter: for example, it decides which
-    /// final read is last, and a value counts as lost only if the last read misses it.
+    /// Tries a case with its own seed, and then with other seeds. The seed can matter. For example, a value is reported
+    /// as lost only if the last read misses it, and the seed decides which node is read last.
     pub(super) fn keep_if_fails_with_some_seed(&mut self, case: Case) -> Result<(), Over> {
         const SEEDS: u64 = 8;
         let others = if self.tries_other_seeds { SEEDS } else { 0 };

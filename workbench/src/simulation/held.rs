@@ -1,9 +1,9 @@
 //! Finds out what each node would have replied to a read at each moment of a run.
 //!
-//! The lab (the interactive workbench in the browser) simulates every run twice, to check that the server is
-//! deterministic. The second simulation also *probes* each node after every step that the node takes. A probe is a read
-//! request that goes straight to the node's handler, so it doesn't appear in the journal (the record of all messages).
-//! If both journals are equal, the probes had no effect, so their replies also describe the first run.
+//! The lab simulates every run twice, to check that the server is deterministic. The second simulation also *probes*
+//! each node after each of its steps. A probe is a read request that goes straight to the node's handler, so it doesn't
+//! appear in the journal of messages. If both simulations produce the same journal, the probes had no effect. Their
+//! replies then describe the first simulation too.
 //!
 //! A probe does have an effect if the handler contacts a service or a leader to answer the read. The second simulation
 //! then stops at the first differing message, and a third simulation, without probes, checks determinism.
@@ -23,7 +23,7 @@ use super::caveat::{Caveat, compare, repeat};
 use crate::options::Options;
 use crate::run::FinishedRun;
 
-/// Probing slows a run down, so it stops after this many bytes of messages, plus half the journal's size.
+/// Probes slow a run down, so their total size is limited. The limit is this many bytes plus half the journal's size.
 const BASE_BUDGET: usize = 32 * 1024;
 
 #[derive(Default)]

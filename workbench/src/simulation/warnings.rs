@@ -24,8 +24,8 @@ const STRAY_TASK: &str = "A task from tokio::spawn read the wall clock. The simu
 const SERVICE: &str = "A node called a service, such as lin-kv. Services never crash and are never partitioned, so \
                        relying on one avoids the problem of consensus.";
 
-/// Warns about each unsimulated feature that the nodes used, such as threads or files. Also warns about the `caveats`
-/// that these features don't explain.
+/// Warns about each unsimulated feature that the nodes used, such as threads or files. Each caveat gets a warning too,
+/// unless one of those features is its likely cause.
 pub fn warnings(program: &Program, caveats: &[Caveat]) -> Vec<String> {
     let uses = |used| program.has_used(used);
     let differs = caveats.iter().any(|caveat| matches!(caveat, Caveat::OtherRun(_)));
@@ -53,10 +53,10 @@ pub fn warnings(program: &Program, caveats: &[Caveat]) -> Vec<String> {
     named.map(|(_, text)| text.to_owned()).chain(unexplained).collect()
 }
 
-/// The remark to print if a node has called a service, such as `lin-kv`. Only a test of consensus gets this remark.
+/// The remark to print if a node has called a service, such as `lin-kv`, in a test of consensus.
 ///
-/// A run with a liveness check usually tests consensus. But it may test atomic commit instead, where services are
-/// allowed, so the remark is omitted when in doubt.
+/// A liveness check suggests that the run tests consensus. But tests of atomic commit can have a liveness check too,
+/// and they are allowed to use services. Returns `None` if the run might be such a test.
 pub fn remark_on_service_call(options: &Options) -> Option<String> {
     let may_be_atomic_commit = options.targets.excuse_outages || options.scenario.is_some();
     let is_about_consensus = options.added().churn || !may_be_atomic_commit;

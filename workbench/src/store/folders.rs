@@ -12,7 +12,7 @@ use super::{RUN, Store};
 
 /// The folders of the workbench's runs and sweeps in the store `root`, the newest first.
 ///
-/// A folder counts if its name is a timestamp, and it contains `node-logs` (a run) or a list of runs (a sweep).
+/// These folders are named after a timestamp. A run's folder contains `node-logs`, and a sweep's has a list of runs.
 /// Maelstrom's own runs are skipped, and links are not followed.
 pub fn folders(root: &Path) -> Result<Vec<Store>, Error> {
     let groups = sub_folders(root)?;
@@ -73,8 +73,8 @@ mod tests {
     #[test]
     fn folders_are_sorted_by_time_whatever_their_zone_and_version() {
         let root = tempfile::tempdir().unwrap();
-        // Names without an offset are in local time. They are at least a day away from the names with an offset, so the
-        // order is the same in every time zone.
+        // A timestamp without a time zone means local time. These timestamps are at least a day away from the others,
+        // so the test passes in every time zone.
         let oldest_first = [
             "echo/20260101T120000.000",
             "echo/20260101T120000.000-2",

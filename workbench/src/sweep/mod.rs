@@ -153,8 +153,8 @@ fn converged(
     let heal = recording.partitions.last().map_or(Some(Time::ZERO), |cut| cut.until)?;
     match outages.iter().filter_map(|outage| outage.until).max() {
         None => propagation.converged_after(heal),
-        // With outages, only the final reads show whether the nodes converged. Tracking message deliveries isn't
-        // enough: a kill may erase a delivered value, and an unacknowledged value need not reach every node.
+        // After an outage, use the final reads to decide whether the nodes converged. Message deliveries can't show
+        // that: a kill may erase a delivered value, and an unacknowledged value need not reach every node.
         Some(back) => {
             values.incomplete.is_empty().then(|| propagation.slowest_after(heal.max(back)))
         }

@@ -63,8 +63,8 @@ impl Book {
         Ok(names)
     }
 
-    /// Checks that the book shows what a test has just produced: an output, a picture or a recorded run. Compares
-    /// `made` with every block whose mark refers to `name`. Fails if a block is outdated, or if there is no such block.
+    /// Checks that the book's copy of an output, picture or recorded run is up to date. `made` is the new version that
+    /// a test has just produced. Returns an error if a block for `name` is outdated, or if no page shows `name`.
     pub fn keep(&self, name: &str, made: &str) -> Result<(), String> {
         let mut problems = Vec::new();
         let (mut is_shown, mut asset) = (false, None);

@@ -2,8 +2,8 @@
 
 use crate::page::{Fault, Mark};
 
-/// Appends the callouts in `mark` to the listing's lines. For example, the callout `① node.rpc` appends `// ①` to the
-/// line that contains `node.rpc`. The `//` comes from the parameter `comment`.
+/// Appends the callouts in `mark` to the listing's lines. For example, if `comment` is `//`, the callout `① node.rpc`
+/// appends `// ①` to the line that contains `node.rpc`.
 ///
 /// # Errors
 /// If a callout is malformed, or doesn't match exactly one line. Only lines that `may_hold` accepts are searched.

@@ -77,8 +77,8 @@ impl Make {
         self.seed.unwrap_or(1)
     }
 
-    /// Runs the command with `program` as the server, and returns its stdout. If the run ends without a verdict (valid
-    /// or invalid), returns stderr instead. Omits the leading empty line, and the path that a sweep prints last.
+    /// Runs the command with `program` as the server. Returns the command's stdout, or its stderr if the run has no
+    /// verdict. The leading empty line is omitted, and so is the path at the end of a sweep's output.
     ///
     /// The run uses the workbench flags of `stage`, unless the command chooses others with `CHALLENGE=`.
     ///
@@ -135,8 +135,8 @@ impl Make {
         judged.unwrap_or_else(|error| panic!("{}: {error}", self.command))
     }
 
-    /// The run's messages between `from` and `to` milliseconds, for a picture. The `init` and `topology` messages are
-    /// omitted. The messages are returned even if the run has no verdict.
+    /// Returns the messages for a picture, even if the run has no verdict. The arguments `from` and `to` give the time
+    /// range in milliseconds. The `init` and `topology` messages are omitted.
     ///
     /// Panics as [`Make::prints`] does.
     pub fn window(&self, program: &Program, stage: &str, from: i64, to: i64) -> MessageWindow {

@@ -214,8 +214,8 @@ fn monotonic_time(system: &dyn System) -> std::time::Duration {
     system.monotonic_time()
 }
 
-/// mimalloc reads the clock to decide when to free memory, and this function turns that off. Every read advances the
-/// simulated clock a little, so a node's time would otherwise depend on the state of the heap.
+/// By default, mimalloc reads the clock to decide when to free memory. Every read advances the simulated clock a
+/// little, so a node's time would depend on the state of the heap.
 ///
 /// This function takes effect before any node runs, because tokio reads the simulated clock while it builds a runtime.
 #[cfg(feature = "mimalloc")]

@@ -5,8 +5,8 @@ use std::process::{Command, Stdio};
 
 use crate::error::{MakeError, reject};
 
-/// A simulation spends most of its time in these crates. We don't optimise them for a run with real processes, because
-/// such a run mostly waits.
+/// A simulation spends most of its time in these crates. A run with real processes mostly waits, so for such a run we
+/// build these crates without optimisation.
 const SIMULATOR: [&str; 4] = ["workbench-world", "workbench-runner", "common", "tokio"];
 
 /// Large crates that the book's readers don't edit. Building them non-incrementally speeds up the first build.

@@ -120,8 +120,8 @@ impl Invocation {
         if self.draws() { run.with(Draw, "yes") } else { run }
     }
 
-    /// Converts `SEED=` and `FAULTS=` to flags, and appends the words in `more`. Callers pass the words of `FLAGS=`,
-    /// which must come last because they may end with `--` and the node's arguments.
+    /// Converts `SEED=` and `FAULTS=` to flags, and then appends `more`, which holds the words of `FLAGS=`.
+    /// The order matters: `FLAGS=` may contain `--`, and everything after `--` goes to the node.
     pub fn added_flags(&self, more: &[String]) -> Vec<String> {
         let mut flags = vec![];
         for (flag, variable) in [("--seed", Seed), ("--faults", Faults)] {

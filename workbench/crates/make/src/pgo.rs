@@ -16,8 +16,9 @@ use crate::error::MakeError;
 const SEEDS: &str = "100";
 
 /// The cargo setting that carries our compiler flags. We can't use `build.rustflags`, because cargo ignores it if the
-/// user has set any `target.….rustflags`. `cfg(not(any()))` is always true. We spell it this way so that the user's
-/// config is unlikely to have the same key: cargo may fail to merge two values of one key.
+/// user has set any `target.….rustflags`.
+/// The condition `cfg(not(any()))` is always true. Its unusual spelling avoids a clash with the user's config: if both
+/// of us set the same key, cargo might fail to merge the two values.
 const SETTING: &str = r#"target."cfg(not(any()))".rustflags"#;
 
 /// What profile-guided optimisation needs besides cargo.

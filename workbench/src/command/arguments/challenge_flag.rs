@@ -1,8 +1,8 @@
 //! `--challenge NAME`, which stands for the flags and targets of a challenge.
 //!
-//! The challenge's flags are inserted first, so that the user's flags override them. `--draw` goes between the two
-//! groups, because it randomises only the flags before it. The values that the user typed therefore stay fixed. For
-//! example, the first command line below expands to the second:
+//! The expanded command line has the challenge's flags, then any `--draw`, then the user's flags. Later flags override
+//! earlier ones, and `--draw` randomises only the flags before it. So the user's values stay fixed. For example,
+//! the first command line below expands to the second:
 //!
 //! ```text
 //! sweep --rate 20 --challenge broadcast-3b

@@ -57,15 +57,14 @@ pub(super) fn parse_from<C: Parser>(words: Vec<OsString>) -> Result<C, ExitCode>
 fn list_notes(typed: &Typed, expanded: &[OsString]) -> Vec<String> {
     let name = typed.command.map_or("", clap::Command::get_name);
     let mut words = match (name, typed.value(&["--challenge"])) {
-        // `watch` expands `--challenge` later, so `expanded` doesn't have the challenge's flags yet. An unknown
-        // challenge is ignored here, because `watch` reports it.
+        // For `watch`, `expanded` doesn't include the challenge's flags yet, so look them up here. If the challenge
+        // doesn't exist, `watch` reports the error later.
         ("watch", Some(challenge)) => challenge::flags(challenge, false).unwrap_or_default(),
         ("watch" | "test" | "sweep" | "shrink" | "compare", _) => vec![],
         _ => return vec![],
     };
     words.extend(expanded.iter().map(|word| word.display().to_string()));
-    // `notes_on_lists` stops reading at `--`. But without `--bin`, the words after `--` are workbench flags too.
-    // So in that case, remove the `--`.
+    // Without `--bin`, the words after `--` are workbench flags. Remove the `--`, or `notes_on_lists` would skip them.
     let flags = words.iter().filter(|word| *word != "--" || typed.has("--bin"));
     notes_on_lists(&flags.map(String::as_str).collect::<Vec<_>>())
 }

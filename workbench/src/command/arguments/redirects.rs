@@ -142,7 +142,7 @@ fn number_of_runs(command: &Command, typed: &Typed) -> Option<String> {
 fn challenge_as_workload(typed: &Typed) -> Option<String> {
     let value = typed.value(WORKLOAD).filter(|value| !is_workload(value))?;
     let catalogue = Catalogue::open().ok()?;
-    // `value` may be a challenge's custom workload, which this program doesn't include. Let clap report that.
+    // A challenge can use a custom workload that isn't built into this program. If `value` is one, let clap report it.
     if catalogue.challenges().ok()?.iter().any(|challenge| challenge.workload() == value) {
         return None;
     }

@@ -208,8 +208,8 @@ fn write_and_judge(
     // A run that ended early gets no verdict, but its record is still stored.
     if let Err(error) = outcome {
         run.write_record_with(PlanSource::of(options), store)?;
-        // Write the story (the list of the run's events) now. The story needs the nodes' activity, which is only in
-        // memory. The rest of the report is rendered below, from the stored files.
+        // The report is rendered below, from the stored files. Its list of events needs the nodes' activity, which is
+        // only in memory, so store that list first.
         store_story(&run, store)?;
         print_what_is_left(store, &error, options, console);
         let is_shrinkable =

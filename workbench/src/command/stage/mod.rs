@@ -95,7 +95,7 @@ fn test(program: Program, mut options: Options) -> Result<u8, Error> {
     options.check()?;
     let seed = options.seed_or_random();
     options.seed = Some(seed);
-    // Discard anything that the server prints during this check, which isn't part of the run.
+    // `check_server` isn't part of the run, so discard anything that the server prints during it.
     let hosting = OwnStdout::take().and_then(|_stdout| check_server(&program, &options, seed))?;
     hosting.note.iter().for_each(|note| print_stderr(note));
     let mut ctrl_c = CtrlC::of_process()?;

@@ -29,7 +29,7 @@ pub struct StageProgram {
 }
 
 impl StageProgram {
-    /// `simulate` is the path of the executable. If it is `None`, the executable is expected in cargo's default folder.
+    /// If no path is given, the executable is expected in cargo's default folder.
     pub fn of(stage: String, simulate: Option<PathBuf>) -> StageProgram {
         let usual = || Path::new(EXAMPLES).join(simulation_of(&stage_crate(&stage).package));
         let simulate = simulate.unwrap_or_else(usual);

@@ -38,8 +38,7 @@ pub(super) struct SweepExample<'a> {
     options: &'a Options,
     sweep: &'a Store,
     failure: Option<SeedOutcome>,
-    /// The original failing run, if it can't be shrunk. Only runs of real processes are kept here, because their seed
-    /// may not reproduce the failure.
+    /// A failing run of real processes that can't be shrunk. It is kept because its seed may not reproduce the failure.
     whole_run: Option<ProcessRun>,
     shrinking: Option<Shrinking<Smallest>>,
     /// The rows of the sweep's summary that describe the smallest run. Set when shrinking ends.

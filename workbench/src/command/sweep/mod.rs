@@ -1,4 +1,4 @@
-//! The `sweep` command of both the workbench and a stage's `simulate` example: runs many seeds and prints a summary.
+//! The `sweep` command runs many seeds and prints a summary. The workbench and each stage's `simulate` example use it.
 
 mod example;
 
@@ -164,7 +164,7 @@ pub(super) fn sweep(
     if interrupt.is_requested() { Err(Error::Interrupted) } else { Ok(tally.exit_status()) }
 }
 
-/// Checks the nodes before the sweep starts, and fails if a problem would make every run fail. May return a note for
+/// Checks the nodes before the sweep starts. Returns an error if a problem would break every run. May return a note for
 /// the user, for example to say that the simulation will run the nodes in separate processes.
 fn check_nodes(
     nodes: &Nodes,

@@ -42,7 +42,7 @@ const STAGE: &str = "A Rust stage, in a clone of the repository";
 #[derive(Args)]
 #[command(override_usage = USAGE, after_help = AFTER_HELP, args_override_self = true, allow_negative_numbers = true)]
 pub struct WatchArguments {
-    /// The name of the stage's folder. With --bin, these words are the program's arguments instead
+    /// The name of the stage's folder. If you use --bin, put the program's arguments here instead
     #[arg(value_name = "STAGE")]
     words: Vec<String>,
 
@@ -51,8 +51,8 @@ pub struct WatchArguments {
     #[arg(long, value_name = "NAME")]
     challenge: Option<String>,
 
-    /// The number of seeds, starting at --seed or at 1 [default: 100; 1000 for a stage with --churn; 10 for a program
-    /// with a latency target]
+    /// How many seeds to run. The first seed is 1, unless you pass --seed. The default is 100 seeds, but a stage with
+    /// --churn runs 1000, and a program with a latency target runs 10
     #[arg(long, value_name = "NUMBER", value_parser = whole(1..=u64::MAX))]
     seeds: Option<u64>,
 
@@ -98,7 +98,7 @@ pub struct WatchArguments {
     #[command(flatten)]
     flags: RunFlags,
 
-    /// The flags for a stage's runs. With --bin, these words are the program's arguments instead
+    /// The flags for a stage's runs. If you use --bin, put the program's arguments here instead
     #[arg(last = true, value_name = "FLAGS")]
     rest: Vec<String>,
 }
@@ -190,8 +190,8 @@ impl WatchArguments {
                 "name a challenge, as in `--challenge broadcast-3c`: `workbench challenges` lists them".into(),
             ));
         }
-        // `watch` starts both sweeps and single runs, and a seed must give the same settings in both. But `--draw`,
-        // which randomises the settings, is the default only for sweeps. So decide here, and pass the flag explicitly.
+        // By default, a sweep randomises its settings (`--draw`), but a single run doesn't. `watch` starts both kinds,
+        // and they must use the same settings for a given seed. So we decide here, and pass the flag explicitly.
         let is_implied = Goal::Sweep.implies_draw(has(&flags, "--seed"), has(&flags, "--scenario"));
         let draws = is_implied && !self.no_draw;
         if draws && self.challenge.is_none() {

@@ -155,7 +155,8 @@ pub fn announcement(file: &Path) -> String {
     format!("{} has changed.", quoted(file.display()))
 }
 
-/// Whether `file` receives the output of `watch`. If `out.txt` does, it will contain the line `out.txt has changed.`
+/// Whether `file` receives the output of `watch`. We can tell because such a file contains the message about its own
+/// change. For example, `out.txt` contains `out.txt has changed.`
 fn is_transcript(file: &Path) -> bool {
     const MAX_BYTES: u64 = 10_000_000;
     let is_small = stamp_of(file).is_some_and(|stamp| stamp.length <= MAX_BYTES);

@@ -65,11 +65,11 @@ impl Curriculum {
         let current =
             current.ok_or_else(|| Error::Asked(format!("there is no challenge `{name}`")))?;
         let listed = challenge_of(&challenges, &current.flags);
-        // Choose the challenge to name in the command that reproduces a run. Prefer a tutorial challenge, because the
-        // user may edit the stage's own challenge later.
+        // The command that reproduces a run includes a challenge's name. The user may edit the stage's own challenge
+        // later, so use the name of an identical tutorial challenge if there is one.
         //
-        // The stage must have the tutorial challenge's flags, and must also refer to it by name. `--draw` doesn't vary
-        // flags that were only copied, so the same seed would give a different run.
+        // Equal flags aren't enough: the stage must refer to the tutorial challenge by name. If the stage only copied
+        // the flags, `--draw` doesn't vary them, so the two challenges would give different runs for the same seed.
         let is_same = |listed: &&Challenge| {
             listed.flags == current.flags && current.began_as.as_ref() == Some(&listed.name)
         };

@@ -153,8 +153,8 @@ impl Drop for WatchedProgram {
     }
 }
 
-/// The files that an argument may name, as in `node.py`, `--config=node.toml` or the class path `node.jar:json.jar`.
-/// Folders and logs don't count, because the nodes probably write to them.
+/// Finds possible file names in an argument such as `node.py`, `--config=node.toml` or `node.jar:json.jar`.
+/// Skips folders and logs, because the nodes probably write to them.
 fn files_in(argument: &str) -> impl Iterator<Item = PathBuf> {
     let parts: BTreeSet<&str> = argument.split(['=', ':']).chain([argument]).collect_compact();
     parts

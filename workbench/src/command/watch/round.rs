@@ -227,7 +227,7 @@ impl<O: Observer> Round<'_, O> {
         }
     }
 
-    /// Ends a program's round if no seed failed. Reruns one seed to get a report, because a sweep stores no runs.
+    /// Reports that a program passed with every seed. The sweep stored no runs, so this reruns one seed to show it.
     async fn show_valid_run(&self, swept: &Swept) -> Result<RoundOutcome, Error> {
         let (seed, took) = (self.first, format!("Swept in {:.0} s.", swept.took.as_secs_f64()));
         let without_run =
@@ -249,8 +249,7 @@ impl<O: Observer> Round<'_, O> {
     /// Continues the sweep, and pauses at a failure that needs explaining. `seeds` is the total number of seeds to
     /// judge, including those already judged. Returns `Ok(Err(output))` if the sweep's process exits early.
     async fn sweep(&self, swept: &mut Swept, seeds: u64) -> Result<Result<(), String>, Error> {
-        // Resume at the first seed that has no outcome. Later seeds may have been judged already, because runs of real
-        // processes finish in any order.
+        // Runs of real processes finish in any order, so search for the first seed that has no outcome yet.
         let is_pending = |index: &u64| !swept.has(self.first.saturating_add(*index));
         let Some(done) = (0..seeds).find(is_pending).filter(|_| !swept.is_enough()) else {
             return Ok(Ok(()));

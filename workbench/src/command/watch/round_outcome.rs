@@ -10,8 +10,8 @@ use world::text::counted;
 pub struct RoundOutcome {
     pub kind: RoundKind,
     pub headline: String,
-    /// The compiler's output, followed by the sweep's result. May contain colour codes.
-    /// If a run failed, the result describes the smallest failing run. Otherwise it gives message counts and latencies.
+    /// The compiler's output, followed by a description of the smallest failing run. If no run failed, statistics on
+    /// messages and latency replace that description. The text may contain colour codes.
     pub text: String,
     /// The HTML report of the run to show, if there is one.
     pub report: Option<Vec<u8>>,

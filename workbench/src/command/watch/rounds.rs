@@ -97,7 +97,8 @@ impl Watch {
                         return Ok(0);
                     }
                     changed = changes.next() => {
-                        // Name the file, so that the user can tell if a node's own writes keep restarting the round.
+                        // Print which file changed. A node that writes to a watched file keeps restarting the round,
+                        // and the file's name helps the user to notice that.
                         if matches!(self.subject, WatchSubject::Program(_)) {
                             print_headline(&announcement(&changed))?;
                         }

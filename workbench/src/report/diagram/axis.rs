@@ -1,5 +1,5 @@
-//! A diagram's time axis, with ticks at round times. If several events happen at the same instant, the diagram widens
-//! that instant to show their order, and the axis labels it with its time.
+//! A diagram's time axis. If several events happen at the same instant, the diagram spreads them out to show their
+//! order. The axis labels such a *widened instant* with a single time.
 
 use world::time::Time;
 

@@ -132,7 +132,6 @@ fn fatal_kill(explanation: &Explanation) -> Option<Time> {
     missing.lacking.iter().filter_map(|lacking| Some(lacking.kill.as_ref()?.from)).min()
 }
 
-/// Selects the messages to draw.
 fn subject(messages: &[DiagramMessage], nodes: &NodeNames, focus: &Focus) -> Subject {
     let Focus { words, messages: shown } = focus.clone();
     let value = if let FocusMessages::Value(value) = shown { Some(value) } else { None };
@@ -154,7 +153,7 @@ fn subject(messages: &[DiagramMessage], nodes: &NodeNames, focus: &Focus) -> Sub
     Subject { words, value, messages: chosen }
 }
 
-/// Whether a message is one of the replies to clients in `arrivals`. Each entry is a sender and an arrival time.
+/// Whether `arrivals` lists this message. Each entry identifies a reply to a client by its sender and arrival time.
 fn arrives(message: &DiagramMessage, nodes: &NodeNames, arrivals: &[(String, Time)]) -> bool {
     let Direction::Answer(Endpoint::Node(node)) = message.part else { return false };
     let is_this = |(name, time): &(String, Time)| {
@@ -195,7 +194,7 @@ fn end(messages: &[DiagramMessage], first: Time) -> Time {
     };
     let shown: Vec<_> = messages.iter().take(MAX_MESSAGES).take_while(is_shown).collect();
     let last = shown.iter().filter_map(|message| message.fate.time()).max().unwrap_or(first);
-    // Add a margin to show that no message follows immediately, but end the window before the next message.
+    // Leave some empty space after the last message, but stop before the next message is sent.
     let margin = margin(first, last);
     match messages.get(shown.len()) {
         Some(next) if next.sent > last => (last + margin).min(next.sent - Duration::from_nanos(1)),

@@ -27,7 +27,7 @@ impl LabelPlacer {
         self.taken.push(Rectangle::around(centre, 2.0 * radius, 2.0 * radius));
     }
 
-    /// Registers a line so that labels can avoid it. A line's own label may still cover it.
+    /// Registers a line, so that labels can avoid it.
     pub fn cross(&mut self, from: Point, to: Point) {
         self.lines.push((from, to));
     }
@@ -88,8 +88,7 @@ impl Rectangle {
             && other.top < self.bottom
     }
 
-    /// Whether the line from `from` to `to` crosses the rectangle. Clips the line to the rectangle's vertical range,
-    /// and then checks whether the horizontal ranges overlap.
+    /// Whether the line segment between the two points crosses this rectangle.
     fn meets(&self, from: Point, to: Point) -> bool {
         let (high, low) = if from.y <= to.y { (from, to) } else { (to, from) };
         let (top, bottom) = (high.y.max(self.top), low.y.min(self.bottom));

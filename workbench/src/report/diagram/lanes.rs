@@ -75,8 +75,10 @@ fn has_two_sides(partition: &PartitionRecord) -> bool {
     sets.len() == 2 && members == partition.blocked.len()
 }
 
-/// A node's sort key. Each partition puts the node on side 0 or side 1. The key sorts these sides in Gray code order,
-/// which keeps more nodes of a side together. With two partitions, the order is 00, 01, 11, 10.
+/// A node's sort key, which keeps nodes on the same side of a partition together where possible.
+///
+/// Each partition puts the node on side 0 or 1, so two partitions give four groups of nodes. The groups are sorted in
+/// Gray code order: 00, 01, 11, 10. That way, only one partition separates each group from the next.
 fn place(node: &str, first: &str, partitions: &[&PartitionRecord]) -> Vec<bool> {
     let mut mirrored = false;
     let side = |partition: &&PartitionRecord| {

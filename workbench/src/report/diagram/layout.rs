@@ -197,8 +197,7 @@ impl<'a> Layout<'a> {
         Band { partition, left, right, walls }
     }
 
-    /// The x coordinate at which a partition heals. If the partition drops messages at that same instant, the
-    /// coordinate moves right to include them.
+    /// The right edge of a partition's band. The band extends to cover any messages dropped at the instant of healing.
     fn healed(&self, partition: &PartitionRecord, until: Time) -> f64 {
         let dropped = Fate::Dropped { at: until, partition: partition.number };
         let messages = self.selection.messages.iter().enumerate();

@@ -25,8 +25,9 @@ const EDGE: f64 = 15.0;
 const EDGE_NARROW: f64 = 9.0;
 /// The minimum width of the whole axis.
 const WHOLE: f64 = 860.0;
-/// The width reserved for the gaps around the moments: `LEAST_EACH` per gap, but no more than `LEAST` in total.
+/// The most width that is reserved for all gaps together.
 const LEAST: f64 = 300.0;
+/// The width reserved for each gap before or after a moment.
 const LEAST_EACH: f64 = 80.0;
 
 pub struct Moments {
@@ -68,7 +69,7 @@ impl Moments {
         let (from, to) = (selection.window.from, selection.window.to);
         let length = (to.nanos() - from.nanos()).max(1) as f64;
         let least = LEAST.min(LEAST_EACH * (moments.len() + 1) as f64);
-        // If all messages are instantaneous, the gaps between moments are empty, so the moments get the spare width.
+        // If all messages are instantaneous, no arrows run between moments. Use the spare width to widen the moments.
         let spare = WHOLE - least - wide;
         if wide > 0.0 && spare > 0.0 && selection.messages.iter().all(DiagramMessage::is_instant) {
             moments.values_mut().for_each(|moment| moment.stretch(1.0 + spare / wide));
@@ -254,8 +255,8 @@ impl Slots {
         *taken - 1
     }
 
-    /// Takes a slot for the start of a message. Messages between a node and its clients have `from == to`, because they
-    /// are drawn on the node's lifeline. The node's other messages get later slots.
+    /// Takes a slot for the start of a message. A node's client messages come before its other messages.
+    /// A client message starts and ends on the same lifeline, so it has `from == to`.
     fn begin(&mut self, step: usize, from: Endpoint, to: Endpoint) -> usize {
         let still = self.0.get(&(step, Some((from, from)))).copied().unwrap_or_default();
         let behind = if from == to { 0 } else { still };

@@ -116,7 +116,8 @@ pub struct StateBefore {
 }
 
 impl MessageWindow {
-    /// Reads a window of a run, keeping the first `most` messages. Fails if the run's message journal cannot be read.
+    /// Reads a window of a run. The argument `most` limits the number of messages, and later messages are omitted.
+    /// Fails if the run's message journal cannot be read.
     pub fn of(run: &FinishedRun, window: Window, most: usize) -> Result<MessageWindow, Error> {
         MessageWindow::limited(run, window, Volume::any_size(most))
     }
@@ -174,7 +175,6 @@ impl MessageWindow {
         Ok(message_window)
     }
 
-    /// Creates an empty window. Messages that are added to it are kept until `limit` is reached.
     pub(super) fn new(info: RunInfo, window: Window, limit: Volume) -> MessageWindow {
         let past = StateBefore {
             told: vec![BTreeSet::new(); info.nodes.count()],
@@ -264,7 +264,7 @@ impl MessageWindow {
         Window { from, to: self.left_out_from.map_or(to, |sent| sent.min(to)) }
     }
 
-    /// Extracts `window` for a diagram, without node state. `None` if `self` may not have all messages in `window`.
+    /// Copies a shorter window for a diagram, omitting node state. Returns `None` if messages could be missing from it.
     pub(super) fn part(&self, window: Window) -> Option<MessageWindow> {
         let is_inside = self.window.from <= window.from && window.to <= self.window.to;
         if !is_inside || self.left_out_from.is_some_and(|sent| sent <= window.to) {

@@ -1,5 +1,4 @@
-//! Reconstructs state from a run's journal (the record of all its messages). This covers what the services store, and
-//! what nodes have returned to clients.
+//! Uses a run's journal of messages to reconstruct what the services store, and what nodes have returned to clients.
 //!
 //! A service is a deterministic state machine, so replaying the journal's requests reconstructs its exact contents.
 
@@ -36,7 +35,7 @@ pub(crate) struct Revealed {
 struct Seen {
     contents: Contents,
     track: Track,
-    /// The times of the node's kills that haven't been processed yet. The next kill is at the end.
+    /// The times of the node's remaining kills, in reverse order so that `pop` returns the next one.
     kills: Vec<Time>,
 }
 

@@ -77,7 +77,7 @@ pub struct Content<'a> {
     pub traffic: &'a Traffic,
     /// The plots.
     pub plots: &'a [Plot],
-    /// The messages for the replay, the page's animation of the run.
+    /// The messages that the page shows in its animated replay of the run.
     pub message_window: &'a MessageWindow,
     /// The replay player's input: `message_window` encoded as JSON.
     pub trace: &'a str,
@@ -132,8 +132,8 @@ pub fn page(content: &Content) -> io::Result<String> {
     page_with(content, &History::new(), &Rejections::default(), None)
 }
 
-/// Like [`page`], but also shows the messages that nodes rejected, and the `story`, which lists the run's events.
-/// `history` lets the replay announce membership changes and delayed links.
+/// Like [`page`], but with more detail. The page also lists the run's events and the messages that nodes rejected.
+/// Its replay gets captions for the membership changes and delayed links in `history`.
 pub(super) fn page_with(
     content: &Content,
     history: &History,

@@ -55,8 +55,8 @@ fn fields(body: &RawValue) -> Option<Fields<'_>> {
     (fields.repeated().is_none() && fields.iter().next().is_some()).then_some(fields)
 }
 
-/// Wraps a value as `{"": "its text"}` if JavaScript would alter the value. For example, `1.0` would become `1`. Also
-/// wraps a value that already looks like such a wrapper. Other values are returned unchanged.
+/// Protects a value that JavaScript would alter. For example, JavaScript would turn `1.0` into `1`, so this function
+/// wraps it as `{"": "1.0"}`. A value that happens to look like such a wrapper is wrapped too, to avoid ambiguity.
 fn exact(value: &RawValue) -> Cow<'_, RawValue> {
     let text = value.get();
     let looks_like_text = text.starts_with('{') && text.contains(r#""":"#);

@@ -68,8 +68,8 @@ pub struct Caption {
 }
 
 impl Replay<'_> {
-    /// The player as one line of HTML, starting with a tag that Markdown leaves alone. The label
-    /// and captions stay readable without scripts, and in print.
+    /// The player as one line of HTML, which can be embedded in Markdown. The label and captions can be read on paper,
+    /// or with JavaScript disabled.
     ///
     /// The trace is escaped, so it can't close its script element or open another.
     pub fn html(&self) -> String {

@@ -57,7 +57,8 @@ pub fn disk_lines(
     };
     let entries: Vec<(usize, &Activity)> = activity.iter().filter(is_news).enumerate().collect();
     let folded = rules.fold(entries, |&(index, entry)| {
-        // Folding merges repeated writes into one line. Don't fold truncated values, which may only look equal.
+        // Merge repeated writes into one line, unless the value is truncated. Two truncated values can look equal even
+        // though the full values differ.
         let is_foldable =
             is_write(entry) && disk_value(entry).is_some_and(|value| !value.contains('…'));
         let unique = (!is_foldable).then_some(index);

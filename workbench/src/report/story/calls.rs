@@ -1,12 +1,12 @@
 //! Shortens the story (the list of events) of a transaction anomaly, by omitting some calls to key-value services.
 //!
-//! A transaction that locks its keys in a service makes dozens of calls, and most of them only read or wait. The
-//! successful writes decide the transaction's outcome, so they are the last calls to be omitted:
+//! A transaction that locks its keys in a service makes dozens of calls, and most of them only read or wait. Successful
+//! writes decide the outcome, so they are omitted last. For an anomaly on key 7, these writes would be shown:
 //!
 //! ```text
-//! cas key:7 to:{lock:3}            the violation is about key 7
-//! cas key:txn-3 to:aborted         the lock on key 7 refers to this key
-//! write key:txn-3 value:committed  the bug
+//! cas key:7 to:{lock:3}            transaction 3 locks key 7
+//! cas key:txn-3 to:aborted         transaction 3 is aborted
+//! write key:txn-3 value:committed  the bug: transaction 3 commits anyway
 //! ```
 //!
 //! This module doesn't know how a node names its keys. It relates keys only by the numbers in their names and values.

@@ -41,8 +41,8 @@ const MAX_LINES: usize = 40;
 /// higher than `MAX_LINES`, because a single leader election takes several events.
 const MAX_FOLDED_LINES: usize = 60;
 
-/// When a story is abridged, it keeps this many messages before a symptom (an event that reveals the violation).
-/// The same number limits how many symptoms keep their messages, counting back from the last symptom.
+/// A *symptom* is an event that reveals the violation. An abridged story keeps the last few messages before each of the
+/// last few symptoms. This constant sets both numbers.
 const ESSENTIAL_MESSAGES: usize = 3;
 
 /// The text for a crash or a fault is cut off at this length. A partition of very many nodes can have a longer text.
@@ -251,8 +251,8 @@ impl<'a> Source<'a> {
         rules: &FoldRules,
     ) -> (Vec<Line>, Option<String>) {
         let (all, nodes) = (&self.messages, &self.message_window.info.nodes);
-        // Highlight the messages that led to each symptom. If the story lists every message before the final phase
-        // anyway, do this only for claims and crashes, and not for operations.
+        // Highlight the messages that led to each symptom. A run with few messages is listed in full up to its final
+        // phase. In such a run, highlight only the messages that led to a claim or a crash.
         let is_listed = messages::listed_until(all, self.history).is_some();
         let mut symptoms = if self.is_about_value { vec![] } else { self.symptoms.clone() };
         symptoms.retain(|symptom| !is_listed || symptom.invoked.is_none());

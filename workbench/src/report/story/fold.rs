@@ -8,7 +8,7 @@ use world::compact::SortCompact;
 use world::text::{counted, cut};
 use world::time::Time;
 
-/// How many similar events are needed to recognise one of their numbers as a counter, such as a sequence number.
+/// The minimum number of similar events that [`blank_counters`] needs to detect a counter.
 const MIN_SAMPLES: usize = 6;
 
 /// The difference between a fold's first and last event is truncated to this many characters.
@@ -28,8 +28,8 @@ pub enum Folding {
 pub struct Repeats {
     pub count: usize,
     until: Time,
-    /// The words in which a repeat differs from the first event, such as `round:8`. If several repeats differ, the
-    /// latest one is used. `None` if all repeats are identical to the first event.
+    /// What has changed since the first event, such as `round:8`. This is taken from the latest repeat that differs.
+    /// `None` if all repeats are identical to the first event.
     difference: Option<String>,
 }
 
@@ -86,8 +86,7 @@ impl FoldRules {
             blank_counters(described.iter().map(|(stream, ..)| stream), &mut essences);
         }
         let mut folded: Vec<(T, Repeats)> = vec![];
-        // For each stream, remember the latest fold: its index in `folded`, its first text, and its key.
-        // The stream's next event joins that fold if it has the same key.
+        // The latest fold of each stream. The stream's next event joins that fold if their keys are equal.
         let mut latest = BTreeMap::<&K, (usize, &str, _)>::new();
         for ((event, (stream, time, text)), essence) in
             events.into_iter().zip(&described).zip(essences)

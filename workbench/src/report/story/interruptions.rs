@@ -11,8 +11,8 @@ use crate::report::violation::{FirstViolation, Symptom};
 
 /// How the outages of a run relate to its violation.
 pub(crate) struct Interruptions<'a> {
-    /// For each of the violation's operations, the first outage that interrupted it, if any. The list starts with the
-    /// outages that hit an operation with an unknown outcome.
+    /// The outages that interrupted the violation's operations. Only the first outage of each operation is included.
+    /// Operations with an unknown outcome have their outages listed first.
     pub outages: Vec<&'a Outage>,
     symptoms: Vec<Symptom>,
     info: &'a RunInfo,
@@ -45,12 +45,12 @@ impl<'a> Interruptions<'a> {
         }
     }
 
-    /// The kills that may explain the violation, since a killed node keeps only what is on its disk. For example,
-    /// `(2, 0)` means the first kill of node 2. Returns the first of these lists that isn't empty:
+    /// The kills that may explain the violation, since a killed node keeps only what is on its disk. In the result,
+    /// `(2, 0)` means the first kill of node 2.
     ///
-    /// 1. The kills that interrupt one of the violation's operations.
-    /// 2. For each node involved in the violation, its last kill before the violation, or else its first kill.
-    /// 3. The same for each of the other nodes.
+    /// Prefers kills that interrupted the violation's operations. If there are none, picks each node's last kill before
+    /// the violation. If a node was killed only later, picks its first kill. If any node involved in the violation was
+    /// killed, the other nodes are omitted.
     pub fn relevant_kills(&self) -> Vec<(usize, usize)> {
         let nodes = 0..self.info.nodes.count();
         let interrupting = nodes.clone().filter_map(|node| {

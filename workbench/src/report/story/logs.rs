@@ -33,8 +33,8 @@ impl<'a> LogLines<'a> {
         }))
     }
 
-    /// Returns the most relevant lines, and a note about the omitted lines. `MIN_LINES` overrides a lower `max_lines`.
-    /// The function `position` says where a line goes in the story. The story is sorted by time, and then by rank.
+    /// Returns the most relevant lines, and a note that says how many lines were omitted.
+    /// The callback `position` gives each line a time and a rank, which together decide its order in the story.
     pub fn lines(
         self,
         max_lines: usize,

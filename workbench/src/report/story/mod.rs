@@ -3,7 +3,7 @@
 //! In virtual time, many events share an instant, so lines are sorted by time and then by [`Rank`]:
 //!
 //! ```text
-//! 0.100 s  n0 saves [0]                   it did so just before it was killed
+//! 0.100 s  n0 saves [0]                   the save happened just before the kill
 //! 0.100 s  n0 is killed                   faults come before operations
 //! 0.100 s  broadcast 1 at n1: ok
 //! 0.100 s  n1 saves [0,1]                 activity follows the message that caused it

@@ -50,8 +50,7 @@ pub fn lines(
             None => "no reply before the run ends".into(),
             Some(Event { failure: Some(failure), kind, .. }) => describe(failure, *kind, invoked.f),
             Some(Event { kind: Kind::Info, .. }) => "the client crashes and restarts".into(),
-            // If the reply only echoes the request, show "ok". The exception is a request that contains `null`: an
-            // echoed `null` means that a read found nothing, which is worth showing.
+            // Shorten a reply that only echoes the request. But show a `null`, because it means a read found nothing.
             Some(event) if event.value == invoked.value && !request.contains("null") => "ok".into(),
             Some(event) => quoter.quote(&words(event)),
         };

@@ -1,8 +1,8 @@
-//! A *story* is the step-by-step account of a run. This module shortens the story if the failed check is one that runs
-//! after the main phase, such as the downtime check.
+//! Chooses which parts of a run appear in its *story*, the step-by-step account of the run.
 //!
-//! Such a check sends extra requests, called *probes*. Shrinking can't remove probes, so even a fully shrunk run may
-//! have a hundred operations. The story omits most probes, and keeps the main phase, all faults, and the violation.
+//! Some checks, such as the downtime check, send extra requests after the main phase. These requests are *probes*.
+//! Shrinking can't remove them, so even a fully shrunk run may have a hundred operations. If such a check finds a
+//! violation, the story omits most probes. It keeps the main phase, all faults, and the violation.
 
 use std::ops::Range;
 use std::time::Duration;

@@ -66,7 +66,7 @@ impl Quoter {
     /// Quotes only what changed between two versions of a long object. Returns `None` if the versions have different
     /// fields, or if little space is saved. Example: `{"term":2, "log":[… 3 as before, 7], … the rest as before}`.
     pub fn quote_changes(&self, old: &str, new: &str) -> Option<String> {
-        // Truncated values can look equal even when the originals differ.
+        // Give up if a value is truncated, because the missing part may have changed.
         let fields = |json| parts(json).filter(|_| json.starts_with('{') && !json.contains('…'));
         let (old_fields, new_fields) = (fields(old)?, fields(new)?);
         if !old_fields.iter().map(|field| &field.0).eq(new_fields.iter().map(|field| &field.0)) {
@@ -141,7 +141,7 @@ impl Quoter {
         shown.collect()
     }
 
-    /// The neighbours of `value` in sorted order, which share the longest prefixes with it.
+    /// The long values just before and after `value` in sorted order.
     fn neighbours(&self, value: &str) -> impl Iterator<Item = &str> {
         let before = self.long.range::<str, _>((Unbounded, Excluded(value))).next_back();
         let after = self.long.range::<str, _>((Excluded(value), Unbounded)).next();

@@ -84,7 +84,7 @@ impl<'a> Candidates<'a> {
     }
 
     /// Removes the steps after the time of the failure. Returns the shortened case, followed by the candidates derived
-    /// from it. Returns an empty list if there are no such steps.
+    /// from it. Returns an empty list if the case can't be shortened in this way.
     pub fn cut_at_failure(&self) -> Vec<Candidate> {
         let (base, failure) = (&self.search.best, self.search.failure);
         let Some(end) = failure_time(self.run).filter(|_| !failure.is_after_faults()) else {
@@ -173,7 +173,7 @@ impl<'a> Candidates<'a> {
         same
     }
 
-    /// Combines the edits. For edits A, B and C, returns the best case with A+B+C applied, then with A+B, then with A.
+    /// Applies the edits to the best case, one on top of another. Edits A, B and C give three cases: A+B+C, A+B and A.
     fn combined(&self, edits: &[Edit]) -> Vec<Case> {
         let mut edits = edits.to_vec();
         // Applying an edit may shift the candidates that have higher indexes, so apply the highest indexes first.

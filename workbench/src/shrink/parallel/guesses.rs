@@ -21,7 +21,7 @@ use crate::shrink::evidence::Clue;
 /// A latency that is much longer than the scheduler's jitter, so that simultaneous operations always overlap.
 const RACE_LATENCY: Duration = Duration::from_millis(50);
 
-/// A guess has the operations of its clue, plus this many nearby operations. Each count is tried in turn.
+/// How many nearby operations to add to the operations of a clue. We build guesses with each of these numbers.
 const NEIGHBOURS: [usize; 3] = [0, 2, 6];
 
 /// The number of nearby operations in the last guess, which is an [`excerpt`] of the run.
@@ -106,8 +106,8 @@ fn excerpt(case: &Case, operations: &[Step]) -> Case {
 impl Case {
     /// Switches to a reliable network and as few settings as possible.
     ///
-    /// Also moves the final reads of idle nodes to the end. An idle node is the most likely to miss a value, and a
-    /// value counts as lost only if the last read misses it.
+    /// The checker reports a value as lost only if the very last read omits it. Nodes without operations are the most
+    /// likely to be missing a value, so their final reads are moved to the end.
     fn plain(&self) -> Case {
         let case = self.without_latency().with_faults_by_name(MessageFaults::default());
         let mut case = case.with_faults(std::iter::empty()).with_default_ends();

@@ -32,7 +32,7 @@ pub struct Clutter {
     unpinned: usize,
     settings: usize,
     end: Time,
-    /// The length of the scenario's text, and the text itself. Short text means round times and small arguments.
+    /// The length of the scenario's text, and the text itself. Shorter text tends to have simpler numbers.
     text: (usize, String),
 }
 

@@ -20,17 +20,19 @@ const MAX_ROUNDS: usize = 40;
 /// The search also stops trying new candidates after this many consecutive rounds without a smaller case.
 const MAX_IDLE: usize = 5;
 
-/// After this many rounds without a smaller case, a candidate must be smaller, not just easier to read.
+/// The search normally also accepts a case that has the same size but is easier to read. It stops doing so after this
+/// many rounds without a smaller case.
 const MAX_TIDYING: usize = 2;
 
-/// How long a round continues after a smaller case has failed, so that other runs that are nearly done can finish.
+/// How long a round continues after it has found a smaller failing case. This lets nearly finished runs complete.
 const GRACE: Duration = Duration::from_secs(3);
 
 /// If failures are flaky, a round runs each candidate up to this many times.
 /// This is also the number of top-ranked cases that such a round repeats.
 const HEDGE: usize = 3;
 
-/// A best case with more operations than this will probably be replaced soon, so confirming it has low priority.
+/// While the best case has more operations than this, the search prefers trying new candidates to confirming it.
+/// Such a large case will probably be replaced soon.
 const FEW_OPERATIONS: usize = 12;
 
 /// How many times a flaky case is run alone. If it never fails alone, concurrent runs may have caused its failures.
@@ -53,7 +55,7 @@ pub(super) struct Rounds<R> {
     /// Whether the best case failed when it ran alone. `None` unless that was tried.
     pub fails_alone: Option<bool>,
     pub trials: Trials<R>,
-    /// The simplifications from the last round's runners-up. The next round tries them on the best case.
+    /// Edits that kept the failure in the last round, but didn't win. The next round applies them to the best case.
     edits: Vec<Edit>,
     /// How many rounds have started.
     pub rounds: usize,
@@ -97,8 +99,8 @@ impl<R: CaseRun> Rounds<R> {
         }
     }
 
-    /// Runs a last round if any case was flaky. With flaky failures, the simplest case may have lost to the best case
-    /// by bad luck, so this round repeats both. The simplest case wins unless the best case fails clearly more often.
+    /// Runs a final round if any case was flaky. The simplest case may have been ranked too low through bad luck, so it
+    /// gets a second chance against the best case.
     fn confirm(
         &mut self,
         executor: &mut impl Executor<Run = R>,

@@ -8,7 +8,7 @@ use crate::shrink::case::Case;
 /// How many times a failing case is repeated to confirm it.
 pub const REPEATS: usize = 5;
 
-/// A case fails *rarely* if at least this many of its repeats pass.
+/// If at least this many repeats miss the failure, we say that the case fails *rarely*.
 const RARE: usize = REPEATS - 1;
 
 /// Counts the repeats of a case. The first failure isn't counted: the case was chosen because of that failure, so
@@ -109,9 +109,8 @@ impl<R> Trials<R> {
         if self.failing.iter().any(|trial| trial.is_flaky) { cases } else { vec![] }
     }
 
-    /// Keeps one of the `finalists`, and discards all other failing cases. Prefers the simplest finalist, unless the
-    /// top-ranked finalist reproduced the failure clearly more often in the final round. `repeats` holds each
-    /// finalist's results from that round.
+    /// Chooses one of the `finalists`, and discards all other failing cases. `repeats` has each finalist's results.
+    /// The simplest finalist wins, unless the other finalist reproduced the failure clearly more often.
     pub fn decide(&mut self, finalists: &[Case], repeats: &[Reliability]) {
         let last = finalists.len() - 1;
         let (best, simplest) = (repeats[0].failed, repeats[last].failed);

@@ -1,4 +1,4 @@
-//! Shrinks clock faults: fewer steps, no drift, and round offsets.
+//! Shrinks clock faults by removing steps, removing drift, and rounding the offsets.
 
 use world::clock::{ClockError, ClockStep};
 use world::plan::scenario::FaultKind;

@@ -20,8 +20,8 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Removes faults that take a single step of the scenario, such as holds. For partitions and outages, use
-    /// `drop_spans`.
+    /// Removes faults of one kind, such as clock faults. Each fault must be a single step in the scenario.
+    /// For partitions, kills and pauses, use `drop_spans` instead.
     pub fn drop_steps_of(&mut self, kind: FaultKind) -> Result<(), Over> {
         let (case, (steps, others)) = (self.best.clone(), self.best.split_off(kind));
         minimize(steps, |left| self.keep_if_fails(case.with_timeline([left, &others].concat())))

@@ -41,7 +41,7 @@ impl Case {
 impl<J: Judge> Search<J> {
     /// Tries to give a [chaotic](Case::is_chaotic) run a constant latency, which makes its timing less fragile.
     ///
-    /// If the failure is that too few requests succeeded, also tries to remove the outages. They make shrinking slow.
+    /// Outages make shrinking slow. So if the run failed because too few requests succeeded, we try to remove them.
     pub fn make_latency_constant(&mut self) -> Result<(), Over> {
         if !self.best.is_chaotic() {
             return Ok(());
@@ -53,9 +53,9 @@ impl<J: Judge> Search<J> {
         self.keep_first_that_fails(calm.into_iter().chain([constant]))
     }
 
-    /// Replaces random latencies with explicit latencies for single messages. It first tries delaying no messages, then
-    /// samples of the messages, and then all of them. Delaying all messages is the last resort, because every operation
-    /// then affects the timing of the others.
+    /// Tries to replace random latencies with explicit latencies for as few messages as possible.
+    ///
+    /// Delaying all messages is the last resort, because every operation then affects the timing of the others.
     pub fn name_latencies(&mut self) -> Result<(), Over> {
         const ONE_IN: [usize; 4] = [101, 31, 11, 5];
         const TRIES: usize = 5;
@@ -85,11 +85,11 @@ impl<J: Judge> Search<J> {
         if self.best.options.conditions().draws_latencies() { vec![] } else { self.delays.clone() }
     }
 
-    /// Runs `case` with the same slow messages as the best run, and keeps it if it fails. Messages are matched by link
-    /// and send time. If the case doesn't fail and the best run is small, two other ways of matching are tried:
+    /// Runs `case` with the same slow messages as the best run, and keeps the case if it fails.
     ///
-    /// 1. Each delay moves to an earlier message that was sent on the same link at the same instant. 2. Messages are
-    /// matched by their position on the link, regardless of send time.
+    /// The two runs may send different messages, so we have to guess which ones to delay. The first guess matches
+    /// messages by link and send time. For a small run, we then try earlier messages that were sent at the same
+    /// instant. Our last guess for a small run matches messages by their position on the link.
     pub fn keep_if_fails_as_slow(&mut self, case: Case) -> Result<bool, Over> {
         let mut delays = self.named_delays();
         if delays.is_empty() || case == self.best {

@@ -18,8 +18,8 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Removes operations and faults together, in one quick pass. The steps that matter tend to be close in time, so an
-    /// attempt can often remove a whole period. That is far faster than handling each kind of step separately.
+    /// Removes operations and faults together, in one quick pass. The steps that cause a failure tend to be close in
+    /// time, so long stretches can often be removed at once. That is far faster than one pass per kind of step.
     pub fn thin_out_steps(&mut self) -> Result<(), Over> {
         const MANY: usize = 500;
         if !self.is_time_expensive || self.best.scenario.steps.len() > MANY {
@@ -87,8 +87,8 @@ impl<J: Judge> Search<J> {
         Ok(())
     }
 
-    /// Removes explicit latencies, and then operations. Returns false if `runs` attempts were not enough to finish
-    /// removing operations.
+    /// Removes explicit latencies, and then as many operations as possible. `runs` limits the number of attempts to
+    /// remove operations. Returns false if that limit ended the pass early.
     pub fn drop_operations_within(&mut self, runs: usize) -> Result<bool, Over> {
         self.drop_delays()?;
         let (spans, last) = (self.best.spans(), self.runs + runs);

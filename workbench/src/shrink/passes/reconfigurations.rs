@@ -16,7 +16,7 @@ use crate::shrink::search::{Over, Search};
 const UNITS: [i64; 3] = [1_000, 100, 10];
 
 impl Case {
-    /// Edits the reconfiguration at this index. Its time never moves before the previous reconfiguration's time.
+    /// Edits the reconfiguration at this index, but never moves it before the previous one.
     fn with_edited_reconfiguration(
         &self,
         index: usize,
@@ -95,7 +95,7 @@ impl<J: Judge> Search<J> {
         {
             return Ok(());
         }
-        // Operations for spare or destroyed nodes were redirected to members. Record that in the scenario.
+        // The run redirected operations from spare or destroyed nodes to members. Assign them to those members.
         self.keep_if_fails(self.best.with_operations_as(&self.invocations))?;
         self.drop_stalled_reconfiguration()?;
         self.drop_steps_of(FaultKind::Reconfiguration)?;

@@ -48,7 +48,7 @@ const SUSPECTS: usize = 4;
 /// How many operations on each side of a suspect count as its neighbours.
 const NEIGHBOURS: usize = 8;
 
-/// An interruption comes during one of the first `ROUND_TRIPS` round trips of an operation.
+/// A schedule interrupts an operation within this many round trips of the operation's start.
 const ROUND_TRIPS: u32 = 16;
 
 /// The usual length of an interruption, and of the quiet period after it.
@@ -58,8 +58,8 @@ const SECOND: Duration = Duration::from_secs(1);
 const LONG_OUTAGE: Duration = Duration::from_secs(6);
 
 impl<J: Judge> Search<J> {
-    /// Tries `count` random schedules, and returns true if one of them becomes the new best run. The suspects come from
-    /// the long run `original`. The parameter `first` is that run's recording.
+    /// Tries up to `count` random schedules, and returns true if one of them becomes the new best run.
+    /// `original` is the long run that provides the suspects, and `first` is its recording.
     pub fn reschedule_suspects(
         &mut self,
         original: &Case,
@@ -106,8 +106,8 @@ struct Scheduler {
     /// The kinds of outage, each as a pair of actions: kill and start, or pause and resume.
     outages: Vec<[Verb; 2]>,
     lengths: Vec<Duration>,
-    /// The messages that a schedule may delay: the first few that n0 sends on each link. The list is empty if a slow
-    /// network could make even a correct server fail in the same way.
+    /// The messages that a schedule may delay. These are the first few messages that n0 sends on each link.
+    /// Empty if the failure is one that delays can cause even in a correct server, such as a lack of progress.
     messages: Vec<MessagePlace>,
 }
 

@@ -63,8 +63,8 @@ fn without_callouts(mark: &Mark, block: Result<String, String>) -> Result<String
     }
 }
 
-/// Formats lines as a fenced code block, without trailing spaces. Otherwise, an editor that strips those spaces from
-/// the page would make the block look outdated.
+/// Formats lines as a fenced code block. Trailing spaces are removed, because an editor might strip them from the page.
+/// The page would then no longer match the generated block.
 fn fenced(language: &str, lines: &[impl AsRef<str>]) -> String {
     let code: String = lines.iter().map(|line| format!("{}\n", line.as_ref().trim_end())).collect();
     let mut fence = "```".to_owned();

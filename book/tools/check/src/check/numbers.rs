@@ -75,7 +75,7 @@ fn exceptions(page: &str, repository: &Repository) -> Result<BTreeSet<String>, S
     Ok(pages.remove(page).unwrap_or_default().into_keys().collect())
 }
 
-/// The text that readers see in a generated block. `mark` holds the block, and says what kind it is.
+/// The text that readers see in a generated block.
 fn shown_by(mark: &Mark, repository: &Repository) -> String {
     match mark.kind.as_str() {
         "picture" => {

@@ -105,7 +105,7 @@ fn messages(names: &[&str], programs: &[&str], latency: u32) {
 }
 
 fn verdicts(names: &[&str], programs: &[&str]) {
-    // Builds of older commits have no `--draw` flag. Runs without that flag take longer, so we then use fewer seeds.
+    // Builds of older commits don't support `--draw`. A run is slower without it, so use fewer seeds in that case.
     let can_draw = sweep(programs[0], "echo", 1, "-w echo --draw")
         .output()
         .is_ok_and(|ended| ended.status.success());
@@ -165,8 +165,8 @@ fn repeat(mut command: Command, end: Instant) -> Option<Timed> {
 }
 
 fn once(command: &mut Command) -> Option<Timed> {
-    /// `getrusage` reports the total CPU time of all children, and `wait` adds a child's time to that total. We measure
-    /// the increase, so only one thread may wait at a time.
+    /// `getrusage` reports only the total CPU time of all children. To time one child, we measure how much the total
+    /// grows during `wait`. This lock stops other threads from calling `wait` during the measurement.
     static WAITING: Mutex<()> = Mutex::new(());
     let started = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn();
     let mut child = started.unwrap_or_else(|error| panic!("{command:?}: {error}"));
@@ -193,7 +193,6 @@ impl Timed {
     }
 }
 
-/// Formats `rate`, and its ratio to `other`.
 fn compared(rate: f64, other: f64) -> String {
     format!("{rate:10.0} {:5.2}x", rate / other)
 }

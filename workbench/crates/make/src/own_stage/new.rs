@@ -19,8 +19,8 @@ pub struct NewStage<'a> {
     pub name: &'a str,
     /// The stage or the solution to copy. If this is `None`, the new stage starts from scratch.
     pub from: Option<&'a str>,
-    /// The name of the new stage's challenge. To keep the challenge of the copied stage or solution, set this field to
-    /// the same name as `from`.
+    /// The name of the challenge that the new stage must pass. If this equals `from`, the new stage has the same
+    /// challenge as the original.
     pub challenge: &'a str,
 }
 

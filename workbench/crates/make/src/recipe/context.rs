@@ -10,9 +10,9 @@ use crate::goal::Variable::{self, Bench, Bin, Challenge, From, Stage};
 use crate::invocation::Invocation;
 use crate::workspace::{STARTER, Solution, StageCrate, Workspace};
 
-/// From this `--rate` upwards, a run with real processes uses an optimised workbench. An unoptimised workbench can be
-/// overloaded by the retries after a partition. It then delivers replies late, which causes more retries, and even a
-/// correct node gets no verdict.
+/// A run with real processes uses an optimised workbench if `--rate` is at least this high. At such rates, the retries
+/// after a partition can overload an unoptimised workbench. Replies then arrive late, which causes more retries, and
+/// even a correct node gets no verdict.
 const HIGH_RATE: f64 = 100.0;
 
 /// Builds programs. The real implementation calls cargo, and tests use a fake.
@@ -90,7 +90,6 @@ impl Context<'_> {
         }
     }
 
-    /// The name of the challenge: `CHALLENGE=`, which defaults to `MODULE=`.
     pub(super) fn challenge(&self) -> Result<&str, MakeError> {
         let name = self.asked.get(Challenge).or(self.asked.get(Stage));
         one_of(Challenge.name(), name, "challenge", &self.workspace.challenge_names())
@@ -133,8 +132,8 @@ impl Context<'_> {
             .find(|stage| stage.has_workload(self.workspace.root()))
     }
 
-    /// Like [`Context::workbench`], but for a run with real processes. A high `--rate` needs an optimised workbench.
-    /// A custom workload is only compiled into its stage's simulation, so that program replaces the workbench.
+    /// Like [`Context::workbench`], but for a run with real processes. If the stage has a custom workload, this returns
+    /// the stage's simulation instead of the workbench, because only the simulation contains the workload's code.
     pub(super) fn workbench_for_processes(
         &self,
         packages: &[&str],

@@ -80,7 +80,7 @@ impl Sources {
                         });
                     (!is_same).then_some([old_file.as_path(), new_file])
                 }
-                // A solution's other files come from `starter`, so they don't count as added or removed.
+                // Don't list the files that a solution borrows from `starter` as added or removed.
                 (Some(file), None) => (!self.is_solution).then_some([file.as_path(), missing]),
                 (None, file) => file.filter(|_| !new.is_solution).map(|file| [missing, file]),
             }

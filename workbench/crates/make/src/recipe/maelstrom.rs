@@ -122,7 +122,7 @@ fn without_replaced_lists(words: Vec<String>) -> Vec<String> {
 }
 
 /// Takes `--test-count` out of `words`, and returns how many times to start Maelstrom. Each test needs a new Maelstrom
-/// process. Otherwise the tests would share disks, because a node names its disk folder after its parent process.
+/// process to get empty disks, because the path of a node's disk contains Maelstrom's process ID.
 fn take_test_count(words: &mut Vec<String>) -> u32 {
     let mut others = words.clone();
     let count = take_flag(&mut others, "--test-count").and_then(|count| count.parse().ok());
@@ -131,8 +131,7 @@ fn take_test_count(words: &mut Vec<String>) -> u32 {
     count
 }
 
-/// Fails if a word looks like a mistyped flag, a stray list item or a make variable. Maelstrom would silently pass such
-/// a word to the node.
+/// Rejects common mistakes in the flags, because Maelstrom would silently pass a mistyped word to the node.
 fn check_words(words: &[String]) -> Result<(), MakeError> {
     let words: Vec<&str> =
         words.iter().map(String::as_str).take_while(|word| *word != "--").collect();

@@ -82,7 +82,8 @@ fn report(make: &Context) -> Result<Command, MakeError> {
     Ok(command)
 }
 
-/// The command for `make prune`. The workbench and all simulations have a `prune` subcommand, so reuse the last build.
+/// The command for `make prune`. To avoid a build, it runs whichever program was built last: the workbench or a
+/// simulation. Both have a `prune` subcommand.
 fn prune(make: &Context) -> Result<Command, MakeError> {
     if !make.workspace.root().join("store").is_dir() {
         return reject("there is no store/ folder: no run has been stored here");

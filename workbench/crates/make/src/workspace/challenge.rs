@@ -9,8 +9,9 @@ pub struct Challenge {
     /// The flags of `workbench test`, separated by spaces. Performance targets, such as `--max-latency`, come last.
     pub flags: String,
     /// What a user's stage is based on. `None` for the tutorial's challenges.
-    /// If the stage's flags refer to another challenge, as in `flags = "$(echo)"`, this is `echo`. Otherwise it is the
-    /// value of `previous` in the stage's `Cargo.toml`. If that key is missing too, it is the stage's name.
+    ///
+    /// For example, a stage with `flags = "$(echo)"` is based on `echo`. If its flags don't refer to a challenge, the
+    /// key `previous` in its `Cargo.toml` gives the name. Without that key, the stage is based on itself.
     pub began_as: Option<String>,
 }
 

@@ -64,7 +64,7 @@ pub(super) fn parse(
     Ok(definitions)
 }
 
-/// Removes the lines of a user's stage. If the book has a stage with the same name, that stage's lines are kept.
+/// Removes the lines of a user's stage. The book may have a stage with the same name. The book's lines are kept.
 pub(crate) fn remove_lines(root: &Path, stage: &str) -> Result<(), MakeError> {
     let path = challenges_file(root);
     let text = read_text(&path)?;

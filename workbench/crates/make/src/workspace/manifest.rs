@@ -57,8 +57,8 @@ fn misspelt_key(key: &str) -> Option<String> {
     Some(format!("has no key `{key}`: {advice}"))
 }
 
-/// Sets the challenge of a user's stage, and leaves the rest of its `Cargo.toml` unchanged. Returns false if its
-/// `flags` contain no `$(challenge)` to replace.
+/// Replaces the challenge in the `Cargo.toml` of a user's stage, and leaves the rest of the file unchanged.
+/// Returns false if the `flags` key doesn't refer to a challenge, such as `$(echo)`.
 pub fn set_challenge(root: &Path, stage: &str, challenge: &str) -> Result<bool, MakeError> {
     let path = root.join(StageCrate::find(root, stage).manifest());
     let text = fs::read_to_string(&path).map_err(MakeError::path("read", &path))?;

@@ -84,12 +84,11 @@ impl Workspace {
         unused::notes(&self.definitions, &self.root)
     }
 
-    /// Replaces each stage name in a definition's `references` and `previous` with that stage's canonical name.
+    /// Makes the definitions refer to the book's stages by their canonical names.
     ///
-    /// The book's package `stage-counter` normally has the canonical name `counter`. If the user also has a stage
-    /// called `counter`, the book's stage is called `stage-counter` instead. The meaning of `counter` then varies:
-    /// - In the tutorial's definitions, and in the user's `counter` itself, it means the book's stage.
-    /// - Everywhere else, it means the user's stage.
+    /// For example, `stage-counter` normally becomes `counter`. But if the user has created a stage called `counter`,
+    /// the book's stage keeps its long name. The user's `counter` and the tutorial's definitions still mean the book's
+    /// stage when they say `counter`, so we change that name to `stage-counter` there.
     fn resolve_names(&mut self) {
         let in_book = |name: &str| StageCrate::in_book(name).exists(&self.root);
         let names = self.definitions.iter().map(|one| one.name.as_str());
@@ -227,9 +226,10 @@ impl Workspace {
         Ok(flags)
     }
 
-    /// All challenges with their flags. The lines of `challenges.mk` come first, then the user's stages. Each stage
-    /// comes after the challenge that it refers to. If a stage refers to a challenge that no longer exists, the stage's
-    /// flags are just the unexpanded `$(name)`.
+    /// All challenges with their flags: first from `challenges.mk`, then from the user's stages.
+    ///
+    /// A stage can include another challenge's flags with `$(name)`. The stage is then listed after that challenge.
+    /// If that challenge no longer exists, the stage's flags are just the text `$(name)`.
     ///
     /// Fails with a line number if a line refers to an unknown challenge, or sets targets for an unknown challenge.
     pub fn challenges(&self) -> Result<Vec<Challenge>, MakeError> {
@@ -284,8 +284,8 @@ impl Workspace {
         }
     }
 
-    /// The stage to compare `stage` with. Tries the `previous` key in its `Cargo.toml`, then a `$(name)` in its flags.
-    /// If `stage` has neither, returns the preceding stage of the tutorial.
+    /// The baseline for comparisons with `stage`. By default, this is the preceding stage of the tutorial. A stage can
+    /// choose another baseline with the `previous` key in its `Cargo.toml`, or else with a `$(name)` in its flags.
     pub fn stage_before(&self, stage: &str) -> Result<&str, MakeError> {
         let Some(own) = self.find(stage) else {
             return reject(&format!("there is no stage `{stage}`"));

@@ -72,7 +72,7 @@ impl StageCrate {
         self.folder.join("src/lib.rs")
     }
 
-    /// Whether the stage defines a custom workload. If so, all runs use its simulation executable as the workbench.
+    /// Whether the stage defines a custom workload in `workload.rs`.
     pub fn has_workload(&self, root: &Path) -> bool {
         root.join(&self.folder).join(WORKLOAD_FILE).is_file()
     }

@@ -16,9 +16,9 @@
 //!
 //! - The event loop reads the clock at least once per [`HEARTBEAT`]. A much longer gap between two readings means that
 //!   the workbench was stopped, starved or blocked. Such a gap adds only [`MAX_STEP`] to the run time.
-//! - Once per [`WINDOW`], the event loop reports `starved`: the longest time that any thread of the workbench or of a
-//!   node waited for a CPU. The window adds at most `2 * (window - starved)` to the run time. For example, if a thread
-//!   was starved for 450 ms of a 500 ms window, the window adds 100 ms.
+//! - Once per [`WINDOW`], the event loop checks how long the threads of the workbench and the nodes waited for a CPU.
+//!   If any thread waited for more than half of the window, the clock slows down. For example, a wait of 450 ms leaves
+//!   50 ms of a 500 ms window. The run time advances by twice that remainder, which is 100 ms.
 //!
 //! The nodes' own clocks don't stop, so a long delay can still trigger their timeouts and retries. The total discounted
 //! time is therefore reported, and considered when the run is judged.
@@ -106,8 +106,7 @@ impl RunClock {
         self.window = (self.read_at, self.offset);
     }
 
-    /// How long the run was held up in total. A call to `skip` counts only if it skips more than one [`WINDOW`], and
-    /// then only the excess counts.
+    /// How long the run was held up in total. See [`RunClock::skip`] for the time that this omits.
     pub fn delay(&self) -> Duration {
         self.delay
     }

@@ -39,7 +39,7 @@ pub struct MessageLimits {
 
 impl MessageLimits {
     const MAX_EXAMPLES: usize = 8;
-    /// How often `sent` checks the length of the queue, in messages. Checking takes a lock, so it is done rarely.
+    /// Reading the queue's length takes a lock, so it is read only once per this many messages.
     const QUEUE_INTERVAL: u64 = 256;
     /// Requests show the cause of a storm better than replies do, so `examples` skips up to this many replies.
     const MAX_SKIPPED_REPLIES: u64 = 1000;

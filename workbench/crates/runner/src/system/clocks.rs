@@ -26,8 +26,8 @@ pub struct Clocks {
     /// How many times the monotonic clock has been read. Each reading advances that clock by a nanosecond. The count is
     /// never reset, because a reset could make a sleep seem shorter than it was.
     ///
-    /// A nanosecond is deliberately tiny. A blocking call such as `recv_timeout` polls the clock until its deadline, so
-    /// it takes very long to return. The workbench then usually reports that the node is blocking the thread.
+    /// The step is tiny on purpose, to expose blocking calls such as `recv_timeout`. Such a call polls the clock until
+    /// a deadline. With tiny steps that takes so long that the workbench usually reports a blocked thread.
     monotonic_readings: u64,
     /// The last wall clock reading, measured from `EPOCH` and without any clock skew. It may be ahead of `elapsed`.
     last_wall: Duration,

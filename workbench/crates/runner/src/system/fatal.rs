@@ -2,8 +2,8 @@
 //!
 //! On a stack overflow or a failed allocation, Rust prints a message to stderr and aborts without a panic. That message
 //! would be lost: a node's stderr is redirected to its log, which isn't written after an abort. So this module keeps
-//! the last stderr output, and prints it when the program ends. The code may run in a signal handler or without free
-//! memory, so it neither allocates nor takes a lock.
+//! the last stderr output, and prints it when the program ends. This code never allocates or takes a lock, because it
+//! can be called from a signal handler, or after memory has run out.
 
 use std::fmt::Arguments;
 use std::io::Write;

@@ -2,7 +2,8 @@
 
 use std::cell::{Cell, RefCell};
 
-/// The buffer's initial capacity. A node may write when we can't allocate: in a signal handler, or when out of memory.
+/// The buffer's initial capacity. We allocate it in advance, because a node may write at a time when we can't allocate:
+/// in a signal handler, or when memory has run out.
 const RESERVED_BYTES: usize = 4 * 1024;
 
 /// The most that a node may write between two calls of [`take_stderr`]. The rest is dropped.

@@ -7,8 +7,8 @@ use super::thread_time::is_hardly_any;
 /// How long a simulation may loop or sleep without progress. Time spent waiting for a processor doesn't count.
 pub const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Some systems don't report whether an idle thread is asleep or waiting for a processor. There, a busy machine could
-/// be mistaken for a stall. So idle time is divided by this number before it counts towards `PATIENCE`.
+/// On some systems, we can't tell whether an idle thread is asleep or waiting for a processor. On those systems, we
+/// wait this many times longer for an idle thread, so that we don't mistake a busy machine for a stall.
 const UNSURE: u32 = 10;
 
 /// One sample of a simulation's progress.
@@ -69,7 +69,7 @@ mod tests {
         (1..=100).find(|&number| detector.finds_a_stall(look(number)))
     }
 
-    /// Describes a working thread. Between two samples, it completes one iteration and uses `millis` of CPU time.
+    /// A thread that keeps making progress, and uses `millis` of CPU time per sample.
     fn works(millis: u64) -> impl Fn(u64) -> Look {
         move |number| Look {
             rounds: number,

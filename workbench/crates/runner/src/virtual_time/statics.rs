@@ -53,8 +53,8 @@ pub fn hosting(program: &Program, settings: &RunSettings, plan: &Plan) -> Result
     Ok(Hosting { program, note })
 }
 
-/// Returns why the nodes need separate processes, if they do. A static may be harmless, like a logger. So in a run
-/// without kills, a static only counts if the probe in `state_leak` shows that state really leaks.
+/// Returns why the nodes need separate processes, if they do. Some statics, such as a logger, are harmless. So a run
+/// without kills ignores statics, unless `evidence` finds that state really leaks.
 fn why_processes(program: &Program, settings: &RunSettings, plan: &Plan) -> Option<String> {
     match (program.server.as_ref()?.own_static(), plan.has_kills()) {
         (Some(name), true) => Some(format!("A kill has to clear the static {name}.")),

@@ -49,8 +49,8 @@ pub const MESSAGES: &str = "server-msgs-per-op";
 /// The name of the target that limits the bytes sent between servers.
 pub const BYTES: &str = "server-bytes-per-op";
 
-/// The name of the target for the *hottest key*: the key that receives the most bytes. That key may receive at most a
-/// given percentage of all bytes written to the key-value services.
+/// The name of the target that limits one key's share of all bytes written to the key-value services. The key with
+/// the largest share is called the *hottest key*.
 pub(crate) const HOT_KEY: &str = "hot-key-share";
 
 /// The hottest key's share is checked only if at least this many operations succeeded before the final phase. In a

@@ -100,11 +100,11 @@ fn lines_before(text: &str, part: &str) -> usize {
     text[..start].matches('\n').count()
 }
 
-/// Removes the whitespace from an object, but only if an editor has reformatted it. In an unedited object, a message
-/// body must stay exactly as the node sent it. To detect reformatting, we look for whitespace around the first field
-/// name or colon, because the workbench never writes whitespace there.
+/// Removes the whitespace from an object that an editor has reformatted. Other objects are left alone, because they
+/// may contain a message body, which must stay exactly as the node sent it.
 fn compact(object: &str) -> Cow<'_, str> {
     let is_space = |character: char| character.is_ascii_whitespace();
+    // The workbench never writes whitespace around the first field's name or colon. Only an editor does.
     let spaced =
         |(name, value): (&str, &str)| name.contains(is_space) || value.starts_with(is_space);
     if !object.split_once(':').is_some_and(spaced) {

@@ -1,5 +1,5 @@
-//! Generates operations, and assigns each a time and a worker (a client that runs one operation at a time). The result
-//! depends only on the seed, not on how fast nodes reply, so real and simulated runs have the same plan.
+//! Plans when each operation starts and which worker runs it. A worker is a client that runs one operation at a time.
+//! The plan depends only on the seed, not on how fast nodes reply, so real and simulated runs have the same plan.
 
 use std::time::Duration;
 

@@ -3,9 +3,9 @@
 //!
 //! Healing the whole network would be a weaker test: a cluster that needs all its nodes would pass.
 //!
-//! There is a second kind of check, for another bug: a lagging node may fail all its requests until a request to a
-//! different node brings it up to date. Probing the nodes in turn would hide that bug. So the second kind of check
-//! heals the network, and probes a single node for a long time before it probes the other nodes.
+//! A second kind of check looks for a different bug: a lagging node that can't serve requests until a request to
+//! another node brings it up to date. Probing the nodes in turn would hide that bug. So this check heals the network
+//! and probes one node, the *solo* node, for a long time. Only then does it probe that node's peers.
 
 use std::time::Duration;
 
@@ -26,7 +26,7 @@ pub const PROBE_INTERVAL: Duration = Duration::from_millis(200);
 
 const SOLO_PROBES: u32 = 20;
 
-/// After one node is probed alone, every other node gets this many probes: enough for each kind of operation.
+/// How many probes each peer gets after the solo node has been probed. This is enough to try each kind of operation.
 const PEER_PROBES: usize = 3;
 
 pub(super) fn probed_node(nodes: usize, seed: u64) -> usize {

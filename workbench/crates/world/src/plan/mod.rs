@@ -60,7 +60,8 @@ pub struct Draw {
 pub struct Plan {
     /// The workload, if it is not built in.
     pub custom_workload: Option<&'static dyn CustomWorkload>,
-    /// Latencies for individual messages, set while a failing run is shrunk. If `Some`, the run also records latencies.
+    /// Latencies to use for specific messages. The shrinker sets this field while it minimises a failing run.
+    /// If the field is `Some`, the run keeps a record of its messages' latencies.
     pub delays: Option<Vec<Delay>>,
     /// The liveness check that follows the main phase (`--liveness`).
     pub liveness: Option<LivenessCheck>,

@@ -22,16 +22,16 @@ pub struct NodeFault {
     pub nodes: Vec<usize>,
 }
 
-/// A nemesis (a fault injector) that follows Jepsen's rules. It has up to two series of faults. One series alternates
-/// between killing some nodes and starting all nodes. The other alternates between pausing and resuming. Each step
-/// picks a series at random, and takes its next fault. By default, the first step is due at once.
+/// A nemesis (a fault injector) that follows Jepsen's rules. It alternates between killing some nodes and starting all
+/// nodes. Independently, it alternates between pausing some nodes and resuming all nodes. If both kinds of outage are
+/// enabled, each step picks one kind at random. By default, the first step is due at once.
 #[derive(Debug)]
 pub struct NodeNemesis {
     rng: StdRng,
     nodes: usize,
     interval: Duration,
     time: Time,
-    /// The next two verbs of each series. The pair is swapped after each step, so that the verbs alternate.
+    /// A pair of verbs for each kind of outage, such as `[Kill, Start]`. The first verb is the one to use next.
     series: Vec<[Verb; 2]>,
 }
 

@@ -6,7 +6,7 @@ use serde_json::json;
 use crate::record::history::{History, Value};
 use crate::time::Time;
 
-/// The name of this event in histories.
+/// The name of the history event that holds the byte count and the limit.
 pub const SERVER_BYTES: &str = "server-bytes";
 
 /// Records how many bytes were delivered between servers, and how many are allowed per operation.

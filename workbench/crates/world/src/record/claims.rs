@@ -64,8 +64,7 @@ impl Claim {
     }
 }
 
-/// Finds the JSON that follows `claim:` in a line. If a lowercase word comes first, as in `received claim: {…}`, the
-/// line is an ordinary log message and not a claim.
+/// Finds the JSON that follows `claim:` in a line. Ignores ordinary log messages, such as `received claim: {…}`.
 fn after_marker(line: &[u8]) -> Option<&[u8]> {
     const MARKER: &[u8] = b"claim:";
     let (prefix, rest) = line.split_at(line.iter().position(|byte| *byte == b'{')?);

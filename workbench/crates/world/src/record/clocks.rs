@@ -11,7 +11,7 @@ use crate::time::Time;
 /// The name of a clock change in histories and scenarios.
 pub const CLOCK: &str = "clock";
 
-/// Marks a run in which no node read its clock. The history then ends with an extra `clock` event with this value.
+/// If no node read its clock during a run, the history ends with a `clock` event that has this value.
 const UNREAD: &str = "never read";
 
 /// A change to a node's wall clock.

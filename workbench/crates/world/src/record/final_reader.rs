@@ -6,7 +6,7 @@ use serde_json::json;
 use crate::record::history::{History, Process, Value};
 use crate::time::Time;
 
-/// The name of this event in histories.
+/// The name of the history event that records which node gets the final reads.
 pub const FINAL_READER: &str = "final-reader";
 
 /// Records that only this node gets final reads.

@@ -42,7 +42,7 @@ impl HottestKey {
         })
     }
 
-    /// This key's percentage of all bytes written. It is rounded up, so that a share just over the limit still fails.
+    /// This key's percentage of all bytes written. It is rounded up, so that 50.1% exceeds a limit of 50%.
     pub(crate) fn percent(&self) -> u64 {
         self.bytes.saturating_mul(100).div_ceil(self.all_bytes.max(1))
     }

@@ -128,7 +128,7 @@ pub fn read_journal(
     mut journal: impl BufRead,
     mut take: impl FnMut(JournalLine),
 ) -> io::Result<()> {
-    /// Generic code is compiled in the caller's crate, which may be unoptimised. This non-generic function avoids that.
+    /// Not generic, so that it is compiled in this crate. The caller's crate may be built without optimisation.
     fn read(journal: &mut dyn BufRead, take: &mut dyn FnMut(JournalLine)) -> io::Result<()> {
         read_lines(journal, |text| serde_json::from_str(text).map(&mut *take))
     }

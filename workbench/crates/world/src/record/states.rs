@@ -115,7 +115,8 @@ pub struct NodeTrack {
     pub kind: StateKind,
     /// The values.
     pub changes: Track,
-    /// `after[i]` is the last message that the node read before change `i`. Only messages in the same instant count.
+    /// Orders the changes within an instant. `after[i]` is the last message that the node read before change `i`.
+    /// It is `None` if the node hadn't read a message yet in that instant.
     ///
     /// The list is empty if the workbench couldn't observe when the node read messages. The track then has at most one
     /// value per instant.

@@ -4,10 +4,10 @@ use serde_json::value::RawValue;
 
 use crate::json::tokens::{number_and_comma, token_length};
 
-/// The non-negative whole numbers in `body`, each as often as it occurs.
+/// The non-negative whole numbers in `body`, including duplicates.
 ///
 /// The workbench doesn't understand the nodes' protocol, so it guesses: a message carries the value V if the number V
-/// appears anywhere in its body. A field name such as `"7"` counts too, because that is how JSON writes a numeric key.
+/// appears anywhere in its body. JSON writes numeric keys as strings, so the field name `"7"` is read as the number 7.
 /// The fields `msg_id` and `in_reply_to` are ignored, and so are messages of type `error`. The guess misses values that
 /// are packed into strings, and can mistake sequence numbers or timestamps for values.
 ///

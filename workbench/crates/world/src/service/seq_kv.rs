@@ -1,9 +1,10 @@
 //! `seq-kv`: a sequentially consistent store. It deliberately returns stale reads, to expose nodes that can't cope.
 //!
-//! The store keeps its recent states, numbered from 0 (empty). For each request, it picks a random state that is at
-//! least as new as the last state that the sender saw. A request that changes nothing in the picked state is answered
-//! from that state. Any other request is applied to the newest state, and the result becomes a new state. So a sender
-//! can catch up by writing a new value.
+//! The store keeps its recent states. State 0 is empty. For each request, the store picks a random state, but never one
+//! older than the sender has already seen. If the request wouldn't change that state, the store answers from it.
+//!
+//! Otherwise, the store applies the request to the newest state, and adds the result as a new state. The sender has now
+//! seen the newest state. So a sender can catch up by writing a new value.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -114,7 +114,7 @@ pub fn after_reply(
     client.reply(request, reply).map_err(|malformed| (Kind::Info, malformed.into_failure(written)))
 }
 
-/// Checks that `reply` has the type `kind`, and no other fields. `written` is the reply's original text.
+/// Checks that `reply` is a plain acknowledgement whose `type` is `kind`. `written` is the reply's original text.
 pub fn acknowledgement(kind: &str, reply: Fields, written: &str) -> Result<(), Failure> {
     error_in(&reply).map_or(Ok(()), Err)?;
     fields(reply, kind, []).map(|[]| ()).map_err(|malformed| malformed.into_failure(written))
@@ -171,7 +171,6 @@ pub(super) fn read(name: &str, value: &str) -> Result<Value, MalformedReply> {
     read.map_err(|error| unreadable(name, &error))
 }
 
-/// The error for a reply whose field `name` could not be parsed as a JSON value.
 pub(super) fn unreadable(name: &str, error: &serde_json::Error) -> MalformedReply {
     MalformedReply::new(
         format!("\"{name}\" cannot be read"),
@@ -179,7 +178,8 @@ pub(super) fn unreadable(name: &str, error: &serde_json::Error) -> MalformedRepl
     )
 }
 
-/// Parses a field of a reply. An error starts with the text in `should`, such as `"offset" should be a whole number`.
+/// Parses a field of a reply. The argument `should` is the start of the error message, for example
+/// `"offset" should be a whole number`.
 pub(super) fn read_as<'a, T: Deserialize<'a>>(
     value: &'a str,
     should: impl Into<String>,

@@ -149,8 +149,8 @@ pub trait Workload: Sync {
         value.to_string()
     }
 
-    /// Readable phrases for the problems that the checker can find, as `(name, phrase)`. Each phrase completes
-    /// "3 runs with …", as in `("unseen", "unseen messages")`. A name that already fits there needs no phrase.
+    /// Maps the names of the checker's findings to readable phrases. For example, `("unseen", "unseen messages")` turns
+    /// "3 runs with unseen" into "3 runs with unseen messages". Omit a name if it already reads well in that sentence.
     fn findings_in_words(&self) -> &'static [(&'static str, &'static str)] {
         &[]
     }
@@ -163,7 +163,7 @@ pub trait Workload: Sync {
 
     /// Parses a result of operation `f` from `history.json`. Returns `None` if the result is invalid.
     ///
-    /// A read of a set may return elements that no client sent. These come last, and `never_broadcast` counts them.
+    /// If the result is a set, its last `never_broadcast` elements are values that no client sent.
     fn reread(&self, _f: &str, value: &RawValue, _never_broadcast: usize) -> Option<Value> {
         JsonValue::read(value).ok().map(Value::from)
     }

@@ -167,15 +167,15 @@ pub fn check(input: &Input) -> Results {
 
 /// Like [`check`], but for a scenario (a scripted run).
 ///
-/// A scenario may have too few operations for meaningful statistics. So the checks that count failed operations pass if
-/// a correct server could have had the same failures. The exception is `--availability total`, which is never relaxed.
+/// A scenario may have too few operations for meaningful statistics. So a failed operation is *excused* if it could
+/// also have failed on a correct server. If all failures are excused, the `stats` and `availability` checks pass.
+/// However, `--availability total` accepts no excuses.
 pub fn check_scenario(input: &Input) -> Results {
     let mut results = check_with(|| input.workload.check_scenario(input), input);
     let Results { stats, availability, workload, targets, .. } = &mut results;
     if stats.verdict != Verdict::Valid || availability.verdict != Verdict::Valid {
         let unexcused = excuses::unexcused(input);
-        // Don't report that an operation never succeeded if all its failures are excused. Don't report it next to a
-        // violation either, because it would distract from the violation.
+        // If the workload's check found a violation, clear `never_ok`, which would only distract from the violation.
         stats.never_ok.retain(|f| unexcused.contains(f) && workload.verdict() != Verdict::Invalid);
         if stats.never_ok.is_empty() {
             stats.verdict = Verdict::Valid;
@@ -188,7 +188,7 @@ pub fn check_scenario(input: &Input) -> Results {
     Results { verdict: results.worst_verdict(), ..results }
 }
 
-/// Runs all checks. A user-defined workload has already stored its result in the history, so it skips `check`.
+/// Runs all checks. `check` is the workload's own check. It isn't called if the history already holds the result.
 fn check_with(check: impl FnOnce() -> Arc<dyn WorkloadResults>, input: &Input) -> Results {
     let (history, nodes) = (input.history, input.nodes);
     let workload = history.judgement().map_or_else(check, |judgement| Arc::new(judgement.clone()));
@@ -262,7 +262,7 @@ impl Results {
         }
         let has_too_many_failures =
             self.availability.verdict == Verdict::Invalid || missed(targets::FAILURES).is_some();
-        // If the workload's check found a violation, it probably caused the failed operations, so don't explain them.
+        // Don't explain failed operations if the workload's check found a violation, which is their likely cause.
         if has_too_many_failures && self.workload.verdict() != Verdict::Invalid {
             journal.rewind()?;
             let excuses_outages = self.stats.unreachable.is_excused;

@@ -53,7 +53,7 @@ pub trait Session {
     fn next(&mut self, at: Time, rng: &mut StdRng) -> Request;
 
     /// Builds a request from a step of a scenario (a scripted run). `f` is the operation, and `value` is its argument.
-    /// Scenarios are TOML, which has no null, so nulls at the end of a list may be missing: `[0]` for `[0, null]`.
+    /// Scenarios are written in TOML, which has no null. A scenario may therefore write `[0, null]` as `[0]`.
     ///
     /// Fails with a message if the argument is invalid.
     fn request(&mut self, f: &str, value: Option<&Json>) -> Result<Request, String>;
@@ -67,7 +67,7 @@ pub trait Session {
     /// Returns a request that must succeed whenever the cluster works, or `None` if the workload has no such request.
     ///
     /// The liveness and downtime checks send a series of these probes. `number` is this probe's position in the series.
-    /// A workload with several kinds of probe, such as reads and writes, uses `turn` to cycle through them.
+    /// If a workload has several kinds of probe, such as reads and writes, the `turn` argument selects the kind.
     fn probe(&self, _main_phase: &History, _number: usize, _turn: usize) -> Option<Request> {
         None
     }

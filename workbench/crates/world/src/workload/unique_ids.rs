@@ -287,12 +287,11 @@ pub struct Issued {
     pub node: String,
     /// The client process that requested the ID.
     pub process: u64,
-    /// An outage of the node between this reply and the previous reply with the same ID. If there were several outages,
-    /// a kill is preferred to a pause, and then the latest is chosen.
+    /// The node's latest kill since the ID was last returned. If there was no kill, its latest pause in that time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outage: Option<Outage>,
-    /// The node's very first ID, as JSON, if the node started again from that ID after being killed in `outage`.
-    /// Starting again suggests that the node lost its counter.
+    /// A node that loses its counter in a kill starts again from its very first ID. If that happened after `outage`,
+    /// this field holds that first ID, as JSON.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub began_again: Option<String>,
 }

@@ -22,7 +22,7 @@ const SCRIPT: &str = include_str!("watch.js");
 #[derive(Debug, Clone)]
 pub struct WatchPage {
     shown: Arc<Mutex<Shown>>,
-    /// Sends the name of the challenge that the user wants to continue to.
+    /// When the user asks to continue, the next challenge's name is sent on this channel.
     next_requests: mpsc::Sender<String>,
 }
 

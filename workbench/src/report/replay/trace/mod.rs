@@ -14,7 +14,7 @@
 //! | `partitions` | objects with `number`, `shape`, `sides` (as text), `from`, `until` (`null` if never healed) and `blocked` (for each node, the nodes that it can't receive from) |
 //! | `outages` | if nodes were killed or paused: objects with `node`, `kind` (`killed` or `paused`), `from`, `until` (`null` if the outage never ends), and `destroyed` if the node never returns |
 //! | `standings` | if the cluster's membership can change: a list of `[time, letters]`; see `standings.rs` |
-//! | `shapes` | the field names of each kind of message body, and its type: `[["type", "read"], ["msg_id"]]` |
+//! | `shapes` | the type and field names of each kind of message body, as in `[["type", "read"], ["msg_id"]]` |
 //! | `routes` | `[src, dest, shape]`: nodes are numbered from 0, `services` follow the last node, and clients c0, c1, … are -1, -2, … |
 //! | `route` | for each message, ordered by end time: the index of its route |
 //! | `ended` | for each message: when it was delivered, dropped or lost; differences |

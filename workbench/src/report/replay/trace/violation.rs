@@ -39,8 +39,8 @@ impl TraceViolation {
     pub(super) fn of(message_window: &MessageWindow, to: Time) -> Option<TraceViolation> {
         let MessageWindow { info, window, conflict, evidence, .. } = message_window;
         let Evidence { symptoms, missing, final_reads } = evidence;
-        // One node can make both conflicting claims in the same instant. Two marks then have the same node and time.
-        // So that the two marks get different claims, each mark removes its claim from this list.
+        // Each mark removes its claim from this list. Otherwise, if a node made both conflicting claims in the same
+        // instant, both marks would show the first claim.
         let mut claims = vec![];
         if let Some(conflict) = conflict {
             let texts = conflict.shown_values().map(|value| [conflict.shown_key(), value]);

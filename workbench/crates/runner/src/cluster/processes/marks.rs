@@ -111,8 +111,8 @@ impl Marks {
             .collect()
     }
 
-    /// On macOS, checks whether any of the groups still has a process. Elsewhere, returns false. The check wouldn't
-    /// work on Linux, where it also counts zombies (processes that have already exited).
+    /// Whether any of the groups still has a running process. This check is for macOS only. On Linux, it would mistake
+    /// zombie processes for running ones.
     fn has_living_group(&self) -> bool {
         cfg!(target_vendor = "apple")
             && self.groups.iter().any(|&group| test_kill_process_group(group).is_ok())

@@ -240,7 +240,8 @@ impl Processes {
         if self.folders.run_in_own { self.disk(node) } else { self.shared_folder.clone() }
     }
 
-    /// The node's unique `RLIMIT_LOCKS` value. We recognise the node's child processes because they inherit this value.
+    /// The node's file lock limit (`RLIMIT_LOCKS`). Each node has a different limit, which its child processes inherit.
+    /// So the limit tells us which node a process belongs to.
     fn limit(&self, node: usize) -> u64 {
         self.first_limit + node as u64
     }

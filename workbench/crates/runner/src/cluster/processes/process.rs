@@ -129,7 +129,7 @@ impl NodeProcess {
         }
     }
 
-    /// Call this before killing the process. The exit is then not reported, and neither is an unfinished output line.
+    /// Call this before killing the process, so that we don't report its exit or a half-written line of output.
     pub fn expect_kill(&self) {
         self.is_killed.store(true, Ordering::Relaxed);
         self.reader.abort();

@@ -134,7 +134,6 @@ fn program_with_carriage_return(file: &Path) -> Option<String> {
     line.split_whitespace().last().map(str::to_owned)
 }
 
-/// The first bytes of a file. The result is empty if the file cannot be read.
 fn first_bytes(file: &Path) -> Vec<u8> {
     let mut bytes = vec![];
     // If reading fails, the bytes read so far are enough.

@@ -1,4 +1,4 @@
-//! Chooses the nodes' working directory. Also gives a hint if a program expects the user's current directory instead.
+//! Chooses the nodes' working directory, and advises the user if a program can't find its files there.
 
 use std::path::{Component, Path, PathBuf};
 use std::{env, fs};

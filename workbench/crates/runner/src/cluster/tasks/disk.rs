@@ -72,7 +72,7 @@ impl SimulatedDisk {
         DiskUsage { bytes, writes: self.writes, modified: None }
     }
 
-    /// Like `read`, but counts as a load by the node. Also returns whether the bytes are a torn write.
+    /// Reads the disk on behalf of the node. Returns the bytes, and whether they come from a torn write.
     pub fn load(&mut self) -> (Option<Vec<u8>>, bool) {
         let is_torn = self.is_synced_torn && self.unsynced.is_empty();
         self.has_served_torn_write |= is_torn;
@@ -140,7 +140,8 @@ impl SimulatedDisk {
     fn add(&mut self, write: Unsynced, now: Instant) {
         self.settle(now);
         self.writes += 1;
-        // By default, this write replaces a simultaneous write, so that a crash can't fall between the two.
+        // A node may write twice at the same instant. By default, the second write replaces the first, so that a crash
+        // can't fall between them.
         let simultaneous =
             self.unsynced.iter().rev().take_while(|last| last.is_simultaneous_with(&write));
         if simultaneous.count() >= if self.separates_writes { MAX_SEPARATE_WRITES } else { 1 } {

@@ -68,8 +68,8 @@ pub struct Tasks {
     spare_names: Vec<[String; 2]>,
 }
 
-// The released API guarantees that `Tasks` is unwind-safe. The compiler can't infer that, because `Tasks` contains `dyn
-// Fn` and `dyn Storage`. The guarantee holds because a panic in the caller can't interrupt a node's task.
+// `Tasks` must stay unwind-safe for backward compatibility. It is safe, because a panic in the caller can't interrupt a
+// node's task. We implement the traits by hand because `dyn Fn` and `dyn Storage` don't implement them.
 impl UnwindSafe for Tasks {}
 impl RefUnwindSafe for Tasks {}
 
@@ -84,7 +84,7 @@ struct NodeTask {
 
 impl Tasks {
     /// Starts a node for each name, with random numbers from `seed`. The watchdog tracks which node is running.
-    /// Each node logs to `<name>.log` in the folder `logs`, and also prints to `console`. Both are optional.
+    /// Each node's log goes to `<logs>/<name>.log` if `logs` is set, and to the console if `console` is set.
     ///
     /// Fails if a log cannot be created.
     pub fn start(

@@ -135,8 +135,9 @@ impl Ports {
                 self.log_stderr();
             }
             if self.wiring.finds_stray_tasks {
-                // A stray task is a task started with `tokio::spawn`, so `spawn_count` doesn't include it. No other
-                // task can end during this poll. So if the number of strays has changed, this poll spawned one.
+                // Tasks started with `tokio::spawn` are "strays": tokio knows about them, but `spawn_count` doesn't.
+                // If the number of strays changes during a poll, the node has spawned one, since no other task can end
+                // in the meantime.
                 let counted =
                     self.spawn_count.get().map_or(0, |count| count.load(Ordering::Relaxed));
                 let strays = self.runtime.metrics().num_alive_tasks().wrapping_sub(counted);
@@ -190,7 +191,7 @@ impl Ports {
         }
     }
 
-    /// Locks `held` and sets `may_hold`. Use this for any change that may hold messages back.
+    /// Use this instead of `held.lock()` before any change that may hold messages back.
     fn hold(&self) -> MutexGuard<'_, Held> {
         self.may_hold.store(true, Ordering::Relaxed);
         self.held.lock()

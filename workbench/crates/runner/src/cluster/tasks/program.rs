@@ -82,8 +82,8 @@ impl Program {
         }
     }
 
-    /// Call this from your `main` function. It normally calls `simulate`. But a simulation may start this executable
-    /// again, as a child process for one node. In that child process, this method runs the node instead.
+    /// Runs `simulate`. Call this method from your `main` function. A simulation may start a copy of this executable
+    /// to run one node. In that copy, this method runs the node instead of `simulate`.
     pub fn main(self, simulate: fn(Program) -> ExitCode) -> ExitCode {
         if !own_process::is_a_node() {
             let status = simulate(Program { is_main: true, ..self });
@@ -166,7 +166,6 @@ impl Program {
     }
 }
 
-/// Wraps the future that drives a node's process, and counts each poll of that future as one turn.
 fn counted(mut node: NodeFuture, turns: Arc<AtomicU64>) -> NodeFuture {
     const TURNS_PER_START: u64 = 30;
     turns.fetch_add(TURNS_PER_START, Ordering::Relaxed);

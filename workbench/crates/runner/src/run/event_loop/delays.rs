@@ -18,8 +18,8 @@ impl EventLoop<'_> {
         let (previous, moment) =
             (self.moment, self.clock.as_mut().map_or(now, |clock| clock.read(now)));
         self.moment = moment;
-        // The nodes' activity was recorded in wall time. Convert each timestamp to run time, which excludes delays.
-        // Clamp the result, so that it isn't earlier than `previous`.
+        // The nodes' activity has wall-clock timestamps. Convert them to the run's clock, which excludes delays.
+        // No converted timestamp may be earlier than the previous reading of that clock.
         self.cluster.convert_activity_times(|wall| moment - (now - wall).min(moment - previous));
     }
 

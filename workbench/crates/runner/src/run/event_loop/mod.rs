@@ -334,12 +334,13 @@ impl<'a> EventLoop<'a> {
         Ok(())
     }
 
-    /// Handles the events that are due. Stops at the end of a phase, so that the caller can start the next phase. Also
-    /// stops after `LIMIT` events, because a run that is behind schedule may never run out of due events.
+    /// Handles the events that are due. Returns true if the caller should yield.
     ///
-    /// Also stops after injecting a fault into real processes, and then returns true to ask the caller to yield.
-    /// Injection is slow, so the next fault may already be due. Yielding lets us read the nodes' output and check for
-    /// Ctrl-C between the two faults.
+    /// It stops early in three cases:
+    /// - A phase has ended, and the caller must start the next phase.
+    /// - It has handled `LIMIT` events. A run that is behind schedule may never run out of due events.
+    /// - It has injected a fault into real processes. This is slow, so the next fault may already be due. The caller
+    ///   must yield first, so that we can read the nodes' output and check for Ctrl-C.
     fn handle_due(&mut self) -> bool {
         const LIMIT: usize = 1000;
         for _ in 0..LIMIT {
@@ -366,8 +367,8 @@ impl<'a> EventLoop<'a> {
                 self.inject_node_faults(planned.time);
                 self.set_clocks(planned.time);
                 self.start_holds(planned.time);
-                // Ask the plan for another operation only before the plan's end. Later operations don't come from the
-                // plan: the liveness check, for example, schedules some.
+                // Once the plan has ended, stop taking operations from it. We can still get here after that, because
+                // other code, such as the liveness check, schedules operations too.
                 self.may_plan = planned.time < self.plan.end();
                 match planned.assignment {
                     Assignment::Turn(worker) => self.workers.enqueue(worker, planned.request),

@@ -15,7 +15,7 @@ pub(super) struct OpenOperation {
     worker: usize,
     id: OperationId,
     request: Request,
-    /// When the node restarted. Set only if the node was still waiting for `init` when the latest request was sent.
+    /// If the latest request was sent between the node's restart and its `init`, this is the time of the restart.
     before_init: Option<Time>,
 }
 

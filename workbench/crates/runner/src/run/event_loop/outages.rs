@@ -27,7 +27,6 @@ const CATCH_UP: usize = 100;
 pub(super) struct NodeState {
     /// Whether the node is down or paused.
     pub outage: Option<OutageKind>,
-    /// Whether the node is down for good.
     is_destroyed: bool,
     /// When `init` is due, if the node has been restarted and is still waiting for it.
     pub init_due: Option<Instant>,

@@ -83,7 +83,7 @@ impl EventLoop<'_> {
         request
     }
 
-    /// The node that a client should contact. This is usually `node`, but a member replaces a spare or destroyed node.
+    /// The node that a client should contact. Returns `node`, or a current member if `node` is spare or destroyed.
     pub(super) fn contact_for(&self, node: usize) -> usize {
         self.operator.as_ref().map_or(node, |operator| operator.membership.contact_for(node))
     }

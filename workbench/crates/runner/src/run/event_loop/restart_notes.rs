@@ -1,10 +1,10 @@
 //! Notes that tell the user how restarts work. They are shown when a node seems to have mishandled a restart.
 //!
-//! If the node crashes, a note is added to the error. Two other notes are printed at most once per run:
-//! - The node mishandled a message that came before `init`.
-//! - The node was slow to answer `init`.
+//! - If the node crashes, the error gets a note about the restart.
+//! - If the node mishandles a message that came before `init`, a note is printed.
+//! - If the node is slow to answer `init`, a note is printed.
 //!
-//! Simulated nodes never need these two notes, because the `common` crate handles `init`.
+//! Each note about `init` appears at most once per run. Simulated nodes don't need them: `common` handles `init`.
 
 use serde_json::value::RawValue;
 use world::checker::RECOVERY_GRACE;

@@ -1,5 +1,5 @@
-//! The steady-state checks measure disk usage and downtime, and test whether reads cause disk writes. They run only if
-//! the cluster has passed the liveness check, that is, if it has made progress after the faults ended.
+//! Runs the steady-state checks: disk usage, downtime, and whether reads cause disk writes.
+//! The cluster must first pass the liveness check, by making progress after the faults have ended.
 
 use std::time::Duration;
 

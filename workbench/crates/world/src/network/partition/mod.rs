@@ -71,7 +71,7 @@ pub struct Partition {
 }
 
 impl Partition {
-    /// Creates a partition from `pairs` of sender and receiver. In each pair, the sender cannot reach the receiver.
+    /// Creates a partition that blocks the given links. Each link is a pair `(sender, receiver)`.
     pub fn blocking(
         number: usize,
         nodes: &NodeNames,
@@ -141,8 +141,8 @@ impl fmt::Display for Partition {
     }
 }
 
-/// Writes blocked `pairs` of sender and receiver in the notation of scenarios: `n0 -> n1`, or `n0 <-> n1` for both
-/// directions.
+/// Formats blocked links as in a scenario: `n0 -> n1`, or `n0 <-> n1` if both directions are blocked.
+/// Each link is a pair `(sender, receiver)`.
 pub fn describe_links(pairs: &BTreeSet<(usize, usize)>, nodes: &NodeNames) -> Vec<String> {
     let links = pairs.iter().filter_map(|&(from, to)| {
         let both = pairs.contains(&(to, from));

@@ -195,9 +195,9 @@ pub fn interrupted_saves(plan: &mut Planner) {
 
 /// Makes a leader in Left receive replies to requests that it sent in an earlier term.
 ///
-/// Client reads make Left send requests to Middle, and these requests are held. Left loses its majority and steps down.
-/// It has the latest write, so only Left can win the next election. Then the old requests arrive. Middle rejects them,
-/// and its replies carry the *new* term. Left may mistake these replies for answers to its newest requests.
+/// To serve reads, Left sends requests to Middle. The race holds them, so Left loses its majority and steps down.
+/// Only Left has the latest write, so only Left can win the next election. Then the old requests arrive. Middle rejects
+/// them, and its replies carry the *new* term. Left may mistake these replies for answers to its newest requests.
 ///
 /// The round starts with many reads, so that the old requests have high sequence numbers if Left numbers them.
 pub fn reelection(plan: &mut Planner) {

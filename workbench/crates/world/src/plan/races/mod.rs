@@ -42,14 +42,14 @@ pub enum Race {
     Handover,
     /// A node is cut off, and later gets the replies that were in flight. Finds leaders that trust outdated replies.
     LateReplies,
-    /// Two nodes compete for a third node's vote, and one link is slow. Finds late votes that count in a later term.
+    /// Two nodes compete for a third node's vote, and one link is slow. Finds nodes that accept an old term's vote.
     SlowLink,
     /// Two nodes start elections at about the same time, while a third node keeps restarting. Finds unsaved votes.
     RestartedVoter,
     /// A minority is cut off, and gets reads while the majority writes. Finds reads that don't consult a majority.
     StaleLeader,
-    /// A node's acknowledgements are so late that it seems to need a snapshot. Finds nodes that discard later log
-    /// entries when they install a snapshot.
+    /// A node's acknowledgements are delayed, so the leader sends it a snapshot that it doesn't need. Finds nodes that
+    /// install the snapshot and discard the log entries that follow it.
     NeedlessSnapshot,
     /// A leader is re-elected while its old requests are still in flight, and is then cut off. Finds leaders that
     /// confirm a read with outdated replies, such as replies to requests from an earlier term.

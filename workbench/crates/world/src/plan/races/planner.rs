@@ -27,7 +27,8 @@ const TICK: Duration = Duration::from_millis(1);
 /// How long a restarted node may take to receive its `init` message.
 const STARTUP: Duration = Duration::from_millis(20);
 
-/// An operation may take this many one-way latencies: four for two round trips, two for forwarding, and two spare.
+/// How many message delays we allow for one operation. Two round trips take four delays, and forwarding the request
+/// and its reply takes two. The last two are a safety margin.
 const LATENCIES_PER_OPERATION: u32 = 8;
 
 /// In some rounds, the written values count down from this value.
@@ -192,7 +193,7 @@ impl Planner {
         self.push(Action::Heal);
     }
 
-    /// Holds back the messages that one group has sent to another since `start`, and releases them now.
+    /// Holds back the messages that one group sends to another. The hold starts in the past, at `start`, and ends now.
     pub fn hold_since(&mut self, start: Time, from: Group, to: Group) {
         self.hold(start..self.now, from, to, self.now);
     }

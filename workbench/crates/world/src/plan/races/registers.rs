@@ -9,8 +9,9 @@ use rand::seq::SliceRandom;
 use super::planner::Group::{Left, Middle, Right};
 use super::planner::Planner;
 
-/// Sends writes so close together that replicas get them in different orders. Then reads three times, each time with a
-/// different group cut off. A read that reached all replicas could repair them, and so hide their disagreement.
+/// Sends writes so close together that replicas get them in different orders. Then reads three times.
+///
+/// A different group is cut off during each read. Otherwise, a read could repair all replicas and hide the bug.
 pub fn concurrent_writes(plan: &mut Planner) {
     plan.start_round();
     for _ in 0..plan.rng.random_range(2..=3) {
@@ -29,8 +30,8 @@ pub fn concurrent_writes(plan: &mut Planner) {
     plan.heal();
 }
 
-/// Left and Right can't reach each other, and both update the key through Middle. Middle restarts when both updates
-/// have probably finished their first round trip, but not their second.
+/// Left and Right can't reach each other, so both update the key through Middle. Middle restarts during the updates.
+/// The restart is aimed between their first and second round trips.
 pub fn duel(plan: &mut Planner) {
     plan.start_round();
     let initial = plan.write(Middle);

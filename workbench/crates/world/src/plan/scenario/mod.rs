@@ -39,8 +39,8 @@ use crate::workload::Request;
 pub struct Scenario {
     /// The operations, partitions and node faults. [`Scenario::timeline`] also includes the other kinds of step.
     pub steps: Vec<Step>,
-    /// The faults of individual messages. This field also stores the clock steps, holds and reconfigurations, so
-    /// assigning to it would delete those steps. Use [`Scenario::with_message_faults`] instead.
+    /// The faults of individual messages. To replace them, use [`Scenario::with_message_faults`]. Assigning to this
+    /// field would delete the other steps that it stores: those that change clocks, hold messages or change membership.
     pub faults: MessageFaults,
     /// When the main phase ends. The default is the next whole second after the last step.
     pub time_limit: Option<Time>,

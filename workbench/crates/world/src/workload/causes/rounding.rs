@@ -23,9 +23,8 @@ pub fn look_rounded<'a>(values: impl IntoIterator<Item = &'a JsonValue>) -> bool
     let is_shortest =
         |&(text, float): &(&str, f64)| text.contains(['.', 'e', 'E']) || text == float.to_string();
     let is_exact = |&(text, float): &(&str, f64)| text == format!("{float:.0}");
-    // An ID such as `timestamp << 22` can pass `is_exact` without being rounded, because it ends in many zero bits. As
-    // a float, such an ID has 0 as its last mantissa bit. In rounded numbers, that bit is 1 half of the time. So
-    // require a 1 in at least one of the numbers.
+    // An ID such as `timestamp << 22` ends in many zero bits, so it can pass `is_exact` without having been rounded.
+    // To exclude such IDs, look at the float's last bit. It is 0 for them, but 1 for about half of all rounded numbers.
     let uses_last_bit = |(_, float): &(&str, f64)| float.to_bits() % 2 == 1;
     !large.is_empty()
         && (large.iter().all(is_shortest)

@@ -21,7 +21,7 @@ use crate::workload::{ValueOperation, WorkloadResults};
 
 const MAX_TYPES: usize = 4;
 
-/// Counts of the messages between servers, grouped by their effect.
+/// How many messages between servers had each effect. A *value* is a number that a client submitted, as in a broadcast.
 #[derive(Debug, Clone, Default, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Costs {
@@ -31,7 +31,6 @@ pub struct Costs {
     known: u64,
     /// Messages that carried values to a service.
     to_services: u64,
-    /// Messages that carried no value. A *value* is a number that a client submitted, as in a broadcast.
     without_value: u64,
     undelivered: u64,
     by_type: BTreeMap<String, u64>,

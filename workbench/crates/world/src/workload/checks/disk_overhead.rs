@@ -25,7 +25,7 @@ use crate::text::{ID, counted, cut, listed};
 use crate::time::Time;
 use crate::workload::explanation::{Explanation, Focus, FocusMessages, Paragraph, Reason};
 
-/// The result of the check, for the node with the largest disk in the connected majority. All sizes are in bytes.
+/// The result of the check. It describes the largest disk that was measured. All sizes are in bytes.
 #[derive(Debug, Clone, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct DiskOverhead {

@@ -130,7 +130,6 @@ impl Check for Downtime {
     }
 }
 
-/// A gap that is too long, and what happened in it.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "kebab-case")]
 struct LongGap {

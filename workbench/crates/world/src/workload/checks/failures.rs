@@ -81,7 +81,7 @@ pub fn explain(
         }
     })?;
 
-    // Another node's outage matters only if `node` may have been waiting for a reply, that is, if it sent a message.
+    // If `node` sent no messages, it wasn't waiting for a reply, so the outages of other nodes don't matter.
     let mut outages = outages(history);
     outages.retain(|outage| match outage.node == node {
         true => outage.meets(invoked, failed),

@@ -1,8 +1,8 @@
 //! Explains a run that exceeds `--max-key-share`: one key receives too many of the bytes written to the services.
 //!
-//! The limit is a share rather than a number of bytes, because a share doesn't depend on how a server encodes its data.
-//! A server that stores its whole database under one key scores 100% in any encoding. The share is computed from bytes,
-//! not from the number of writes, so a small key that is written often, such as a counter, stays far below the limit.
+//! The limit is a percentage, so it doesn't depend on how a server encodes its data. If the whole database is under one
+//! key, that key gets 100% in any encoding. The check measures bytes rather than the number of writes. This keeps a
+//! small key, such as a counter, far below the limit even if it is written often.
 
 use crate::json::value::JsonValue;
 use crate::record::hottest_key::HottestKey;

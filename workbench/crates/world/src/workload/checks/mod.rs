@@ -28,7 +28,7 @@ use crate::edn::Edn;
 use crate::names::NodeNames;
 use crate::record::history::History;
 
-/// What a check of the disks reports if they are all empty. Empty disks prove nothing, because a node that runs as a
+/// Disk checks report this text if all disks are empty. Empty disks prove nothing, because a node that runs as a
 /// real process may write its files somewhere that the workbench doesn't measure.
 const EMPTY_DISKS: &str = "not checked, because the nodes' disks are empty";
 

@@ -39,14 +39,13 @@ pub(super) struct OneNode {
 
 impl OneNode {
     /// Evaluates the probes. Returns `None` unless the check targeted a single node.
-    ///
-    /// Despite its name, `start.majority` lists every node here, so `operation.node` is an index into it.
     pub fn of(start: &LivenessStart, history: &History) -> Option<OneNode> {
         let node = start.solo.clone()?;
         let (mut outcomes, mut first_success, mut has_peer_succeeded) =
             (BTreeMap::new(), None, false);
         let mut is_serving: BTreeMap<&String, bool> = BTreeMap::new();
         for (operation, _, completed) in liveness_probes(history) {
+            // In a single-node check, `majority` holds the names of all nodes.
             let name = start.majority.get(operation.node)?;
             let ok = completed.filter(|event| event.kind == Kind::Ok);
             if *name != node {

@@ -46,7 +46,7 @@ struct Stall {
     involved: Vec<String>,
 }
 
-/// The last acknowledged change. If a cluster is stuck, it may have acknowledged this change before completing it.
+/// The last acknowledged membership change. Acknowledging a change too early can leave a cluster stuck.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct LastChange {
     requested: Time,

@@ -1,9 +1,9 @@
 //! Checks `--write-free-reads`: a read must not make nodes write to their disks.
 //!
-//! The number of disk writes per operation would be a poor measure: elections raise it, and batching lowers it. So the
-//! check sends one read at a time to an idle cluster. If reads go through a durable log, every read then causes a
-//! write. Elections and periodic saves also cause writes, so the check fails only if more than half of the reads are
-//! followed by a write.
+//! The check sends one read at a time to an idle cluster. If reads go through a durable log, each read causes a write.
+//! Elections and periodic saves can write to disk at any time, so up to half of the reads may be followed by a write.
+//!
+//! Counting disk writes per operation would be unreliable, because elections add writes and batching merges them.
 
 use std::io::{self, BufRead};
 

@@ -142,8 +142,8 @@ pub fn whole(event: &Event) -> i64 {
 
 const MAX_RANGES: usize = 10_000;
 
-/// Returns all totals of the form `sum` plus a subset of `in_doubt`, as disjoint ranges in ascending order. The flag is
-/// true if there were too many ranges, so that neighbouring ranges had to be joined.
+/// Returns the acceptable sums as sorted, disjoint ranges. For example, if `sum` is 5 and `in_doubt` is `[1, 3]`, the
+/// ranges are 5 to 6 and 8 to 9. Also returns whether gaps had to be filled because there were too many ranges.
 pub fn acceptable(sum: i64, in_doubt: &[i64]) -> (Vec<Range>, bool) {
     let mut ranges = vec![Range { low: sum, high: sum }];
     let mut is_lenient = false;

@@ -46,7 +46,8 @@ pub trait Reason: Any + fmt::Debug + Send + Sync {
     /// The nodes that may have caused the violation by being killed or paused. Return an empty list if `in_words`
     /// already describes these outages.
     ///
-    /// Each node comes with a time, and later outages are ignored. If a read missed a value, use the time of that read.
+    /// Each node is paired with a cutoff time, such as the time of a read that missed a value. Outages that start after
+    /// the cutoff are ignored.
     fn suspects(&self) -> Vec<(String, Time)> {
         self.focus().operations()
     }

@@ -57,11 +57,12 @@ fn by_relevance<'a>(
             let recent = all.filter(|pause| pause.meets(start - PAUSE_MATTERS_FOR, Time::MAX));
             chosen.extend(kills.next_back().or_else(|| recent.min_by_key(distance)));
         }
-        // The nodes take turns in the ranking, so that the explanation mentions as many nodes as possible.
+        // Rank every node's first outage above any node's second, so that the explanation mentions more nodes.
         let rank = |turn, outage| (turn, !is_kill(&outage), *until < end, distance(&outage));
         ranked.extend((0..).zip(chosen).map(|(turn, outage)| (rank(turn, outage), outage)));
     }
-    // If a node was killed after `start`, omit the pauses that ended before `start`, which would only distract.
+    // If a node was killed after the violation began, omit the pauses that were over before the violation.
+    // Those pauses would only distract from the kill.
     if ranked.iter().any(|(_, outage)| is_kill(outage) && outage.from >= start) {
         ranked.retain(|(_, outage)| is_kill(outage) || outage.meets(start, Time::MAX));
     }

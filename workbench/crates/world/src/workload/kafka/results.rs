@@ -69,7 +69,7 @@ impl WorkloadResults for KafkaResults {
         self.keys
     }
 
-    /// Adds the entry `:incomplete`: the acknowledged messages that were never returned, by node and then by log.
+    /// Adds the entry `:incomplete`. For each node, it lists acknowledged messages that the node never returned.
     fn more_edn(&self) -> Vec<(&'static str, Edn)> {
         let of_key = |(key, messages): (&String, &Vec<LogMessage>)| {
             (Edn::from(key.as_str()), Edn::list(messages.iter().take(MORE_SHOWN)))

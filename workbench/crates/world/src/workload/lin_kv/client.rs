@@ -118,9 +118,9 @@ impl Session for KeySession {
         }
     }
 
-    /// Returns a probe, which is a request that tests whether the cluster is available. Probes write only 0, so once a
-    /// write has succeeded, a correct server accepts the read and the `cas` too.
-    /// If no key has been written yet, the first probe is a write, so that the read finds a value.
+    /// Returns a request that tests whether the cluster is available: a read, a write of 0, or a `cas` from 0 to 0.
+    /// After one of these writes succeeds, the key holds 0, so all three requests succeed on a correct server.
+    /// If no key has been written yet, there is nothing to read, so the write comes first.
     fn probe(&self, main_phase: &History, _number: usize, turn: usize) -> Option<Request> {
         let written = last_written_key(main_phase);
         let kinds = if self.has_cas { 3 } else { 2 };

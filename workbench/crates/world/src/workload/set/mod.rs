@@ -65,7 +65,8 @@ impl Workload for ValuesWorkload {
     }
 }
 
-/// Parses the result of a stored read. `values` ends with the items that no client sent, and `others` is their count.
+/// Parses the result of a read from `history.json`. Any values that no client sent are at the end of the list.
+/// The parameter `others` says how many there are.
 fn elements(mut values: Vec<&RawValue>, others: usize) -> Option<Value> {
     let others = values.split_off(values.len().checked_sub(others)?);
     let others = others.into_iter().map(|other| JsonValue::read(other).ok()).collect::<Option<_>>();

@@ -70,8 +70,8 @@ impl TransactionResults {
             if model.is_unchecked() {
                 return Some(format!("{} is not checked at all for transactions", model.name()));
             }
-            // Registers show only part of the order of writes. That isn't enough to fully check a model stronger than
-            // cursor stability. Serializable models can still be checked, by searching for a serial order.
+            // To fully check a model stronger than cursor stability, we need the order of all writes. Registers reveal
+            // only part of that order. Serializable models are an exception: we can search for a serial order instead.
             let needs_write_order = self.objects == Objects::Registers
                 && model.implies(Model::CursorStability)
                 && *model != Model::CursorStability

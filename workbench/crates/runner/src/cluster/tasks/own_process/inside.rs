@@ -39,7 +39,8 @@ pub fn live(start: &StartNode) -> io::Result<()> {
         let Turn { age, clocks, arrived } = turns::read(&mut simulation)?;
         let arrived: Vec<_> = arrived.into_iter().map(unpacked).collect::<io::Result<_>>()?;
         set_clocks(clocks);
-        // `deliver` can't fail. The messages fitted into the parent's inbox, and ours is empty and just as large.
+        // `deliver` can't fail, because our inbox has room for all of these messages. It is empty, and it is as large
+        // as the inbox that held them in the parent process.
         runtime.turn(age, || arrived.into_iter().for_each(|message| _ = deliver(message)));
         if is_shown
             && let Some(json) = runtime.enter(|| intercept::suspended(|| host.show()))
@@ -87,7 +88,6 @@ struct Port {
 }
 
 impl Port {
-    /// Sends any text that the node has written to stderr, and then sends `action`.
     fn send(&self, action: &NodeAction) -> io::Result<()> {
         let actions = &mut *self.actions.lock();
         system::take_stderr(|line| _ = turns::write(actions, &NodeAction::Logged(line.into())));

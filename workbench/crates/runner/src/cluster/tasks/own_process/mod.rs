@@ -77,7 +77,7 @@ struct OwnProcess {
 impl OwnProcess {
     /// Starts the process in its own process group, so that Ctrl-C reaches only the simulation.
     fn start(watchdog: &Watchdog) -> io::Result<OwnProcess> {
-        // The default limit on open files is too low: each node needs two, and we may simulate one cluster per core.
+        // Each node needs two open files, and every core may be simulating a cluster. The default limit is too low.
         static RAISE_LIMIT: Once = Once::new();
         RAISE_LIMIT.call_once(open_files::maximise_limit);
         let (ours, theirs) = UnixStream::pair()?;

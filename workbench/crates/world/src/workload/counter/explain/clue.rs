@@ -97,7 +97,8 @@ pub enum Clue {
         #[serde(flatten)]
         fate: Fate,
     },
-    /// An add at another node never reached the reader. Every delta that did reach the reader was sent before this add.
+    /// Another node acknowledged an add, but the reader never learned of it. No delta that was sent after the add
+    /// reached the reader.
     Untold {
         /// The node.
         node: String,

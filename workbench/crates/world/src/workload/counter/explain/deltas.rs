@@ -22,7 +22,7 @@ use crate::workload::counter::check::{in_words, off_by};
 pub struct Deltas {
     /// The messages with a `delta` field, by receiver and sender.
     sent: BTreeMap<(String, String), Vec<SentDelta>>,
-    /// The recipients of messages that carry data but no `delta` field. Such data may hold adds in another form.
+    /// The nodes that were sent data without a `delta` field. That data may contain adds that we can't recognise.
     got_other_messages: BTreeSet<String>,
     /// The send time of the last delivered message, by receiver and sender.
     last: BTreeMap<(String, String), Time>,
@@ -59,8 +59,8 @@ impl Deltas {
         }
     }
 
-    /// Finds out why `reader` received deltas with the wrong total. Counts only the deltas that arrived by the time
-    /// `answered`. If `deduplicates` is true, assumes that the reader ignores duplicate messages.
+    /// Explains why the deltas that `reader` received have the wrong total. `answered` is the time of its reply, so
+    /// deltas that arrived later are excluded. Set `deduplicates` to assume that the reader ignores duplicate messages.
     pub fn miscounted(
         &self,
         reader: &str,
@@ -125,8 +125,8 @@ impl Deltas {
         is_known.then_some(Clue::Disregarded { asked, told: received, returned, off })
     }
 
-    /// Looks for a node whose messages stopped reaching `reader`. The reader is missing all of that node's later adds.
-    /// Returns a clue if those adds total `shortfall`, and no other node fits in the same way.
+    /// Looks for a node whose messages stopped reaching `reader`, so that the reader missed that node's later adds.
+    /// Returns a clue if there is exactly one node whose missed adds sum to `shortfall`.
     pub fn cut_off(&self, reader: &str, shortfall: i128, adds: &Adds) -> Option<Clue> {
         let others = adds.iter().filter(|(node, _)| **node != reader);
         let mut fitting = others.filter_map(|(node, adds)| {
@@ -144,7 +144,6 @@ impl Deltas {
 }
 
 impl SentDelta {
-    /// When the delta arrived, or `None` if it had not arrived by the time `by`.
     fn arrived(&self, by: Time) -> Option<Time> {
         match self.fate {
             Fate::Delivered { at } if at <= by => Some(at),
@@ -164,8 +163,8 @@ fn total_received(sent: &[SentDelta], by: Time, deduplicates: bool) -> i64 {
     new.fold(0, |sum: i64, sent| sum.saturating_add(sent.delta))
 }
 
-/// Finds the deltas that `reader` received twice from `node`. Two equal deltas may come from different adds. So we
-/// report the second delta only if the total received then exceeds the total that clients had added at `node`.
+/// Finds the deltas that `reader` received twice from `node`. Two equal deltas aren't proof, because clients may have
+/// added the same amount twice. So we report a repeat only if `node` has delivered more than its clients had added.
 fn twice(node: &str, reader: &str, adds: &[Add], received: &[(&SentDelta, Time)]) -> Vec<Clue> {
     let mut received = received.to_vec();
     received.sort_compact_by_key(|(sent, at)| (sent.sent, *at));

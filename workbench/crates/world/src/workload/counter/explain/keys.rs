@@ -202,11 +202,10 @@ impl Keys {
         let (HeldNumber { value, by, since }, wrote) = (before.as_ref()?, (*wrote)?);
         let value = (*value)?;
         let open = || adds.iter().filter(|add| add.is_open(*sent, *at));
-        // This write replaced `value` with `wrote`, say 5 with 7. If an add of 2 is in progress, that add is a `rival`
-        // explanation: the node probably just computed 5 + 2, and nothing was lost.
+        // Suppose that this write replaced 5 with 7 while an add of 2 was in progress. The node probably computed
+        // 5 + 2, so nothing was lost. We call such an add a *rival*, because it explains the write without a bug.
         //
-        // But if this node wrote the 5 itself after the add started, the 5 may already include the add. Then we keep
-        // checking, unless there is a second rival.
+        // We doubt a lone rival if this node wrote the 5 after the add started. The 5 may already include that add.
         let mut on_top = open().filter(|add| value.checked_add(add.delta) == Some(wrote));
         let (rival, has_more) = (on_top.next(), on_top.next().is_some());
         if has_more || rival.is_some_and(|add| by != node || add.invoked > *since) {
@@ -222,8 +221,8 @@ impl Keys {
                 |add: &Add| add.invoked <= known.sent && read.checked_add(add.delta) == Some(wrote);
             open().any(is_based_on_it).then_some((read, known.sent))
         })?;
-        // A rival can be a coincidence. Suppose that adds of 1 and 2 both read 0, and then write 1 and 2. The second
-        // write looks like 1 + 1, but is really 0 + 2. Rule out such a coincidence before trusting the rival.
+        // Trust the rival, unless the overwritten value already included it. For example, adds of 1 and 2 both read 0.
+        // One writes 1, and the other then writes 2. The second write looks like 1 + 1, but it is really 0 + 2.
         if rival.is_some_and(|add| read.checked_add(add.delta) != Some(value)) {
             return None;
         }
@@ -296,7 +295,6 @@ impl CountedKey {
         before
     }
 
-    /// The key's value at `time`, or `None` if the key did not exist.
     fn at(&self, time: Time) -> Option<&HeldNumber> {
         self.held[..self.held.partition_point(|held| held.since <= time)].last()
     }

@@ -30,8 +30,8 @@ pub fn balance(to: &str, accounts: Vec<Account>) -> Vec<Clue> {
         let other = off.map_or(0, |(_, off)| off + shortfall(losses));
         differences.push((off, other, due));
     }
-    // A mismatch isn't always a bug, because one node may be relaying another node's adds. That is possible if one node
-    // forwards too much and another too little, or if a total is unknown. Then report only `losses`.
+    // A mismatch isn't always a bug. If n0 forwards too much and n1 too little, n0 may be relaying n1's adds. We also
+    // can't rule out relaying if a node's total is unknown. In both cases, report only the overwritten updates.
     let is_any = |holds: fn(i128) -> bool| differences.iter().any(|(_, other, _)| holds(*other));
     let is_clear = differences.iter().all(|(off, ..)| off.is_some())
         && !(is_any(|other| other > 0) && is_any(|other| other < 0));

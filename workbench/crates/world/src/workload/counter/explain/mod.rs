@@ -159,8 +159,8 @@ impl Trail<'_> {
         })
     }
 
-    /// Describes the duplicated `cas` requests that explain the wrong sum, possibly together with `clues`. When the
-    /// network duplicates a `cas`, one copy can succeed while the sender gets an error for the other copy.
+    /// When the network duplicates a `cas`, one copy can succeed while the sender gets an error for the other copy.
+    /// This function describes such requests if they help to explain the wrong sum.
     fn duplicated_adds(
         &self,
         wrong: &WrongSum,
@@ -206,7 +206,7 @@ impl Trail<'_> {
     }
 }
 
-/// Returns a clue if the node's sum decreased. An earlier sum that was impossibly high doesn't count.
+/// Returns a clue if the node's sum decreased. Ignores earlier reads that returned more than the highest valid sum.
 fn went_back(
     wrong: &WrongSum,
     results: &CounterResults,

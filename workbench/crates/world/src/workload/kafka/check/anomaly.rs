@@ -190,12 +190,12 @@ impl LogAnomaly<'_> {
     }
 }
 
-/// A poll with more messages than this is abbreviated in `results.edn`. A final poll returns every message of the run,
-/// so without this limit the file would repeat all those messages for each anomaly that refers to the poll.
+/// Polls with more messages than this are abbreviated in `results.edn`. A final poll returns every message of the run.
+/// Without a limit, the file would repeat all those messages for each anomaly that refers to that poll.
 const LONG_POLL: usize = 1_000;
 
-/// Formats an operation as Jepsen does. For a poll with more than `LONG_POLL` messages, omits the value and adds the
-/// number of messages as `:messages`. The messages themselves are in `history.json`, in the event with the same index.
+/// Formats an operation as Jepsen does, but shows only the number of messages for a long poll. To see the messages
+/// themselves, look up the operation's index in `history.json`.
 fn operation(operation: &LogOperation) -> Edn {
     let event = operation.completion;
     let messages: usize = operation.polled().iter().map(|(_, entries)| entries.len()).sum();
@@ -227,7 +227,7 @@ pub struct WrongCommit<'a> {
 pub struct Commit<'a> {
     /// The poll that led to the commit. The poll completes as `ok` only once the commit is acknowledged.
     pub poll: &'a LogOperation<'a>,
-    /// The committed offset. If the poll's outcome is unknown, this is the lowest offset that it could have committed.
+    /// The committed offset. If the poll's outcome is unknown, the exact offset is unknown, and this is a lower bound.
     pub offset: i64,
 }
 

@@ -8,10 +8,10 @@ use crate::compact::CollectCompact;
 use crate::record::history::{Kind, Process};
 use crate::workload::kafka::log_history::{LogAction, LogHistory, LogOperation};
 
-/// Finds replies that list a wrong committed offset. A node may list either the latest commit or the highest commit.
+/// Finds replies with a wrong committed offset. A node is allowed to return the latest commit or the highest commit.
 ///
-/// When clients commit concurrently, there are several candidates for the latest commit. A listed offset is too low if
-/// it is below every candidate. It is too high if no client committed that far.
+/// When clients commit concurrently, any of several commits could be the latest. An offset is too low if it is below
+/// all of them. An offset is too high if no client committed that far.
 pub fn find<'a>(history: &'a LogHistory<'a>) -> Vec<LogAnomaly<'a>> {
     let listings = history.operations.iter().filter_map(|assign| match &assign.action {
         LogAction::Assign { keys, committed: Some(listed) } => Some((assign, keys, listed)),
@@ -30,7 +30,7 @@ pub fn find<'a>(history: &'a LogHistory<'a>) -> Vec<LogAnomaly<'a>> {
     wrong
 }
 
-/// Checks a `listed` offset against all `commits` of its key, which are in order of completion.
+/// Checks the offset that a node returned for one key. `commits` holds that key's commits, in order of completion.
 fn judge<'a>(
     assign: &'a LogOperation<'a>,
     listed: Option<i64>,

@@ -61,8 +61,8 @@ impl<'a> KnownLog<'a> {
         }
     }
 
-    /// The index of a message. A faulty log may have the message at several offsets, and then the highest index wins.
-    /// If several messages share an offset, that offset counts only for the first message.
+    /// The index of a message. If a faulty log has the message at several offsets, returns the highest index.
+    /// An offset that holds several messages is treated as if it held only the first of them.
     pub fn index(&self, message: &LogMessage) -> Option<usize> {
         let indices = self.indices.get(message)?;
         indices.iter().rev().copied().find(|index| self.offsets[*index].1[0] == message)

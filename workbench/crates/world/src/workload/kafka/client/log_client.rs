@@ -125,8 +125,8 @@ impl Client for LogClient {
         }
     }
 
-    /// An `assign` changes nothing in the cluster, so a failed `assign` is always `Fail`. A failed send or poll may
-    /// have taken effect (a poll commits offsets), so the error determines the outcome.
+    /// An `assign` changes nothing in the cluster, so a failed `assign` is always `Fail`. A send appends a message
+    /// and a poll commits offsets. These operations are `Fail` only if the error shows that they had no effect.
     fn after_failure(&mut self, request: &Request, failure: &Failure) -> Kind {
         if request.f == "assign" { Kind::Fail } else { failure.ending() }
     }

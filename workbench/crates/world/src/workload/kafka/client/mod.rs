@@ -77,9 +77,8 @@ impl LogSession {
         }
     }
 
-    /// Assigns `key` to a client. One time in three, the client also gets all keys in `unassigned`, so that their
-    /// messages are polled. Maelstrom instead inspects the replies to find keys with unread messages, but our choice of
-    /// operations must not depend on replies.
+    /// Assigns `key` to a client. Sometimes adds the keys in `unassigned`, so that their messages get polled.
+    /// Maelstrom finds such keys by inspecting replies, but our choice of operations must not depend on replies.
     fn assign(&mut self, key: u32, rng: &mut StdRng) -> Request {
         let takes_all = rng.random_ratio(1, 3);
         let mut keys =

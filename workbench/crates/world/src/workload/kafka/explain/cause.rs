@@ -9,7 +9,7 @@ use crate::workload::kafka::check::anomaly::{LogAnomaly, LogFault};
 use crate::workload::kafka::check::known_log::KnownLog;
 use crate::workload::kafka::message::LogMessage;
 
-/// How many offsets to inspect for signs of rounding. The sample starts at the offset that has several messages.
+/// How many offsets to inspect for signs of rounding.
 const SAMPLE: usize = 32;
 
 /// Describes the cause of an anomaly in the `log` of `key`, if we recognise the cause.
@@ -32,8 +32,8 @@ pub fn find(
             let mut all = duplicated.iter().filter(|cas| during_send.contains(&cas.sent));
             all.find(|cas| stores(cas, key, message)).map(DuplicatedCas::in_words)
         }
-        // If a message is stored at several offsets, the checker uses only one of them. A poll may have returned the
-        // message at a different offset. The checker can then report a skip, even if the poll went from offset 8 to 9.
+        // A duplicated message can make a correct poll look as if it skipped offsets. The checker assigns each message
+        // a single offset, but the poll may have returned a copy from another offset.
         LogFault::Jump { from, to, .. } => {
             let is_duplicated =
                 |message: &&LogMessage| log.indices.get(*message).is_some_and(|all| all.len() > 1);

@@ -29,8 +29,7 @@ pub struct LogExcerpt {
 }
 
 impl LogExcerpt {
-    /// Creates the excerpt around the `wrong` offsets. It has one row per poll in `polls`, or one row per node if
-    /// `polls` is empty.
+    /// Creates the excerpt around the offsets in `wrong`, with one row per poll, or per node if `polls` is empty.
     pub fn new(
         key: usize,
         wrong: BTreeSet<i64>,

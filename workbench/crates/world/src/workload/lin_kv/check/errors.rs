@@ -8,7 +8,7 @@ use super::key_history::{KeyAction, KeyOperation};
 use crate::error_code::ErrorCode;
 use crate::record::history::Kind;
 
-/// Yields each operation that got error 20 or 22. If an earlier operation disproves the error, yields that too.
+/// Yields each operation that got error 20 or 22, paired with an earlier operation that disproves the error, if any.
 pub fn judge<'a, 'h>(
     operations: &'a [KeyOperation<'h>],
 ) -> impl Iterator<Item = (&'a KeyOperation<'h>, Option<&'a KeyOperation<'h>>)> {

@@ -8,8 +8,7 @@ use crate::record::history::Kind;
 use crate::workload::lin_kv::check::key_history::{KeyAction, KeyOperation};
 use crate::workload::lin_kv::check::search::{SearchOutcome, search};
 
-/// To shrink a contradiction, `find` removes some results and searches for a linearization of the rest. This is the
-/// step limit for each of those searches. If a search reaches the limit, `find` puts the removed results back.
+/// The step limit for each search in `is_contradiction`. If a search reaches it, we assume there is no contradiction.
 const MAX_STEPS: u64 = 2_000;
 
 /// A set of results that can't all be true. The fields identify operations by their index in the key's history.

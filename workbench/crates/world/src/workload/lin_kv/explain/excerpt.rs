@@ -20,7 +20,8 @@ pub enum Excerpt<T> {
     /// The failing operation observed a value that had been overwritten. The array holds the last write of that value,
     /// and a later operation that wrote or read a different value.
     Overwritten([T; 2]),
-    /// The operations that completed last. May also include the last write of the value that the failing operation saw.
+    /// The operations that completed last. If the failing operation saw a value, the list may also include the last
+    /// write of that value.
     Recent(Vec<T>),
 }
 

@@ -32,7 +32,7 @@ pub struct ImpossibleAnswers {
     pub answers: Vec<ShownOperation>,
     /// Whether each operation started after the previous one had completed.
     pub one_by_one: bool,
-    /// An observed value that must have come from an operation in `answers`, if there is such a value.
+    /// An observed value that no operation outside `answers` can have written, if there is such a value.
     pub only_source: Option<JsonValue>,
     /// Indeterminate writes of an observed value. They may have taken effect at any time, or never.
     pub in_doubt: Vec<ShownOperation>,

@@ -46,7 +46,8 @@ impl ValuesResults {
     }
 }
 
-/// Runs the set checks. The operations named `add` must have added 0, 1, 2, … in that order.
+/// Runs the set checks. `add` is the name of the operation that adds a value, such as `broadcast`.
+/// The history must add the values 0, 1, 2, … in that order.
 pub fn check(history: &History, nodes: &NodeNames, add: &str, strict: bool) -> ValuesResults {
     let had_outages = !outages(history).is_empty();
     ValuesResults {

@@ -56,8 +56,8 @@ pub struct Element {
     /// The value's outcome.
     pub outcome: Outcome,
     /// How long a stable value took to appear, or how long a lost value survived. `None` for a never-read value.
-    /// It is measured in milliseconds, from `known` to `last_absent` (if stable) or to `last_present` (if lost).
-    /// It is zero if there is no such read, or if that read started before the value was known.
+    /// This is the time in milliseconds from `known` to a read: `last_absent` for a stable value, and `last_present`
+    /// for a lost value. The latency is zero if that read doesn't exist, or started before the value was known.
     pub latency: Option<u64>,
     /// The first event that proved the value was in the set: an acknowledgement or a read.
     pub known: Option<usize>,

@@ -77,7 +77,6 @@ impl Holder {
 /// holds a number that no client has added yet.
 pub struct SentValues<'a> {
     nodes: &'a NodeNames,
-    /// When clients sent each value.
     added_at: &'a [Time],
     fields: FieldIds,
     /// The fields that hold something other than values.
@@ -99,8 +98,8 @@ impl SentValues<'_> {
     /// Scans `journal`, the record of all messages, for copies of the values in `misses`. `added_at` says when clients
     /// sent each value.
     ///
-    /// `watched` lists the values that may never have been forwarded, each with its holder. If a holder sent a message
-    /// that could have carried its value, that entry is removed. The remaining entries are stored in `unsent`.
+    /// `watched` maps some values to the nodes that held them. The scan checks whether each node forwarded its value.
+    /// If none of the node's messages could have carried the value, the entry is stored in `unsent`.
     pub fn read<'a>(
         nodes: &'a NodeNames,
         added_at: &'a [Time],

@@ -96,10 +96,10 @@ impl Reason for MissingValue {
         paragraph
     }
 
-    /// If the value was never sent to a node, an outage may be the reason. The suspects are that node and the node that
-    /// the client contacted. Outages after the client's request are ignored.
+    /// If the value was never sent to a node, we suspect that node and the node that got the client's request.
     ///
-    /// An `opaque` node may have received the value in encoded form, so its outages count until its last read.
+    /// An `opaque` node may have received the value in encoded form and lost it later. So for such a node, we consider
+    /// all outages up to its last read.
     fn suspects(&self) -> Vec<(String, Time)> {
         let unsent = self
             .lacking

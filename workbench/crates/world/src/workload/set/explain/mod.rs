@@ -77,12 +77,13 @@ pub struct MissingOn {
     /// Evidence that this node once had the value, or at least that a client sent the value to this node.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub forgot: Option<Proof>,
-    /// The first kill since the node last had the value. It may have erased the value. Kills after `read` don't count.
+    /// The kill that may have erased the value. This is the first kill between two moments: when the node was last
+    /// known to have the value, and when its last successful read started.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kill: Option<Outage>,
-    /// How many messages carried the value to the node. Each such message is a *copy*. A duplicate made by the network
-    /// (`--duplicate`) is another copy. If no message clearly carried the value, possible matches are counted instead:
-    /// messages with the value's digits inside a string or a float.
+    /// How many *copies* of the value were sent to the node. A copy is a message that carries the value. If the network
+    /// duplicates such a message, there are two copies. If no message clearly carried the value, this is the number of
+    /// messages that might have carried it. For example, the string `"v17"` might stand for the value 17.
     pub sent: usize,
     /// How many of these copies were delivered before the read started.
     pub delivered: usize,
@@ -128,9 +129,8 @@ fn is_zero(count: &usize) -> bool {
     *count == 0
 }
 
-/// Explains the values that were lost, and the "incomplete" values, which are only missing from some nodes. The
-/// explanation starts with one value of each kind. `add` is the name of the operation that adds a value. `journal` is
-/// the record of all messages, and is read only if values are missing.
+/// Explains the values that were lost, and the values that are missing from only some nodes.
+/// `add` is the name of the operation that adds a value. `journal` is the record of all messages.
 pub fn explain(
     nodes: &NodeNames,
     history: &History,

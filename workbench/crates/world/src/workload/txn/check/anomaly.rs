@@ -39,8 +39,8 @@ pub enum Anomaly {
     MissingWrite,
     /// A key whose final reads differ between nodes. Maelstrom makes no final reads.
     Diverged,
-    /// An acknowledged write that was lost: the final reads return a value that is provably older than the write. For
-    /// example, the node that executed the write had already read that value.
+    /// An acknowledged write that was lost: the final reads return a provably older value. For example, a node reads 1
+    /// and then writes 2, but the final reads return 1.
     LostWrite,
     /// The dependency graph has no edges between transactions, so there is nothing to check.
     EmptyGraph,

@@ -11,8 +11,8 @@ use super::anomaly::{CycleKind, TransactionOrder};
 use super::graph::{Graph, Relation};
 use crate::compact::{CollectCompact, SortCompact};
 
-/// The search for a shortest cycle gives up after following this many edges. It may then miss a [`OneOverwritten`]
-/// cycle. Cycles of the other kinds are still detected by a separate fast test, but without an example.
+/// The search for a shortest cycle gives up after following this many edges. A [`OneOverwritten`] cycle may then go
+/// undetected. For the other kinds, we only lose the example, because a separate fast test proves that a cycle exists.
 const MAX_EDGES: usize = 1_000_000;
 
 /// A cycle's kind, and which ordering edges it uses: process order, real-time order, or neither (`None`).
@@ -70,7 +70,6 @@ struct Component<'a> {
 }
 
 impl<'a> Component<'a> {
-    /// Builds the component of `nodes`. `indices` maps graph nodes to indices in the component.
     fn new(
         graph: &Graph,
         transactions: usize,
@@ -182,7 +181,7 @@ impl<'a> Component<'a> {
 struct Walk {
     kind: CycleKind,
     order: Option<TransactionOrder>,
-    /// For each pair of node and state, the `start` of the last call to `cycle` that visited the pair.
+    /// The visited set, indexed by node and state. To avoid clearing it, each search marks entries with its start node.
     seen: Vec<Option<usize>>,
     edges: usize,
 }

@@ -31,17 +31,16 @@ pub enum Evidence {
     Altered(usize),
     /// A read of a value that no client wrote.
     Unwritten(StepId),
-    /// A read that returned null, although `writer` had written the key. The reader's node could have known of the
-    /// write from the time `since`. Normally, `since` is when the write was acknowledged. If a partition or an outage
-    /// may have delayed replication, `since` is when that fault ended.
+    /// A read that returned null, although `writer` had written the key. `since` is normally the time when the write
+    /// was acknowledged. If a partition or an outage may have delayed replication, it is the end of that fault instead.
     Missing { read: StepId, writer: usize, since: Time },
     /// The node `reader` returned many values, but none that was written at the node `writer`.
     NeverShown { writer: usize, reader: usize },
     /// The nodes disagree on `key`. `reads` holds each node's final read of the key.
     Diverged { key: KeyId, reads: Vec<StepId> },
-    /// An acknowledged write, `lost`, that is missing from the final `reads`. For a register, we must also show that
-    /// the final value didn't simply overwrite it. The step `known` shows this: the write's node had already read or
-    /// written the final value in that step. `known` is `None` if the final value is a list or null.
+    /// The write `lost` was acknowledged, but is missing from the final `reads`. `known` is an earlier step at the same
+    /// node that read or wrote the final value. That step proves that the final value didn't simply overwrite `lost`.
+    /// If the final value is a list or null, no such proof is needed and `known` is `None`.
     LostWrite { key: KeyId, lost: StepId, known: Option<StepId>, reads: Vec<StepId> },
     /// The anomaly is certain, but there is no example to show.
     Certain,

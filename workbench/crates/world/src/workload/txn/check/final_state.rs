@@ -105,11 +105,10 @@ struct EndedRun<'a> {
     writes: Vec<Vec<Write>>,
     /// The step that wrote each value. `None` if no step wrote the value, or if several steps did.
     writers: Vec<Option<StepId>>,
-    /// When each transaction was first seen, as an event index. A transaction is seen when another transaction reads
-    /// one of its writes and completes.
+    /// For each transaction, the index of the first event in which another transaction returned one of its writes.
     seen: Vec<Option<usize>>,
-    /// Maps `(value, node)` to the first successful step that read or wrote the value at the node. Covers only the
-    /// values that final reads returned.
+    /// Maps `(value, node)` to the first successful step that read or wrote the value at that node.
+    /// A value is included only if a final read returned it.
     known: BTreeMap<(ValueId, usize), StepId>,
 }
 

@@ -24,7 +24,7 @@ pub struct ModelJudgement {
     pub also_ruled_out: BTreeSet<Model>,
 }
 
-/// Which edges the graph needs in order to check all `models`: real-time edges, process edges, or neither (`None`).
+/// The order of transactions that must be added to the dependency graph to check `models`, if any.
 pub fn order(models: &[Model]) -> Option<TransactionOrder> {
     let any_implies = |weakest| models.iter().any(|model| model.implies(weakest));
     match () {
@@ -51,7 +51,7 @@ pub fn judge(
     let mut reported: Vec<Anomaly> = found().filter(|anomaly| is_forbidden(*anomaly)).collect();
     let is_invalid = !reported.is_empty();
     reported.extend(found().filter(|anomaly| *anomaly == Anomaly::EmptyGraph));
-    // Elle, Jepsen's transaction checker, reports an unfinished search for cycles only if the objects are lists.
+    // The search for cycles may have hit its limit. Report that only for lists, as Jepsen's checker Elle does.
     let is_undecided = objects == Objects::Lists
         && !is_invalid
         && found().any(|anomaly| anomaly == Anomaly::SearchLimit)

@@ -49,8 +49,8 @@ const WITHOUT_SNAPSHOTS: [Model; 6] = [
 ];
 
 impl Levels {
-    /// Finds the strongest models that a history satisfies. Pass the same `models` that you used to create `analysis`.
-    /// They determine whether the analysis checked process order or real-time order.
+    /// Finds the strongest models that a history satisfies. `analysis` must have been created with the same `models`,
+    /// because the models tell this function which anomalies the analysis looked for.
     pub fn of(analysis: &Analysis, objects: Objects, models: &[Model]) -> Levels {
         let Analysis { transactions, anomalies, contradiction } = analysis;
         let is_ruled_out =

@@ -72,7 +72,8 @@ pub struct TransactionResults {
     pub levels: OnceLock<Levels>,
     /// A description of the final reads, if there were any.
     pub final_reads: Option<String>,
-    /// The longest time that a node kept returning null for a key after it could have known of a write to the key.
+    /// The staleness of the worst stale read. A read is stale if it returns null for a key that was already written.
+    /// Staleness is measured from the moment when the node could first have known of the write.
     pub staleness: Duration,
     /// Pairs of nodes that seem not to replicate. For example, `("n0", "n1")` means that clients wrote values at n0,
     /// but n1 never returned any of them, although n1 returned many other values.

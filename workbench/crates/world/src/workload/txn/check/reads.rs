@@ -17,8 +17,9 @@ pub struct Hidden {
 #[derive(Debug, Clone, Copy)]
 pub struct HiddenWriter {
     transaction: usize,
-    /// Whether the writer may read its own value. It normally may. The exception comes from Jepsen's checker Elle:
-    /// if a request overwrites the value but the reply omits the overwrite, reading the value is an intermediate read.
+    /// Whether the writer is allowed to read its own value. This is normally true, with one exception. Suppose that a
+    /// request writes 1 and then 2 to a key, but the reply omits the second write. If that transaction reads 1, we
+    /// report an intermediate read, as Jepsen's checker Elle does.
     may_read: bool,
 }
 

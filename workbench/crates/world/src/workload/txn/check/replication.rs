@@ -19,22 +19,23 @@ use crate::workload::txn::objects::Objects;
 /// This default affects only `Replication::never_shown`. Without the flag, stale reads aren't anomalies.
 const MAX_STALENESS: Duration = Duration::from_secs(1);
 
-/// A reader is reported in `never_shown` only if it has returned at least this many values on a healthy network.
+/// How many values a node must return on a healthy network before it can be listed as a reader in `never_shown`.
 const MIN_READS: usize = 100;
 
 /// The results of the replication check.
 #[derive(Debug, Default)]
 pub struct Replication {
-    /// Replies that differ from their requests, reads of values that no client wrote, and reads that missed a write.
+    /// The anomalies found, grouped by kind.
     pub anomalies: Vec<(Anomaly, Vec<Evidence>)>,
-    /// The longest time that a node kept returning null for a key after it could have known of a write to the key.
+    /// The longest replication lag seen. A node lags if it returns null for a key that has been written.
+    /// See [`Evidence::Missing`] for when the lag starts.
     pub staleness: Duration,
     /// Pairs of nodes `(writer, reader)` in which the reader returned many values, but none from the writer.
     pub never_shown: Vec<(usize, usize)>,
 }
 
-/// Checks that replies match their requests, and that reads return only values that clients wrote. If `max_staleness`
-/// is given, also checks that a node stops returning null for a written key in time. See [`Evidence::Missing`].
+/// Checks that replies match their requests, and that reads return only values that clients wrote.
+/// If `max_staleness` is given, it limits how long a node may return null after a write. See [`Evidence::Missing`].
 pub fn check(
     history: &History,
     transactions: &Transactions,

@@ -158,8 +158,8 @@ impl Transaction {
 fn micro_operations(known: &mut Known, event: &Event, lists: bool) -> Vec<MicroOperation> {
     let json = match &event.value {
         Value::Json(json) => Cow::Borrowed(json),
-        // Parsing rounds huge integers to floats. That is harmless: clients never write floats, so a rounded number
-        // can't be mistaken for a value that a client wrote.
+        // A huge integer is parsed as a float and loses precision. That is harmless: clients never write floats, so
+        // the float can't be mistaken for a value that a client wrote.
         Value::Text(text) => {
             Cow::Owned(serde_json::from_str(&text.to_string()).unwrap_or_default())
         }

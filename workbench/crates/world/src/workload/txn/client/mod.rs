@@ -48,7 +48,7 @@ impl TransactionSession {
         loop {
             let is_read = is_read_only || rng.random_bool(0.5);
             let index = std::iter::repeat_with(|| rng.random_bool(0.5)).position(|is_here| is_here);
-            // `index` counts from the end of the pool, and has no upper limit. If it is too large, choose again.
+            // Go back `index` keys from the last key. If the pool is too short for that, choose again.
             let Some(index) = index.and_then(|index| self.pool.len().checked_sub(index + 1)) else {
                 continue;
             };
@@ -94,7 +94,7 @@ impl Session for TransactionSession {
         }
     }
 
-    /// Returns smaller transactions for shrinking. Each either keeps just one step, or removes just one step.
+    /// Returns candidates for shrinking: each step by itself, and the transaction with one step removed.
     fn smaller(&self, request: &Request) -> Vec<Json> {
         let steps = request.value.as_ref().and_then(Json::as_array).map_or(&[][..], Vec::as_slice);
         let alone = steps.iter().map(|step| json!([step])).filter(|_| steps.len() > 1);

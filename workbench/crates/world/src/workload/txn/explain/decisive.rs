@@ -10,9 +10,9 @@ use crate::workload::txn::check::transaction::{
 };
 
 impl Transactions {
-    /// Chooses the list elements to show when explaining `evidence`. `named` lists the transactions being explained.
-    ///
-    /// Shows the elements that the explanation mentions, and the first difference between lists of the same key.
+    /// Chooses the list elements to show when explaining `evidence`. An element is chosen if the explanation mentions
+    /// it, or if it is the first difference between two lists of the same key.
+    /// The slice `named` holds the indices of the transactions that appear in the explanation.
     pub(super) fn decisive(&self, evidence: &Evidence, named: &[usize]) -> BTreeSet<ValueId> {
         let mut steps: Vec<&MicroOperation> =
             named.iter().flat_map(|index| self.all[*index].steps()).collect();

@@ -21,7 +21,8 @@ use crate::workload::kafka::message::{
     LogMessage, read_committed, read_offset, read_polled, read_sent,
 };
 
-/// Formats an argument or a result: `send 5 to key 1`, `offset 0`, `1: 5 at 0, 6 at 1`.
+/// Formats an operation's argument or result. For example, a poll that returned messages 5 and 6 of key 1, at offsets
+/// 0 and 1, becomes `1: 5 at 0, 6 at 1`.
 pub fn value(value: &Value) -> String {
     if let Some(offset) = read_offset(value) {
         return format!("offset {offset}");
@@ -61,7 +62,7 @@ impl Reason for BrokenLog {
         paragraph
     }
 
-    /// A node can lose a message at any point in the run. So if a message is missing, every outage is a suspect.
+    /// If a message is missing, a kill or pause at any time in the run may be the cause, hence `Time::MAX`.
     fn suspects(&self) -> Vec<(String, Time)> {
         let mut suspects: Vec<_> =
             self.answers.iter().map(|answer| (answer.node.clone(), answer.at)).collect();

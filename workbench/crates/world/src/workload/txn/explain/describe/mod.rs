@@ -224,7 +224,7 @@ impl Explainer<'_> {
 
     /// Describes why the transaction named `before` must precede the one named `after`.
     fn link(&self, link: &Dependency, before: &str, after: &str) -> String {
-        // These are closures because a transaction may have no steps. Describing a missing step would panic.
+        // Describe the steps lazily, because `did` would panic if a transaction has no steps.
         let (first, next) = (|| self.did(link.before), || self.did(link.after));
         let written = |step: StepId| match &self.transactions().micro_operation(step).access {
             Access::Write(value) => self.value(*value),
