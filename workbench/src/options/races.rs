@@ -48,7 +48,8 @@ const TURNS: [Race; 14] = [
 const TIMEOUTS: [u64; 6] = [200, 300, 400, 600, 1_000, 2_000];
 
 impl Options {
-    /// Whether the flags allow races. A `--rate` that comes after `--draw` is fixed, and so rules out races.
+    /// Whether the flags allow races. A race schedules its own requests, so it can't run if the user has fixed the
+    /// rate.
     pub(super) fn draws_races(&self) -> bool {
         self.added().consensus
             && self.draws_churn()

@@ -57,8 +57,8 @@ impl Options {
     pub(crate) fn settings(&self, seed: u64) -> Vec<(String, String)> {
         let seed = (seed != DEFAULT_SEED).then_some(seed);
         let mut options = Options { seed, ..self.clone() };
-        // In a scenario, `--consensus` does just one thing: it requires reads to find every key that has been written.
-        // Omit the flag if it doesn't add that rule to this run.
+        // In a scenario, `--consensus` only requires reads to find every written key. Omit the flag where it has no
+        // effect: if the workload isn't `lin-kv`, or if `--no-cas` already requires this.
         options.added_mut().consensus = self.requires_keys();
         let mut given = given(&options);
         given.insert(workload_flag::NAME.into(), self.workload().name().into());

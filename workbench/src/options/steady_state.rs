@@ -36,8 +36,8 @@ impl Options {
         (self.added_mut().max_downtime, self.added_mut().minority_links) = (None, None);
     }
 
-    /// With `--churn`, decides whether to run the downtime check for this seed. If the check runs, random latency is
-    /// turned off before it starts. Otherwise, a few slow messages in a row would look like downtime.
+    /// With `--churn`, decides whether to run the downtime check for this seed. Random latency is turned off before the
+    /// check starts, because a few slow messages in a row would look like downtime.
     pub(super) fn draw_downtime_check(&mut self, seed: u64) {
         let is_chosen = match self.added().race {
             Some(race) => race == Race::SlowElection,

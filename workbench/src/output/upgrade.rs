@@ -127,9 +127,9 @@ pub fn is_scenario(introduction: &str) -> bool {
     introduction.contains(": a scenario of ")
 }
 
-/// The availability that the run required, according to `--availability` in its command line.
-/// `make` can set that flag without showing it. If the flag is missing but the availability check failed, we assume
-/// `total`, so that the check fails again.
+/// The availability that the run required, according to `--availability` in its command line. A recorded `make` command
+/// may not mention that flag. If the flag is missing but the availability check failed, we assume `total`, so that
+/// rechecking the run gives the same verdict.
 fn demanded(command: &str, results: &FirstResults) -> Option<String> {
     let value = command
         .rsplit_once("--availability")

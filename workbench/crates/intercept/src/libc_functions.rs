@@ -217,7 +217,7 @@ fn monotonic_time(system: &dyn System) -> std::time::Duration {
 /// By default, mimalloc reads the clock to decide when to free memory. Every read advances the simulated clock a
 /// little, so a node's time would depend on the state of the heap.
 ///
-/// This function takes effect before any node runs, because tokio reads the simulated clock while it builds a runtime.
+/// Called when the simulated clock is first read. Tokio reads it while building a runtime, before any node runs.
 #[cfg(feature = "mimalloc")]
 fn stop_allocator_from_reading_the_clock() {
     use mimalloc as _;

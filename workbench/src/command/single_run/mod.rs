@@ -208,8 +208,8 @@ fn write_and_judge(
     // A run that ended early gets no verdict, but its record is still stored.
     if let Err(error) = outcome {
         run.write_record_with(PlanSource::of(options), store)?;
-        // The report is rendered below, from the stored files. Its list of events needs the nodes' activity, which is
-        // only in memory, so store that list first.
+        // Write `story.txt` (the report's list of events) now, because it needs data that is only in memory.
+        // `print_what_is_left` then renders the report from the stored files.
         store_story(&run, store)?;
         print_what_is_left(store, &error, options, console);
         let is_shrinkable =

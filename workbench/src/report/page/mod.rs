@@ -50,7 +50,7 @@ const SENTENCE: usize = 1000;
 /// The style sheet that defines the colours of all pages.
 pub const THEME: &str = include_str!("theme.css");
 
-/// The style sheet of the pages in a store.
+/// The style sheet for the pages in the `store/` folder.
 pub(super) const STYLE: &str = concat!(include_str!("theme.css"), include_str!("page.css"));
 const SCRIPT: &str = include_str!("page.js");
 

@@ -41,7 +41,7 @@ impl Case {
 impl<J: Judge> Search<J> {
     /// Tries to give a [chaotic](Case::is_chaotic) run a constant latency, which makes its timing less fragile.
     ///
-    /// Outages make shrinking slow. So if the run failed because too few requests succeeded, we try to remove them.
+    /// If too few requests succeeded, first try the run without outages, because outages make shrinking slow.
     pub fn make_latency_constant(&mut self) -> Result<(), Over> {
         if !self.best.is_chaotic() {
             return Ok(());
@@ -87,9 +87,9 @@ impl<J: Judge> Search<J> {
 
     /// Runs `case` with the same slow messages as the best run, and keeps the case if it fails.
     ///
-    /// The two runs may send different messages, so we have to guess which ones to delay. The first guess matches
-    /// messages by link and send time. For a small run, we then try earlier messages that were sent at the same
-    /// instant. Our last guess for a small run matches messages by their position on the link.
+    /// The two runs may send different messages, so we have to guess which ones to delay. First we match messages by
+    /// link and send time. For a small run, we then try other messages that were sent at that instant, and finally
+    /// match messages by their position on the link.
     pub fn keep_if_fails_as_slow(&mut self, case: Case) -> Result<bool, Over> {
         let mut delays = self.named_delays();
         if delays.is_empty() || case == self.best {

@@ -58,7 +58,7 @@ impl<J: Judge> Search<J> {
     /// to list its candidates.
     pub fn run(&mut self, first: &Recording) -> Result<(), Over> {
         self.remember(first);
-        // If liveness is checked, assume that the nodes send messages such as heartbeats even when they are idle.
+        // Simulated time is expensive if idle nodes send heartbeats. Assume that they do if liveness is checked.
         self.is_time_expensive =
             self.best.options.added().liveness.is_some() || self.best.is_chaotic();
         self.narrow(first)?;

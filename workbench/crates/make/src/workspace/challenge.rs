@@ -8,10 +8,10 @@ pub struct Challenge {
     pub name: String,
     /// The flags of `workbench test`, separated by spaces. Performance targets, such as `--max-latency`, come last.
     pub flags: String,
-    /// What a user's stage is based on. `None` for the tutorial's challenges.
+    /// The name of the challenge that a user's stage is based on. `None` for the tutorial's challenges.
     ///
-    /// For example, a stage with `flags = "$(echo)"` is based on `echo`. If its flags don't refer to a challenge, the
-    /// key `previous` in its `Cargo.toml` gives the name. Without that key, the stage is based on itself.
+    /// The name comes from the stage's flags: `flags = "$(echo)"` gives `echo`. If the flags refer to no challenge, it
+    /// comes from the `previous` key in `Cargo.toml`. If that key is missing too, it is the stage's own name.
     pub began_as: Option<String>,
 }
 

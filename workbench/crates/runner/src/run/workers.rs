@@ -22,7 +22,7 @@ pub struct Workers {
 struct Worker {
     node: usize,
     process: u64,
-    /// The number of the client's connection.
+    /// The ID of the client's connection.
     connection: u64,
     client: Box<dyn Client>,
     busy: bool,
@@ -124,7 +124,7 @@ impl Workers {
         (worker.node, worker.process)
     }
 
-    /// A worker's client, and the number of its connection.
+    /// A worker's client and connection ID.
     pub fn client(&mut self, worker: usize) -> (&mut dyn Client, u64) {
         let worker = &mut self.workers[worker];
         (&mut *worker.client, worker.connection)

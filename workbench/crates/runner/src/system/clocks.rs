@@ -27,7 +27,8 @@ pub struct Clocks {
     /// never reset, because a reset could make a sleep seem shorter than it was.
     ///
     /// The step is tiny on purpose, to expose blocking calls such as `recv_timeout`. Such a call polls the clock until
-    /// a deadline. With tiny steps that takes so long that the workbench usually reports a blocked thread.
+    /// a deadline. With tiny steps, reaching the deadline takes so long that the workbench usually reports a blocked
+    /// thread.
     monotonic_readings: u64,
     /// The last wall clock reading, measured from `EPOCH` and without any clock skew. It may be ahead of `elapsed`.
     last_wall: Duration,

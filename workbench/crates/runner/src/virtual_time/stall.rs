@@ -14,7 +14,7 @@ const UNSURE: u32 = 10;
 /// One sample of a simulation's progress.
 #[derive(Debug, Clone, Copy)]
 pub struct Look {
-    /// A progress counter. It increases whenever the event loop iterates, or a node's process takes a turn.
+    /// A progress counter. It increases whenever the simulation takes a step.
     pub rounds: u64,
     /// The thread's CPU time.
     pub worked: Duration,

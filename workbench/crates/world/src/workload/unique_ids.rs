@@ -287,11 +287,11 @@ pub struct Issued {
     pub node: String,
     /// The client process that requested the ID.
     pub process: u64,
-    /// The node's latest kill since the ID was last returned. If there was no kill, its latest pause in that time.
+    /// The node's latest outage since the previous reply with this ID. A kill takes priority over a pause.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outage: Option<Outage>,
-    /// A node that loses its counter in a kill starts again from its very first ID. If that happened after `outage`,
-    /// this field holds that first ID, as JSON.
+    /// The node's first ID, as JSON, if the node started from that ID again after `outage`. This suggests that it lost
+    /// its counter on restart.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub began_again: Option<String>,
 }

@@ -27,8 +27,8 @@ const TICK: Duration = Duration::from_millis(1);
 /// How long a restarted node may take to receive its `init` message.
 const STARTUP: Duration = Duration::from_millis(20);
 
-/// How many message delays we allow for one operation. Two round trips take four delays, and forwarding the request
-/// and its reply takes two. The last two are a safety margin.
+/// How many message delays we allow for one operation: four for two round trips, two to forward the request and its
+/// reply, and two more as a safety margin.
 const LATENCIES_PER_OPERATION: u32 = 8;
 
 /// In some rounds, the written values count down from this value.

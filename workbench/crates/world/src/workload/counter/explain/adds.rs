@@ -10,7 +10,7 @@ use crate::workload::counter::check::{self, Range, whole};
 /// An add that a client sent to a node.
 #[derive(Debug, Clone, Copy)]
 pub struct Add {
-    /// The amount to add. Even an add of zero matters: the node's write to a key-value service can erase another add.
+    /// The amount to add. Even an add of zero may cause a write, which can overwrite a concurrent add.
     pub delta: i64,
     pub invoked: Time,
     /// When the node acknowledged the add, if it did.

@@ -97,8 +97,8 @@ pub enum Clue {
         #[serde(flatten)]
         fate: Fate,
     },
-    /// Another node acknowledged an add, but the reader never learned of it. No delta that was sent after the add
-    /// reached the reader.
+    /// Another node acknowledged an add, but the reader never learned of it. The reader received none of the deltas
+    /// that were sent after that add.
     Untold {
         /// The node.
         node: String,

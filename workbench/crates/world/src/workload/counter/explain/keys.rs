@@ -221,8 +221,9 @@ impl Keys {
                 |add: &Add| add.invoked <= known.sent && read.checked_add(add.delta) == Some(wrote);
             open().any(is_based_on_it).then_some((read, known.sent))
         })?;
-        // Trust the rival, unless the overwritten value already included it. For example, adds of 1 and 2 both read 0.
-        // One writes 1, and the other then writes 2. The second write looks like 1 + 1, but it is really 0 + 2.
+        // The rival add explains the write, unless the overwritten value already included that add. For example, adds
+        // of 1 and 2 both read 0. One writes 1, and the other then writes 2. The second write looks like 1 + 1, but it
+        // is really 0 + 2.
         if rival.is_some_and(|add| read.checked_add(add.delta) != Some(value)) {
             return None;
         }

@@ -194,7 +194,7 @@ impl<'a> ValueReads<'a> {
                 None => Proof::Told(invocation.time),
             };
             let element = &set_full.elements[value];
-            // A read must contain the value only if it started after the value was first acknowledged or returned.
+            // Ignore reads that started before the value was first acknowledged or returned. They may omit the value.
             let misses = |read: &OkRead| Some(read.index) > element.known && !read.has(value);
             let lacking = self.reads.iter().filter_map(|(&reader, reads)| {
                 let last = reads.last().filter(|read| misses(read))?;

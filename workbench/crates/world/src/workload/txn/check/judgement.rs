@@ -24,7 +24,7 @@ pub struct ModelJudgement {
     pub also_ruled_out: BTreeSet<Model>,
 }
 
-/// The order of transactions that must be added to the dependency graph to check `models`, if any.
+/// Which ordering edges (real-time or process order) are needed to check `models`. `None` if neither is needed.
 pub fn order(models: &[Model]) -> Option<TransactionOrder> {
     let any_implies = |weakest| models.iter().any(|model| model.implies(weakest));
     match () {

@@ -15,8 +15,8 @@ use crate::record::outages::outages;
 use crate::time::Time;
 use crate::workload::txn::objects::Objects;
 
-/// How long a write may take to reach the other nodes on a healthy network, if `--max-staleness` is not given.
-/// This default affects only `Replication::never_shown`. Without the flag, stale reads aren't anomalies.
+/// Without `--max-staleness`, stale reads aren't anomalies. But `Replication::never_shown` still needs to know how long
+/// replication takes on a healthy network, so it assumes this duration.
 const MAX_STALENESS: Duration = Duration::from_secs(1);
 
 /// How many values a node must return on a healthy network before it can be listed as a reader in `never_shown`.

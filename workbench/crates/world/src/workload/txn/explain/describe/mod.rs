@@ -252,7 +252,7 @@ impl Explainer<'_> {
                     "No read shows the {element} that {after} appended to {key}, so it counts as later than the {last} of {before}"
                 )
             }
-            // Reads may disagree on the order of a key's elements. The longest list that was read then decides.
+            // If reads disagree on the order of a key's elements, the longest list decides.
             (Relation::WriteWrite, Objects::Lists)
                 if !self.is_shown(&[link.before, link.after]) =>
             {
