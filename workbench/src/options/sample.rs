@@ -140,8 +140,8 @@ impl Options {
     ///
     /// - The run has a scenario.
     /// - The run has a latency limit. Every randomised option would change the measured latency.
-    /// - A limit on messages, bytes or hot keys comes after `--draw`. The limit must then hold in every run, but a
-    ///   randomised run doesn't check such limits.
+    /// - A flag such as `--max-msgs-per-op` follows `--draw` on the command line. Flags after `--draw` apply to every
+    ///   run, but a randomised run doesn't check limits on messages, bytes or hot keys.
     pub(super) fn is_drawing(&self) -> bool {
         let limits_latency = self.targets.max_latency.or(self.targets.max_median_latency).is_some();
         self.may_draw("max_msgs_per_op")

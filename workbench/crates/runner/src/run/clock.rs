@@ -17,8 +17,8 @@
 //! - The event loop reads the clock at least once per [`HEARTBEAT`]. A much longer gap between two readings means that
 //!   the workbench was stopped, starved or blocked. Such a gap adds only [`MAX_STEP`] to the run time.
 //! - Once per [`WINDOW`], the event loop checks how long the threads of the workbench and the nodes waited for a CPU.
-//!   If any thread waited for more than half of the window, the clock slows down. For example, a wait of 450 ms leaves
-//!   50 ms of a 500 ms window. The run time advances by twice that remainder, which is 100 ms.
+//!   If any thread waited for more than half of the window, the clock advances by only twice the time that the thread
+//!   did not spend waiting. After a wait of 450 ms in a 500 ms window, it advances by 2 × 50 ms = 100 ms.
 //!
 //! The nodes' own clocks don't stop, so a long delay can still trigger their timeouts and retries. The total discounted
 //! time is therefore reported, and considered when the run is judged.

@@ -203,9 +203,9 @@ impl Keys {
         let value = (*value)?;
         let open = || adds.iter().filter(|add| add.is_open(*sent, *at));
         // Suppose that this write replaced 5 with 7 while an add of 2 was in progress. The node probably computed
-        // 5 + 2, so nothing was lost. We call such an add a *rival*, because it explains the write without a bug.
+        // 5 + 2, so nothing was lost. Such an add is a *rival* explanation that needs no bug, so we report nothing.
         //
-        // We doubt a lone rival if this node wrote the 5 after the add started. The 5 may already include that add.
+        // But if this node wrote the 5 after the only rival started, the 5 may include that add. Then keep looking.
         let mut on_top = open().filter(|add| value.checked_add(add.delta) == Some(wrote));
         let (rival, has_more) = (on_top.next(), on_top.next().is_some());
         if has_more || rival.is_some_and(|add| by != node || add.invoked > *since) {
