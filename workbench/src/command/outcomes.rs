@@ -9,8 +9,7 @@ use world::error::Error;
 
 use super::own_stdout::OwnStdout;
 use crate::options::Options;
-use crate::sweep::Nodes;
-use crate::sweep::{Next, Sweep};
+use crate::sweep::{Next, Nodes, Sweep};
 
 /// Simulates many runs, on all cores, and prints how each one ended
 #[derive(Args)]

@@ -112,15 +112,11 @@ mod tests {
         paths.push(sweep.path().to_owned());
         paths.push(run("broadcast"));
         // Folders are named after their start times, which may be equal here. Rename them to distinct times.
-        paths.iter().zip(0..).for_each(|(path, index)| {
-            let name = format!("20260101T00000{index}.000");
-            fs::rename(path, path.with_file_name(name)).unwrap();
-        });
-        let renamed = paths
-            .iter()
-            .zip(0..)
-            .map(|(path, index)| path.with_file_name(format!("20260101T00000{index}.000")));
-        let paths: Vec<PathBuf> = renamed.collect();
+        for (index, path) in paths.iter_mut().enumerate() {
+            let renamed = path.with_file_name(format!("20260101T00000{index}.000"));
+            fs::rename(&path, &renamed).unwrap();
+            *path = renamed;
+        }
         for (link, index) in
             [("latest", 5), ("current", 5), ("broadcast/latest", 5), ("echo/latest", 1)]
         {

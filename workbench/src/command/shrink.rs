@@ -19,14 +19,12 @@ use super::single_run::scenario_file::write_scenario;
 use super::status_line::StatusLine;
 use crate::options::Options;
 use crate::output::plan_source::PlanSource;
-use crate::process_pool::ProcessPool;
-use crate::process_pool::ProcessRun;
+use crate::process_pool::{ProcessPool, ProcessRun};
 use crate::report::index::update_index;
 use crate::shrink::parallel::{CaseRun, Confirmed, has_only_too_few_successes};
 use crate::store::Store;
 use crate::store::size::print_hint;
-use crate::sweep::Nodes;
-use crate::sweep::{Next, Sweep};
+use crate::sweep::{Next, Nodes, Sweep};
 
 /// How many seeds to try in search of a failing run, if `--seed` is not given.
 const SEEDS: u64 = 100;

@@ -119,15 +119,12 @@ impl<'a> SweepExample<'a> {
             (self.whole_run, self.rows) = (run, Some(no_smallest(why)));
             return Ok(());
         }
-        match self.nodes {
+        self.shrinking = Some(match self.nodes {
             Nodes::Simulated(program) => {
-                self.shrinking =
-                    Some(Shrinking::of_simulation(program, options, seed, Effort::Brief)?);
+                Shrinking::of_simulation(program, options, seed, Effort::Brief)?
             }
-            Nodes::Processes(pool) => {
-                self.shrinking = Some(Shrinking::of_processes(pool, options, seed, run)?);
-            }
-        }
+            Nodes::Processes(pool) => Shrinking::of_processes(pool, options, seed, run)?,
+        });
         Ok(())
     }
 

@@ -34,8 +34,7 @@ use crate::simulation::check_server;
 use crate::simulation::warnings::{clock_hint, real_clock_hint, remark_on_service_call, warnings};
 use crate::store::Store;
 use crate::store::size::print_hint;
-use crate::sweep::Nodes;
-use crate::sweep::{Next, Sweep};
+use crate::sweep::{Next, Nodes, Sweep};
 
 /// After Ctrl-C, skip the report if the sweep has more runs than this. Smaller reports render in well under a second.
 const MAX_QUICKLY_RENDERED_RUNS: u64 = 10_000;

@@ -1,7 +1,6 @@
 //! The main loop of `watch`. After each change, it starts a *round* (build, sweep and shrink), and shows the round in
 //! the terminal and on a web page.
 
-use std::future::pending;
 use std::io::{self, IsTerminal};
 use std::pin::pin;
 use std::sync::Arc;
@@ -62,10 +61,11 @@ impl Watch {
     ) -> Result<u8, Error> {
         let mut ctrl_c = CtrlC::of_process()?;
         let address = server.address();
-        let (page, mut next_requests) = match &self.lab {
-            Some(lab) => WatchPage::serve(lab.attach(server), self.begins_in_lab)?,
-            None => WatchPage::serve_without_lab(server)?,
+        let (server, has_lab) = match &self.lab {
+            Some(lab) => (lab.attach(server), true),
+            None => (server, false),
         };
+        let (page, mut next_requests) = WatchPage::serve(server, has_lab, self.begins_in_lab)?;
         let enter_page = page.clone();
         on_enter(move || enter_page.request_next())?;
         let (mut changes, when) = self.subject.watch();
@@ -105,12 +105,8 @@ impl Watch {
                         continue;
                     }
                     Some(next) = next_requests.recv() => next,
-                    error = async {
-                        match round.as_mut().await {
-                            Ok(()) => pending().await,
-                            Err(error) => error,
-                        }
-                    } => return Err(error),
+                    // If the round ends without an error, `select!` keeps waiting for the other branches.
+                    Err(error) = round.as_mut() => return Err(error),
                 }
             };
             curriculum.continue_to(&next)?;

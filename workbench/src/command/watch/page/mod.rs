@@ -66,23 +66,11 @@ impl WatchPage {
     /// Fails if a thread cannot be started.
     pub fn serve(
         server: LocalServer,
+        has_lab: bool,
         begins_in_lab: bool,
     ) -> Result<(WatchPage, mpsc::Receiver<String>), Error> {
-        WatchPage::start(server, Shown { has_lab: true, begins_in_lab, ..Shown::default() })
-    }
-
-    /// Like [`serve`](WatchPage::serve), but without the lab. Use this for a program given with `--bin`.
-    pub fn serve_without_lab(
-        server: LocalServer,
-    ) -> Result<(WatchPage, mpsc::Receiver<String>), Error> {
-        WatchPage::start(server, Shown::default())
-    }
-
-    fn start(
-        server: LocalServer,
-        shown: Shown,
-    ) -> Result<(WatchPage, mpsc::Receiver<String>), Error> {
-        let shown = Shown { token: server.token().to_owned(), ..shown };
+        let token = server.token().to_owned();
+        let shown = Shown { has_lab, begins_in_lab, token, ..Shown::default() };
         let (next_requests, receiver) = mpsc::channel(1);
         let page = WatchPage { shown: Arc::new(Mutex::new(shown)), next_requests };
         let (served, button) = (page.clone(), page.clone());

@@ -53,15 +53,9 @@ impl TransactionResults {
     fn reported(&self) -> [String; 2] {
         let mut reported = self.ranked();
         reported.retain(|anomaly| self.judgement.reported.contains(anomaly));
-        let of_flags = |is_of_flags: bool| {
-            self.count(
-                reported
-                    .iter()
-                    .copied()
-                    .filter(|anomaly| anomaly.is_forbidden_only_by_flags() == is_of_flags),
-            )
-        };
-        [false, true].map(of_flags)
+        let (by_flags, by_models): (Vec<_>, Vec<_>) =
+            reported.into_iter().partition(|anomaly| anomaly.is_forbidden_only_by_flags());
+        [by_models, by_flags].map(|group| self.count(group.into_iter()))
     }
 
     /// Describes the parts of the required models that the checker could not verify, if any.

@@ -115,13 +115,8 @@ pub fn is_altered(ok: &Transaction) -> bool {
 
 /// The index of the first step at which the reply differs from the request, or `None` if they match.
 pub fn first_mismatch(requested: &[MicroOperation], replied: &[MicroOperation]) -> Option<usize> {
-    let fits = |(requested, replied): (&MicroOperation, &MicroOperation)| match (
-        &requested.access,
-        &replied.access,
-    ) {
-        _ if requested.key != replied.key => false,
-        (Access::Write(requested), Access::Write(replied)) => requested == replied,
-        (requested, replied) => matches!((requested, replied), (Access::Read(_), Access::Read(_))),
+    let fits = |(requested, replied): (&MicroOperation, &MicroOperation)| {
+        requested.key == replied.key && requested.written() == replied.written()
     };
     let matching = requested.iter().zip(replied).take_while(|pair| fits(*pair)).count();
     (matching < requested.len().max(replied.len())).then_some(matching)

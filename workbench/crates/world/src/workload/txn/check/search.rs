@@ -8,7 +8,7 @@ use std::mem;
 use rand::RngExt;
 
 use super::anomaly::TransactionOrder;
-use super::transaction::{Access, KeyId, Transaction, Transactions, ValueId};
+use super::transaction::{Access, KeyId, MicroOperation, Transaction, Transactions, ValueId};
 use crate::compact::CollectCompact;
 use crate::random;
 use crate::record::history::Kind;
@@ -226,8 +226,5 @@ impl<'a> SerialSearch<'a> {
 }
 
 fn writes(transaction: &Transaction) -> impl Iterator<Item = ValueId> {
-    transaction.steps().iter().filter_map(|step| match step.access {
-        Access::Write(value) => Some(value),
-        Access::Read(_) => None,
-    })
+    transaction.steps().iter().filter_map(MicroOperation::written)
 }

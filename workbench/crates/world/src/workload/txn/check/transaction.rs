@@ -97,10 +97,8 @@ impl Transactions {
         for (operation, invocation, completion) in history.pairs() {
             let Process::Client(process) = invocation.process else { continue };
             let requested = micro_operations(&mut known, invocation, lists);
-            for step in &requested {
-                if let Access::Write(value) = step.access {
-                    known.values[value].writer.get_or_insert(all.len());
-                }
+            for value in requested.iter().filter_map(MicroOperation::written) {
+                known.values[value].writer.get_or_insert(all.len());
             }
             let ok = completion.filter(|completion| completion.kind == Kind::Ok);
             all.push(Transaction {
@@ -150,6 +148,16 @@ impl Transaction {
     /// Whether this transaction succeeded before `other` started.
     pub fn is_before(&self, other: &Transaction) -> bool {
         self.kind == Kind::Ok && self.completed.is_some_and(|completed| completed < other.invoked)
+    }
+}
+
+impl MicroOperation {
+    /// The value that this step writes or appends, or `None` for a read.
+    pub fn written(&self) -> Option<ValueId> {
+        match self.access {
+            Access::Write(value) => Some(value),
+            Access::Read(_) => None,
+        }
     }
 }
 

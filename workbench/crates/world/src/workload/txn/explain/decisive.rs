@@ -37,11 +37,7 @@ impl Transactions {
     }
 
     fn mentioned(&self, evidence: &Evidence) -> Vec<ValueId> {
-        let written = |step: StepId| match self.all[step.transaction].steps().get(step.step)?.access
-        {
-            Access::Write(value) => Some(value),
-            Access::Read(_) => None,
-        };
+        let written = |step: StepId| self.all[step.transaction].steps().get(step.step)?.written();
         match evidence {
             Evidence::Cycle(links) => links
                 .iter()

@@ -6,7 +6,7 @@ use super::Explainer;
 use crate::json::value::JsonValue;
 use crate::text::{ID, abbreviated, cut};
 use crate::workload::txn::check::replication::first_mismatch;
-use crate::workload::txn::check::transaction::Access;
+use crate::workload::txn::check::transaction::MicroOperation;
 
 impl Explainer<'_> {
     /// Quotes a transaction's request and reply. Adds a sentence if the reply matches another transaction's request.
@@ -26,10 +26,8 @@ impl Explainer<'_> {
             format!("but its reply was {}", quote(altered.completed)),
         ];
         // No two requests write the same value to a key, so a write in the reply identifies the request it came from.
-        let writer = altered.steps().iter().find_map(|step| match step.access {
-            Access::Write(value) => transactions.known.values[value].writer,
-            Access::Read(_) => None,
-        });
+        let mut written = altered.steps().iter().filter_map(MicroOperation::written);
+        let writer = written.find_map(|value| transactions.known.values[value].writer);
         if let Some(other) = writer.map(|writer| &transactions.all[writer])
             && first_mismatch(&other.requested, altered.steps()).is_none()
         {

@@ -189,23 +189,20 @@ impl Explainer<'_> {
     /// Describes final reads: `n0 returns key 5 = 2, written by T1, and n1 returns key 5 = null`.
     fn final_values(&self, reads: &[StepId], named: &[usize]) -> String {
         let transactions = self.transactions();
-        let mut values: Vec<(&MicroOperation, usize, Vec<String>)> = vec![];
-        for (index, read) in reads.iter().enumerate() {
+        let mut values: Vec<(&MicroOperation, StepId, Vec<String>)> = vec![];
+        for read in reads {
             let returned = transactions.micro_operation(*read);
             let node = self.nodes[transactions.all[read.transaction].node].to_owned();
             match values.iter_mut().find(|(other, ..)| *other == returned) {
                 Some((.., nodes)) => nodes.push(node),
-                None => values.push((returned, index, vec![node])),
+                None => values.push((returned, *read, vec![node])),
             }
         }
-        let values = values.into_iter().map(|(MicroOperation { key, access }, index, nodes)| {
+        let values = values.into_iter().map(|(MicroOperation { key, access }, read, nodes)| {
             let Access::Read(shown) = access else { return String::new() };
             let returns = if nodes.len() == 1 { "returns" } else { "return" };
             let (nodes, value) = (joined(nodes.into_iter(), "and"), self.shown(*key, shown));
-            let writer = self
-                .transactions()
-                .writer(reads[index])
-                .filter(|_| self.objects == Objects::Registers);
+            let writer = transactions.writer(read).filter(|_| self.objects == Objects::Registers);
             let writer = writer.map(|writer| format!(", written by {}", name_of(named, writer)));
             format!("{nodes} {returns} {} = {value}{}", self.key(*key), writer.unwrap_or_default())
         });
@@ -214,9 +211,7 @@ impl Explainer<'_> {
 
     fn is_final_value(&self, written: StepId) -> bool {
         let transactions = self.transactions();
-        let Access::Write(value) = transactions.micro_operation(written).access else {
-            return false;
-        };
+        let Some(value) = transactions.micro_operation(written).written() else { return false };
         let mut reads =
             transactions.reads().filter(|(read, ..)| transactions.all[read.transaction].is_final);
         reads.any(|(_, _, shown)| shown == [value])
