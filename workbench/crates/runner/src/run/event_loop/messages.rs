@@ -86,7 +86,11 @@ impl EventLoop<'_> {
                 }
                 self.deliver(node, envelope);
             }
-            Endpoint::Client(client) => self.answer(client, &envelope),
+            Endpoint::Client(client) => {
+                if let Err(reason) = self.answer(client, &envelope) {
+                    self.record_unexpected_reply(&envelope, reason);
+                }
+            }
             Endpoint::Service(service) => self.serve(service, &envelope),
         }
     }
@@ -114,39 +118,27 @@ impl EventLoop<'_> {
         }
     }
 
-    /// Handles a message to a client. Anything but the awaited reply is ignored or reported.
-    pub(super) fn answer(&mut self, client: u64, envelope: &Envelope) {
+    /// Handles a message to a client. Late replies are ignored. If the message is unexpected, the error says why.
+    fn answer(&mut self, client: u64, envelope: &Envelope) -> Result<(), String> {
         let written = envelope.body.get();
-        let reply = match Fields::of(&envelope.body) {
-            Ok(reply) => reply,
-            // A `RawValue` can still fail to parse, for example if a field name holds an unpaired surrogate.
-            Err(why) => {
-                return self
-                    .record_unexpected_reply(envelope, &format!("it cannot be read: {why}"));
-            }
-        };
-        let Some(in_reply_to) = reply.text("in_reply_to") else {
-            return self.record_unexpected_reply(
-                envelope,
-                "it replies to no request: it has no in_reply_to",
-            );
-        };
+        // A `RawValue` can still fail to parse, for example if a field name holds an unpaired surrogate.
+        let reply =
+            Fields::of(&envelope.body).map_err(|why| format!("it cannot be read: {why}"))?;
+        let in_reply_to =
+            reply.text("in_reply_to").ok_or("it replies to no request: it has no in_reply_to")?;
         if !is_whole_number(in_reply_to) {
             let found = excerpt(in_reply_to);
-            let reason = format!(
+            return Err(format!(
                 "it replies to no request: its in_reply_to is {found}, which is not a whole number"
-            );
-            return self.record_unexpected_reply(envelope, &reason);
+            ));
         }
         // If the ID doesn't parse, use 0, which matches no request because request IDs start at 1.
         match self.clients.answer(client, in_reply_to.parse().unwrap_or(0)) {
             Answer::Late => {}
-            Answer::Repeated => self.record_unexpected_reply(
-                envelope,
-                "it replies to a request that already has a reply",
-            ),
-            Answer::Unexpected => self
-                .record_unexpected_reply(envelope, "it replies to a request that was never sent"),
+            Answer::Repeated => {
+                return Err("it replies to a request that already has a reply".into());
+            }
+            Answer::Unexpected => return Err("it replies to a request that was never sent".into()),
             Answer::Awaited(PendingRequest::SetUp(node, expected)) => {
                 match is_ready(expected, reply) {
                     Ok(()) => {
@@ -170,43 +162,37 @@ impl EventLoop<'_> {
                 self.take_reply(operation, reply, written);
             }
         }
+        Ok(())
     }
 
     /// Records a message that a client wasn't waiting for. Such a message does not affect the verdict.
-    pub(super) fn record_unexpected_reply(&mut self, envelope: &Envelope, reason: &str) {
+    fn record_unexpected_reply(&mut self, envelope: &Envelope, reason: String) {
         let line = excerpt(envelope.body.get());
         if let Endpoint::Node(node) = envelope.src {
             self.nodes[node]
                 .unexpected_reply
                 .get_or_insert_with(|| format!("({reason}):\n  {line}"));
         }
-        self.unexpected_replies.add(envelope.src, self.moment, reason.into(), line);
+        self.unexpected_replies.add(envelope.src, self.moment, reason, line);
     }
 
+    /// Sends a client's request. If `limit` is `None`, the request never times out.
     pub(super) fn request(
         &mut self,
         client: u64,
         body: Json,
         purpose: PendingRequest,
-        limit: Duration,
+        limit: Option<Duration>,
     ) {
         let is_operation = matches!(purpose, PendingRequest::Operation(_));
-        if let Some(sending) = self.clients.request(client, body, purpose) {
-            let timeout = Scheduled::Timeout(client, sending.msg_id);
-            if is_operation {
-                self.queue.add_timeout(self.moment + limit, timeout);
-            } else {
-                self.queue.add(self.moment + limit, timeout);
-            }
-            self.send(Endpoint::Client(client), Endpoint::Node(sending.node), sending.body);
+        let Some(sending) = self.clients.request(client, body, purpose) else { return };
+        let timeout = Scheduled::Timeout(client, sending.msg_id);
+        match limit {
+            Some(limit) if is_operation => self.queue.add_timeout(self.moment + limit, timeout),
+            Some(limit) => self.queue.add(self.moment + limit, timeout),
+            None => {}
         }
-    }
-
-    /// Sends a request that has no timeout.
-    pub(super) fn send_request(&mut self, client: u64, body: Json, purpose: PendingRequest) {
-        if let Some(sending) = self.clients.request(client, body, purpose) {
-            self.send(Endpoint::Client(client), Endpoint::Node(sending.node), sending.body);
-        }
+        self.send(Endpoint::Client(client), Endpoint::Node(sending.node), sending.body);
     }
 
     pub(super) fn show(&self, what: &str, envelope: &Envelope) {

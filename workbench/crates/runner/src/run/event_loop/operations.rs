@@ -94,7 +94,8 @@ impl EventLoop<'_> {
                 operation.before_init = self.awaits_init_since(self.workers.node(worker));
                 let (_, connection) = self.workers.client(worker);
                 let limit = self.settings.workload.timeout(self.settings.conditions.latency);
-                return self.request(connection, body, PendingRequest::Operation(operation), limit);
+                let purpose = PendingRequest::Operation(operation);
+                return self.request(connection, body, purpose, Some(limit));
             }
             Ok(ClientStep::Done(value)) => {
                 self.status.ok += 1;

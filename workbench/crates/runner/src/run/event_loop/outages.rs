@@ -88,13 +88,8 @@ impl EventLoop<'_> {
             self.apply(Verb::Kill, &running);
             let (names, now) = (&self.settings.nodes, self.now());
             let hit: Vec<_> = running.iter().map(|&node| (&names[node], Some(DESTROYED))).collect();
-            record(
-                &mut self.history,
-                now,
-                Verb::Kill,
-                hit.iter().map(|(name, _)| *name).collect(),
-                &hit,
-            );
+            let meant = Json::from(self.names(&running));
+            record(&mut self.history, now, Verb::Kill, meant, &hit);
         }
         for &node in nodes {
             self.cluster.delete_disk(node);

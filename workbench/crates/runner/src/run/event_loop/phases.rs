@@ -39,7 +39,7 @@ impl EventLoop<'_> {
     pub fn set_up(&mut self, node: usize, body: Json, expected: &'static str) -> u64 {
         self.unready += 1;
         let client = self.clients.open(node);
-        self.request(client, body, PendingRequest::SetUp(node, expected), SET_UP_LIMIT);
+        self.request(client, body, PendingRequest::SetUp(node, expected), Some(SET_UP_LIMIT));
         client
     }
 

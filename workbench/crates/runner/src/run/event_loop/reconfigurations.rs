@@ -152,7 +152,7 @@ impl EventLoop<'_> {
         let members: Vec<&str> =
             change.members.iter().map(|node| &self.settings.nodes[*node]).collect();
         let request = json!({"type": RECONFIGURE, "version": version, "members": members});
-        self.send_request(client, request, PendingRequest::Reconfigure);
+        self.request(client, request, PendingRequest::Reconfigure, None);
         self.queue.add(self.moment + RETRY_INTERVAL, Scheduled::RetryChange(version));
     }
 
@@ -223,7 +223,7 @@ impl EventLoop<'_> {
         self.operator.as_ref().is_some_and(|operator| operator.pending.is_some())
     }
 
-    fn names(&self, nodes: &[usize]) -> Vec<String> {
+    pub(super) fn names(&self, nodes: &[usize]) -> Vec<String> {
         nodes.iter().map(|node| self.settings.nodes[*node].to_owned()).collect()
     }
 }

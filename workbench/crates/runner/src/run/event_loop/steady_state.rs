@@ -56,8 +56,7 @@ impl EventLoop<'_> {
         self.advance_until(self.phase_end() + BETWEEN_SAMPLES).await?;
         let sizes =
             first.iter().zip(self.disks(nodes)).map(|(one, other)| one.bytes.min(other.bytes));
-        let disks =
-            nodes.iter().map(|&node| self.settings.nodes[node].to_owned()).zip(sizes).collect();
+        let disks = self.names(nodes).into_iter().zip(sizes).collect();
         let (data, now) = (self.session.data_bytes(&self.history), self.phase_end());
         let mut sizes = DiskSizes::new(disks, data, max_overhead);
         if let Some(node) = sizes.oversized().and_then(|name| self.settings.nodes.place(name)) {
