@@ -62,17 +62,13 @@ pub fn explain(
     let (mut sent, mut undelivered) = (BTreeMap::new(), BTreeMap::new());
     let mut exchanges = Exchanges::default();
     read_messages(nodes, journal, &mut |message| {
-        if message.dest == Endpoint::Node(first.node)
-            && message.is_between_servers()
-            && !message.duplicate
-        {
+        if !message.is_between_servers() || message.duplicate {
+            return;
+        }
+        if message.dest == Endpoint::Node(first.node) {
             exchanges.add_reply(&message);
         }
-        if message.src == Endpoint::Node(first.node)
-            && message.is_between_servers()
-            && !message.duplicate
-            && (invoked..=failed).contains(&message.sent)
-        {
+        if message.src == Endpoint::Node(first.node) && (invoked..=failed).contains(&message.sent) {
             *sent.entry(message.type_name()).or_default() += 1;
             exchanges.add_request(&message);
             if message.delivered().is_none() {

@@ -138,26 +138,20 @@ impl Liveness {
                 caller.exchanges.add_reply(&message);
             }
             let is_during_check = message.sent >= from && message.sent.since(from) <= *limit;
-            if is_during_check
-                && let Endpoint::Node(dest) = message.dest
+            let is_to_majority = majority.contains_key(&*nodes.of_endpoint(message.dest));
+            let sender = majority.get_mut(&*nodes.of_endpoint(message.src));
+            let Some(sender) = sender.filter(|_| is_during_check) else { return };
+            if let Endpoint::Node(dest) = message.dest
                 && !is_member(&nodes[dest])
-                && let Some(sender) = majority.get_mut(&*nodes.of_endpoint(message.src))
             {
-                *sender
-                    .sent_to_others
-                    .entry(format!("{} to {}", message.type_name(), &nodes[dest]))
-                    .or_default() += 1;
+                let description = format!("{} to {}", message.type_name(), &nodes[dest]);
+                *sender.sent_to_others.entry(description).or_default() += 1;
             }
-            let is_call = matches!(message.dest, Endpoint::Service(_));
-            if is_during_check
-                && (is_call || majority.contains_key(&*nodes.of_endpoint(message.dest)))
-                && let Some(sender) = majority.get_mut(&*nodes.of_endpoint(message.src))
-            {
-                let counts = if is_call { &mut sender.calls } else { &mut sender.sent };
-                *counts.entry(message.type_name()).or_default() += 1;
-                if is_call {
-                    sender.exchanges.add_request(&message);
-                }
+            if let Endpoint::Service(_) = message.dest {
+                *sender.calls.entry(message.type_name()).or_default() += 1;
+                sender.exchanges.add_request(&message);
+            } else if is_to_majority {
+                *sender.sent.entry(message.type_name()).or_default() += 1;
             }
         })?;
         let isolated = nodes.iter().filter(|name| is_member(name) && !majority.contains_key(*name));

@@ -214,17 +214,7 @@ impl Explanation {
     ) -> Explanation {
         let reasons = reasons.into_iter().take(MAX_EXPLAINED);
         let reasons: Vec<_> = reasons.map(|reason| Box::new(reason) as Box<dyn Reason>).collect();
-        let mut explained = MAX_EXPLAINED;
-        let mut unexplained: Vec<(&str, usize)> = vec![];
-        for (noun, count) in counts {
-            let more = count.saturating_sub(explained);
-            match unexplained.iter_mut().find(|(other, _)| *other == noun) {
-                _ if more == 0 => {}
-                Some((_, sum)) => *sum += more,
-                None => unexplained.push((noun, more)),
-            }
-            explained = explained.saturating_sub(count);
-        }
+        let unexplained = count_by_noun(counts, MAX_EXPLAINED..usize::MAX);
         Explanation { reasons, unexplained, outages: vec![] }
     }
 
@@ -296,20 +286,29 @@ impl Explanation {
     pub fn counts(&self, positions: Range<usize>) -> String {
         let explained = self.reasons.iter().map(|reason| (reason.noun(), 1));
         let unexplained = self.unexplained.iter().copied();
-        let mut position = 0;
-        let mut counts: Vec<(&str, usize)> = vec![];
-        for (noun, count) in explained.chain(unexplained) {
-            let end = position + count;
-            let inside = end.min(positions.end).saturating_sub(position.max(positions.start));
-            position = end;
-            match counts.iter_mut().find(|(other, _)| *other == noun) {
-                _ if inside == 0 => {}
-                Some((_, sum)) => *sum += inside,
-                None => counts.push((noun, inside)),
-            }
-        }
+        let counts = count_by_noun(explained.chain(unexplained), positions);
         joined(counts.into_iter().map(|(noun, count)| counted(count, noun)), "and")
     }
+}
+
+/// Counts the violations of each kind in the range `positions`. `groups` lists all violations as `(noun, count)` pairs.
+fn count_by_noun(
+    groups: impl IntoIterator<Item = (&'static str, usize)>,
+    positions: Range<usize>,
+) -> Vec<(&'static str, usize)> {
+    let mut position = 0;
+    let mut counts: Vec<(&str, usize)> = vec![];
+    for (noun, count) in groups {
+        let end = position + count;
+        let inside = end.min(positions.end).saturating_sub(position.max(positions.start));
+        position = end;
+        match counts.iter_mut().find(|(other, _)| *other == noun) {
+            _ if inside == 0 => {}
+            Some((_, sum)) => *sum += inside,
+            None => counts.push((noun, inside)),
+        }
+    }
+    counts
 }
 
 impl Paragraph {

@@ -112,12 +112,9 @@ impl LogAnomaly<'_> {
 
     /// The severity, for ranking anomalies of the same type.
     pub fn size(&self, log: &KnownLog) -> i64 {
-        let length = |messages: Option<usize>| messages.map_or(0, |messages| messages as i64);
         match &self.fault {
-            LogFault::InconsistentOffsets { index } => {
-                length(log.offsets.get(*index).map(|(_, messages)| messages.len()))
-            }
-            LogFault::Duplicate(message) => length(log.indices.get(message).map(Vec::len)),
+            LogFault::InconsistentOffsets { index } => log.offsets[*index].1.len() as i64,
+            LogFault::Duplicate(message) => log.indices[*message].len() as i64,
             LogFault::Jump { delta, .. } => delta.abs(),
             _ => 0,
         }
@@ -125,19 +122,17 @@ impl LogAnomaly<'_> {
 
     /// The entry in `results.edn`, including the full operations.
     pub fn to_edn(&self, key: &str, log: &KnownLog) -> Edn {
-        let entry = |index: usize| log.offsets.get(index);
         let fields = match &self.fault {
             LogFault::InconsistentOffsets { index } => {
-                let (offset, messages) = entry(*index).cloned().unwrap_or_default();
+                let (offset, messages) = log.offsets[*index].clone();
                 let messages = messages.into_iter().map(Edn::from).collect();
                 let (offset, index) = (offset.into(), (*index).into());
                 vec![("offset", offset), ("index", index), ("values", Edn::Set(messages))]
             }
             LogFault::Duplicate(message) => {
-                let indices = log.indices.get(message).into_iter().flatten();
-                let offsets = indices.filter_map(|index| Some(Edn::Int(entry(*index)?.0)));
-                let offsets: Vec<Edn> = offsets.collect();
-                let (value, count) = (Edn::from(*message), offsets.len().into());
+                let indices = &log.indices[*message];
+                let offsets = indices.iter().map(|index| Edn::Int(log.offsets[*index].0)).collect();
+                let (value, count) = (Edn::from(*message), indices.len().into());
                 vec![("value", value), ("count", count), ("offsets", Edn::Vector(offsets))]
             }
             LogFault::Unseen { message, writer } | LogFault::Incomplete { message, writer, .. } => {
@@ -166,7 +161,6 @@ impl LogAnomaly<'_> {
             }
             LogFault::WrongCommit(wrong) => wrong.to_edn(),
             LogFault::Jump { step, from, to, delta, operations } => {
-                let mut ops = operations.map(operation);
                 let skipped = log.between(from.1, to.1).iter().map(|(_, messages)| messages[0]);
                 let mut fields = vec![];
                 // Jepsen omits `values` for a skip between two polls.
@@ -178,9 +172,9 @@ impl LogAnomaly<'_> {
                     fields.push(("skipped", Edn::list(skipped)));
                 }
                 fields.push(match step {
-                    Succession::WithinPoll => ("op", std::mem::replace(&mut ops[1], Edn::Nil)),
+                    Succession::WithinPoll => ("op", operation(operations[1])),
                     Succession::BetweenPolls | Succession::BetweenSends => {
-                        ("ops", Edn::Vector(ops.into()))
+                        ("ops", Edn::Vector(operations.map(operation).into()))
                     }
                 });
                 fields

@@ -1,6 +1,7 @@
 //! Checks that replies to `list_committed_offsets` match what clients committed. Jepsen ignores committed offsets, so
 //! this rule applies only in runs whose clients resume from the committed offsets (`--committed-offsets`).
 
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
 use super::anomaly::{Commit, LogAnomaly, LogFault, WrongCommit};
@@ -13,14 +14,10 @@ use crate::workload::kafka::log_history::{LogAction, LogHistory, LogOperation};
 /// When clients commit concurrently, any of several commits could be the latest. An offset is too low if it is below
 /// all of them. An offset is too high if no client committed that far.
 pub fn find<'a>(history: &'a LogHistory<'a>) -> Vec<LogAnomaly<'a>> {
-    let listings = history.operations.iter().filter_map(|assign| match &assign.action {
-        LogAction::Assign { keys, committed: Some(listed) } => Some((assign, keys, listed)),
-        _ => None,
-    });
-    let mut commits = None;
+    let commits = LazyCell::new(|| all(history));
     let mut wrong = vec![];
-    for (assign, keys, listed) in listings {
-        let commits = commits.get_or_insert_with(|| all(history));
+    for assign in &history.operations {
+        let LogAction::Assign { keys, committed: Some(listed) } = &assign.action else { continue };
         for key in keys {
             let of_key = commits.get(key).map_or(&[][..], Vec::as_slice);
             let fault = judge(assign, listed.get(key).copied(), of_key).map(LogFault::WrongCommit);

@@ -10,7 +10,7 @@ use super::known_log::KnownLog;
 use super::shown::ShownLogs;
 use crate::record::history::{Kind, Process};
 use crate::workload::kafka::log_history::{LogAction, LogHistory, LogOperation};
-use crate::workload::kafka::message::{Entries, LogMessage};
+use crate::workload::kafka::message::LogMessage;
 
 /// Applies every rule except [`incomplete`] to the `logs` of `history`.
 pub fn find<'a>(history: &'a LogHistory<'a>, logs: &[KnownLog<'a>]) -> Vec<LogAnomaly<'a>> {
@@ -85,37 +85,29 @@ fn lost<'a>(log: &KnownLog<'a>) -> Vec<LogFault<'a>> {
 }
 
 /// Each polled message was sent before the poll ended, and its send didn't fail.
-fn impossible<'a>(
-    history: &'a LogHistory<'a>,
-    logs: &[KnownLog<'a>],
-) -> impl Iterator<Item = LogAnomaly<'a>> {
-    polls(history).flat_map(move |(reader, key, entries)| {
-        entries.iter().flat_map(move |(offset, message)| {
-            let reasons = match logs[key].sends.get(message).copied() {
-                None => [Some(Impossible::NeverSent), None],
-                Some(send) => {
-                    let failed = send.ending() == Kind::Fail;
-                    let not_yet_sent = reader.completion.index < send.invocation.index;
-                    [
-                        failed.then_some(Impossible::Failed(send)),
-                        not_yet_sent.then_some(Impossible::NotYetSent(send)),
-                    ]
+fn impossible<'a>(history: &'a LogHistory<'a>, logs: &[KnownLog<'a>]) -> Vec<LogAnomaly<'a>> {
+    let mut anomalies = vec![];
+    for reader in &history.operations {
+        for (key, entries) in reader.polled() {
+            for (offset, message) in entries {
+                let mut report = |why| {
+                    let fault = LogFault::Impossible { message, offset: *offset, reader, why };
+                    anomalies.push(LogAnomaly { key: *key, fault });
+                };
+                let Some(send) = logs[*key].sends.get(message).copied() else {
+                    report(Impossible::NeverSent);
+                    continue;
+                };
+                if send.ending() == Kind::Fail {
+                    report(Impossible::Failed(send));
                 }
-            };
-            reasons.into_iter().flatten().map(move |why| {
-                let fault = LogFault::Impossible { message, offset: *offset, reader, why };
-                LogAnomaly { key, fault }
-            })
-        })
-    })
-}
-
-fn polls<'a>(
-    history: &'a LogHistory<'a>,
-) -> impl Iterator<Item = (&'a LogOperation<'a>, usize, &'a Entries)> {
-    history.operations.iter().flat_map(|operation| {
-        operation.polled().iter().map(move |(key, entries)| (operation, *key, entries))
-    })
+                if reader.completion.index < send.invocation.index {
+                    report(Impossible::NotYetSent(send));
+                }
+            }
+        }
+    }
+    anomalies
 }
 
 #[derive(Default)]
