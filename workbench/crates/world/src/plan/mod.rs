@@ -119,7 +119,7 @@ enum Source {
     },
     Written {
         operations: Vec<Step>,
-        partitions: Vec<Step>,
+        partitions: Vec<(Time, NemesisAction)>,
         faults: MessageFaults,
         final_order: Option<Vec<usize>>,
     },
@@ -202,7 +202,8 @@ impl Plan {
             match step {
                 TimedStep::Action(step) => match step.action {
                     Action::Operation { .. } => operations.push(step),
-                    Action::Partition(_) | Action::Heal => partitions.push(step),
+                    Action::Partition(cut) => partitions.push((step.at, NemesisAction::Start(cut))),
+                    Action::Heal => partitions.push((step.at, NemesisAction::Stop)),
                     Action::Nodes(fault) => node_faults.push_front((step.at, fault)),
                 },
                 TimedStep::Clock(step) => clock_steps.push_front(step),
@@ -255,14 +256,7 @@ impl Plan {
     pub fn next_action(&mut self) -> Option<(Time, NemesisAction)> {
         let (time, action) = match &mut self.source {
             Source::Drawn { nemesis, .. } => nemesis.as_mut()?.next()?,
-            Source::Written { partitions, .. } => {
-                let Step { at, action } = partitions.pop()?;
-                match action {
-                    Action::Partition(partition) => (at, NemesisAction::Start(partition)),
-                    Action::Heal => (at, NemesisAction::Stop),
-                    Action::Operation { .. } | Action::Nodes(_) => return None,
-                }
-            }
+            Source::Written { partitions, .. } => partitions.pop()?,
         };
         (time < self.end).then_some((time, action))
     }

@@ -211,13 +211,10 @@ mod tests {
                 (0..size).flat_map(|one| (size..9).flat_map(move |two| [(one, two), (two, one)]));
             shape(9, &pairs.collect::<Vec<_>>())
         };
-        let shapes = [1, 2, 3, 4].map(apart);
-        let [one, third, other, half] = shapes;
-        assert_eq!(
-            (one, third, half),
-            (PartitionShape::One, PartitionShape::MinorityThird, PartitionShape::Majority)
-        );
-        assert_eq!(other, PartitionShape::Other);
+        assert_eq!(apart(1), PartitionShape::One);
+        assert_eq!(apart(2), PartitionShape::MinorityThird);
+        assert_eq!(apart(3), PartitionShape::Other);
+        assert_eq!(apart(4), PartitionShape::Majority);
         // In a ring of five, at least three nodes reach each node.
         assert_eq!(shape(5, &[(1, 0), (2, 0)]), PartitionShape::MajoritiesRing);
         assert_eq!(shape(5, &[(1, 0), (2, 0), (3, 0)]), PartitionShape::Other);

@@ -9,15 +9,17 @@ use super::{Partition, PartitionShape, describe_senders, names, set};
 use crate::compact::SortCompact;
 use crate::names::NodeNames;
 
+const RANDOM_SHAPES: [PartitionShape; 4] = [
+    PartitionShape::One,
+    PartitionShape::MinorityThird,
+    PartitionShape::Majority,
+    PartitionShape::MajoritiesRing,
+];
+
 impl Partition {
     /// A random partition of `nodes`. All four shapes are equally likely.
     pub fn random(number: usize, nodes: &NodeNames, rng: &mut StdRng) -> Partition {
-        let shape = match rng.random_range(0..4_u32) {
-            0 => PartitionShape::One,
-            1 => PartitionShape::MinorityThird,
-            2 => PartitionShape::Majority,
-            _ => PartitionShape::MajoritiesRing,
-        };
+        let shape = RANDOM_SHAPES[rng.random_range(0..RANDOM_SHAPES.len() as u32) as usize];
         Partition::of_shape(number, shape, nodes, rng)
     }
 
@@ -115,20 +117,10 @@ mod tests {
 
     /// The sizes of a partition's sides, smallest first.
     fn sizes(partition: &Partition) -> Vec<usize> {
-        let mut sides: Vec<Vec<usize>> = vec![];
         for node in 0..partition.nodes() {
-            let side: Vec<usize> = (0..partition.nodes())
-                .filter(|&other| partition.reachable_from(node, other))
-                .collect();
-            assert!(side.contains(&node), "n{node} hears itself in {partition}");
-            if !sides.contains(&side) {
-                sides.push(side);
-            }
+            assert!(partition.reachable_from(node, node), "n{node} reaches itself in {partition}");
         }
-        let mut sizes: Vec<usize> = sides.iter().map(Vec::len).collect();
-        sizes.sort_unstable();
-        assert_eq!(sizes.iter().sum::<usize>(), partition.nodes(), "sides do not overlap");
-        sizes
+        partition.sides().expect("sides do not overlap").iter().map(Vec::len).collect()
     }
 
     #[test]
@@ -154,12 +146,7 @@ mod tests {
 
     #[test]
     fn every_node_can_be_cut_off() {
-        for shape in [
-            PartitionShape::One,
-            PartitionShape::MinorityThird,
-            PartitionShape::Majority,
-            PartitionShape::MajoritiesRing,
-        ] {
+        for shape in RANDOM_SHAPES {
             let mut blocked_from_n0 = FixedBitSet::with_capacity(5);
             partitions(shape, 5).for_each(|partition| blocked_from_n0.extend(partition.blocked(0)));
             assert_eq!(
@@ -244,12 +231,7 @@ mod tests {
 
     #[test]
     fn a_partition_can_be_rebuilt_from_its_pairs() {
-        for shape in [
-            PartitionShape::One,
-            PartitionShape::MinorityThird,
-            PartitionShape::Majority,
-            PartitionShape::MajoritiesRing,
-        ] {
+        for shape in RANDOM_SHAPES {
             for (nodes, drawn) in [4, 5, 7].map(|nodes| (nodes, partitions(shape, nodes))) {
                 for drawn in drawn {
                     let names = NodeNames::numbered(nodes);

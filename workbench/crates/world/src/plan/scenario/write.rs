@@ -1,7 +1,5 @@
 //! Writes a scenario (a script of operations and faults) as readable TOML, with one step per line.
 
-use std::fmt::Write;
-
 use serde_json::{Number, Value as Json};
 
 use super::{Action, Scenario, TimedStep};
@@ -60,11 +58,10 @@ pub fn render(flags: &[(String, String)], scenario: &Scenario, nodes: &NodeNames
                 fields += ", duplicated = true";
             }
             if let Some(latency) = fault.latency {
-                // Writing to a String never fails.
-                let _ = write!(fields, ", latency = {}", latency.as_millis());
+                fields += &format!(", latency = {}", latency.as_millis());
             }
             if let Some(latency) = scenario.faults.duplicate_latency(place) {
-                let _ = write!(fields, ", duplicate-latency = {}", latency.as_millis());
+                fields += &format!(", duplicate-latency = {}", latency.as_millis());
             }
             file += &format!("  {{ {fields} }},\n");
         }
