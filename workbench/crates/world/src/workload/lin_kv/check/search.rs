@@ -135,13 +135,9 @@ fn moments(operations: &[KeyOperation]) -> Vec<KeyMoment> {
     let mut moments = vec![];
     for (index, operation) in operations.iter().enumerate() {
         if operation.action != KeyAction::Read(None) && operation.ending() == Kind::Ok {
-            let events = [Some(operation.invocation), operation.completion];
-            let events = events.into_iter().flatten().zip([false, true]);
-            moments.extend(events.map(|(event, is_end)| KeyMoment {
-                event: event.index,
-                operation: index,
-                is_end,
-            }));
+            for (event, is_end) in [(operation.invocation.index, false), (operation.end(), true)] {
+                moments.push(KeyMoment { event, operation: index, is_end });
+            }
         }
     }
     moments.sort_compact_by_key(|moment| moment.event);

@@ -57,18 +57,17 @@ fn is_contradiction(operations: &[KeyOperation], answers: &[usize], end: usize) 
     let known: BTreeSet<usize> = answers.iter().copied().collect_compact();
     let mut useful: BTreeSet<&JsonValue> =
         answers.iter().filter_map(|index| operations[*index].action.needs()).collect_compact();
-    let open = operations.iter().enumerate().filter(|(index, operation)| {
-        !known.contains(index)
-            && operation.invocation.index < end
+    let may_explain = |operation: &KeyOperation, useful: &BTreeSet<&JsonValue>| {
+        operation.invocation.index < end
             && operation.ending() != Kind::Fail
-    });
-    let open: Vec<&KeyOperation> = open.map(|(_, operation)| operation).collect();
+            && operation.action.writes().is_some_and(|value| useful.contains(value))
+    };
     // Find the values whose writes could explain a result. For example, a read of 3 makes the value 3 useful. If there
     // is also a `cas` from 2 to 3, then 2 is useful too.
     loop {
         let before = useful.len();
-        for operation in &open {
-            if operation.action.writes().is_some_and(|value| useful.contains(value)) {
+        for operation in operations {
+            if may_explain(operation, &useful) {
                 useful.extend(operation.action.needs());
             }
         }
@@ -76,12 +75,9 @@ fn is_contradiction(operations: &[KeyOperation], answers: &[usize], end: usize) 
             break;
         }
     }
-    let is_useful =
-        |action: &KeyAction| action.writes().is_some_and(|value| useful.contains(value));
     let relaxed = operations.iter().enumerate().filter_map(|(index, operation)| {
         let completion = operation.completion.filter(|_| known.contains(&index));
-        let is_open = open.iter().any(|open| std::ptr::eq(*open, operation));
-        let matters = completion.is_some() || (is_open && is_useful(&operation.action));
+        let matters = completion.is_some() || may_explain(operation, &useful);
         let KeyOperation { node, invocation, .. } = *operation;
         let action = operation.action.clone();
         matters.then_some(KeyOperation { node, invocation, completion, action })

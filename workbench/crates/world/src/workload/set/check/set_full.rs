@@ -186,12 +186,8 @@ fn elements(history: &History, add: &str) -> Vec<Element> {
         });
     }
 
-    let fates = known.into_iter().zip(last_present).zip(last_absent);
-    fates
-        .enumerate()
-        .map(|(value, ((known, last_present), last_absent))| {
-            judge(history, value, known, last_present, last_absent)
-        })
+    (0..adds.len())
+        .map(|value| judge(history, value, known[value], last_present[value], last_absent[value]))
         .collect()
 }
 

@@ -51,7 +51,7 @@ impl MessageContent {
         const ELEMENT: &str = "[]";
         const ANY: &str = "{}";
         let mut content = MessageContent::default();
-        let Ok(Json::Object(whole)) = serde_json::from_str(body.get()) else {
+        let Ok(Json::Object(mut whole)) = serde_json::from_str(body.get()) else {
             // The body is nested too deeply to parse, so collect its numbers without tracking their fields.
             content.numbers.extend(values_in(body).into_iter().map(|number| (number, 0)));
             return content.in_order();
@@ -61,27 +61,24 @@ impl MessageContent {
             return content;
         }
         let kind = fields.id(0, kind);
-        let is_content = |name: &str| !["type", "msg_id", "in_reply_to"].contains(&name);
-        let whole = whole.iter().filter(|(name, _)| is_content(name));
-        let mut rest: Vec<(FieldId, &Json)> = vec![];
-        let mut objects = vec![(kind, whole.collect::<Vec<_>>())];
-        loop {
-            while let Some((parent, object)) = objects.pop() {
-                for (name, value) in object {
-                    let number = name.parse::<usize>().ok();
-                    let is_any = number.is_some() || nodes.place(name).is_some();
-                    let id = fields.id(parent, if is_any { ANY } else { name });
-                    content.numbers.extend(number.map(|number| (number, id)));
-                    rest.push((id, value));
-                }
-            }
-            let Some((id, value)) = rest.pop() else { break };
+        whole.retain(|name, _| !matches!(name.as_str(), "type" | "msg_id" | "in_reply_to"));
+        let whole = Json::Object(whole);
+        let mut rest = vec![(kind, &whole)];
+        while let Some((id, value)) = rest.pop() {
             match value {
                 Json::Array(items) => {
                     let id = fields.id(id, ELEMENT);
                     rest.extend(items.iter().map(|item| (id, item)));
                 }
-                Json::Object(object) => objects.push((id, object.iter().collect())),
+                Json::Object(object) => {
+                    for (name, value) in object {
+                        let number = name.parse::<usize>().ok();
+                        let is_any = number.is_some() || nodes.place(name).is_some();
+                        let id = fields.id(id, if is_any { ANY } else { name });
+                        content.numbers.extend(number.map(|number| (number, id)));
+                        rest.push((id, value));
+                    }
+                }
                 Json::Number(number) => match number.as_u64().map(usize::try_from) {
                     Some(Ok(number)) => content.numbers.push((number, id)),
                     _ => content.note_hidden(&number.to_string()),

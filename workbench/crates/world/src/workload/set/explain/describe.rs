@@ -70,10 +70,7 @@ impl Reason for MissingValue {
         }
         for group in self.alike(partitions) {
             let receivers = joined(group.iter().map(|lacking| lacking.node.as_str()), "and");
-            group[0]
-                .copies(&receivers, partitions)
-                .into_iter()
-                .for_each(|copy| paragraph.line(copy));
+            paragraph.lines.extend(group[0].copies(&receivers, partitions));
         }
         let unsent = |opaque: bool| {
             self.nodes("or", |lacking| {

@@ -73,13 +73,7 @@ pub enum TransactionOrder {
 }
 
 impl CycleKind {
-    pub const ALL: [CycleKind; 5] = [
-        CycleKind::Writes,
-        CycleKind::Flow,
-        CycleKind::OneOverwritten,
-        CycleKind::SomeOverwritten,
-        CycleKind::Overwritten,
-    ];
+    pub const ALL: [CycleKind; 5] = [Writes, Flow, OneOverwritten, SomeOverwritten, Overwritten];
 
     /// Whether every cycle of this kind is also a cycle of the kind `other`.
     pub fn is_a(self, other: CycleKind) -> bool {

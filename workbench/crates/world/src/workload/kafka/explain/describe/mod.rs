@@ -124,20 +124,13 @@ impl BrokenLog {
             }
             ("inconsistent-offsets", answers) => shared_offset(answers),
             ("lost-write", [sent, read]) => {
-                let sequel = match read.offset == sent.offset {
-                    true => format!(
-                        "{} returned message {} there instead{}",
-                        read.node,
-                        cut(&read.message, ID),
-                        if is_quoted(&read.message, &sent.message) { " (a string)" } else { "" }
-                    ),
-                    false => format!(
-                        "{} returned message {} at {}",
-                        read.node,
-                        cut(&read.message, ID),
-                        read.position()
-                    ),
+                let (node, message) = (&read.node, cut(&read.message, ID));
+                let position = match read.offset == sent.offset {
+                    true if is_quoted(&read.message, &sent.message) => "there instead (a string)",
+                    true => "there instead",
+                    false => &format!("at {}", read.position()),
                 };
+                let sequel = format!("{node} returned message {message} {position}");
                 vec![
                     sent.in_words(),
                     format!(
@@ -243,12 +236,8 @@ impl LogAnswer {
         let LogAnswer { node, at, message, answer, .. } = self;
         let (position, message) = (self.position(), cut(message, ID));
         let verb = if *answer == Answered::Returned { "returned" } else { "acknowledged" };
-        match *at <= poll.asked {
-            true => {
-                format!("{position} is message {message}, which {node} had already {verb} by {at}")
-            }
-            false => format!("{position} is message {message}, which {node} {verb} by {at}"),
-        }
+        let already = if *at <= poll.asked { "had already " } else { "" };
+        format!("{position} is message {message}, which {node} {already}{verb} by {at}")
     }
 }
 
