@@ -39,13 +39,6 @@ pub fn whole_ticks(most: u64) -> Vec<Tick> {
     (0..=count).map(|index| tick(index, step)).collect()
 }
 
-/// About five ticks, starting at 0. The last tick is at or below `most`.
-pub fn ticks_within(most: f64) -> Vec<Tick> {
-    let step = round_up(most / 7.0);
-    let count = (most / step + 1e-9) as usize;
-    (0..=count).map(|index| tick(index, step)).collect()
-}
-
 /// About five ticks within `from..=to`.
 pub fn ticks_between(from: f64, to: f64) -> Vec<Tick> {
     let step = round_up((to - from) / 7.0);
@@ -88,7 +81,7 @@ mod tests {
 
     #[test]
     fn ticks_of_time_end_with_the_run() {
-        let last = |most| ticks_within(most).pop().unwrap().label;
+        let last = |most| ticks_between(0.0, most).pop().unwrap().label;
         let lasts = [1.0, 8.04, 20.0, 30.05, 59.9].map(last);
         assert_eq!(lasts, ["1.0", "8", "20", "30", "50"]);
     }

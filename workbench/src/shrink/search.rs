@@ -95,15 +95,11 @@ impl<J: Judge> Search<J> {
 
     /// Runs `case` unless it is already the best, and keeps it if it fails in the same way. Returns true if it is kept.
     pub(super) fn keep_if_fails(&mut self, case: Case) -> Result<bool, Over> {
-        self.try_run(case, &[])
+        Ok(self.attempt(case, &[])? == Some(self.failure))
     }
 
-    /// Like `keep_if_fails`, but applies the `planned` delays. Each is matched to a message by link and send time.
-    pub(super) fn try_run(&mut self, case: Case, planned: &[Delay]) -> Result<bool, Over> {
-        Ok(self.attempt(case, planned)? == Some(self.failure))
-    }
-
-    /// Like `try_run`, but returns how the run failed, even if it wasn't kept.
+    /// Like `keep_if_fails`, but returns how the run failed, even if it wasn't kept. Each of the `planned` delays is
+    /// applied to the message with the same link and send time.
     pub(super) fn attempt(
         &mut self,
         case: Case,

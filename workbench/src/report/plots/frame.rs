@@ -16,7 +16,7 @@ use world::time::Time;
 
 use super::marks::{Mark, colour};
 use crate::output::run_info::RunInfo;
-use crate::report::ticks::{Tick, ticks_between, ticks_within};
+use crate::report::ticks::{Tick, ticks_between};
 
 /// A plot's width in SVG units, chosen to fit a phone.
 const WIDTH: u32 = 400;
@@ -67,14 +67,11 @@ impl Across<'_> {
     }
 
     fn axis(&self) -> Axis {
-        match *self {
-            Across::Time(info) => {
-                Axis { ticks: ticks_within(duration(info)), start: 0.0, end: duration(info) }
-            }
-            Across::Numbers { from, to, .. } => {
-                Axis { ticks: ticks_between(from, to), start: from, end: to }
-            }
-        }
+        let (start, end) = match *self {
+            Across::Time(info) => (0.0, duration(info)),
+            Across::Numbers { from, to, .. } => (from, to),
+        };
+        Axis { ticks: ticks_between(start, end), start, end }
     }
 
     /// The bands to shade, grouped by kind of fault. Kinds that didn't occur are omitted.
@@ -296,19 +293,13 @@ impl Frame<'_> {
     fn decorated(&self, svg: &str, high: u32) -> String {
         let body = svg.split_once('>').map_or(svg, |(_, body)| body);
         let (width, height) = (ALONE * WIDTH, ALONE * high);
-        let mut decorated = String::new();
-        let _ = write!(
-            decorated,
-            r#"<svg class="plot" role="img" aria-label="{}" width="{width}" height="{height}" "#,
-            self.title
-        );
-        let _ = write!(
-            decorated,
-            "viewBox=\"0 0 {WIDTH} {high}\" xmlns=\"http://www.w3.org/2000/svg\">\n{}{}",
+        format!(
+            "<svg class=\"plot\" role=\"img\" aria-label=\"{}\" width=\"{width}\" height=\"{height}\" \
+             viewBox=\"0 0 {WIDTH} {high}\" xmlns=\"http://www.w3.org/2000/svg\">\n{}{}",
+            self.title,
             style(),
             body.trim_start()
-        );
-        decorated
+        )
     }
 }
 

@@ -9,7 +9,7 @@ use super::frame::{Across, Frame, Item, duration};
 use super::marks::{Mark, MarkShape, colour};
 use crate::output::run_info::RunInfo;
 use crate::report::ticks::ticks;
-use crate::report::traffic::{Series, Traffic};
+use crate::report::traffic::Traffic;
 
 const SENT: Mark = Mark { shape: MarkShape::Ring, colour: colour::BLUE };
 const DELIVERED: Mark = Mark { shape: MarkShape::Dot, colour: colour::GREEN };
@@ -18,17 +18,13 @@ const DROPPED: Mark = Mark { shape: MarkShape::Cross, colour: colour::VERMILION 
 /// Plots messages per second over time.
 pub fn plot(info: &RunInfo, traffic: &Traffic) -> io::Result<Plot> {
     let Traffic { stretch, sent, delivered, dropped, set_up, under_way, .. } = traffic;
-    let rates = |series: &Series| {
-        let rates = series.counts.iter().enumerate();
-        let rates = rates.map(|(place, &count)| {
-            let middle = (place as f64 + 0.5) * stretch;
-            (middle.min(duration(info)), count as f64 / stretch)
-        });
-        rates.collect::<Vec<_>>()
-    };
     let mut content = vec![];
     for (series, mark) in [(sent, SENT), (delivered, DELIVERED), (dropped, DROPPED)] {
-        let line = rates(series);
+        let mut line: Vec<(f64, f64)> = vec![];
+        for (index, &count) in series.counts.iter().enumerate() {
+            let middle = (index as f64 + 0.5) * stretch;
+            line.push((middle.min(duration(info)), count as f64 / stretch));
+        }
         let (Some(&(first, _)), Some(&(last, _))) = (line.first(), line.last()) else { continue };
         if mark == SENT {
             let area = [vec![(first, 0.0)], line.clone(), vec![(last, 0.0)]].concat();

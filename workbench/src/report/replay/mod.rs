@@ -3,8 +3,6 @@
 //! A page needs [`STYLE`] and [`SCRIPT`] once, and a [`Replay`] for each player. The script is plain JavaScript,
 //! concatenated from several files in dependency order. A player's input is a [`trace`](trace()).
 
-use std::fmt::Write;
-
 use world::text::Escaped;
 use world::time::Time;
 
@@ -76,30 +74,24 @@ impl Replay<'_> {
         let label = Escaped(self.label);
         let mut html = format!(r#"<figure class="replay"><run-replay label="{label}""#);
         if let Some(at) = self.at {
-            put(&mut html, format_args!(r#" at="{}""#, at.seconds()));
+            html += &format!(r#" at="{}""#, at.seconds());
         }
         if let Some(clock) = self.clock {
-            put(&mut html, format_args!(r#" clock="{}""#, Escaped(clock)));
+            html += &format!(r#" clock="{}""#, Escaped(clock));
         }
         // In JSON, `<` can only occur inside a string, where `\u003c` means the same character.
         let trace = self.trace.trim().replace('<', "\\u003c");
-        put(&mut html, format_args!(r#"><script type="application/json">{trace}</script>"#));
+        html += &format!(r#"><script type="application/json">{trace}</script>"#);
         if !self.captions.is_empty() {
             html.push_str("<ol>");
             for Caption { at, text } in self.captions {
                 let (seconds, text) = (at.seconds(), Escaped(text));
-                put(&mut html, format_args!(r#"<li data-at="{seconds}"><b>{at}</b> {text}</li>"#));
+                html += &format!(r#"<li data-at="{seconds}"><b>{at}</b> {text}</li>"#);
             }
             html.push_str("</ol>");
         }
-        put(&mut html, format_args!("</run-replay><figcaption>{label}</figcaption></figure>"));
-        html
+        html + &format!("</run-replay><figcaption>{label}</figcaption></figure>")
     }
-}
-
-/// Appends formatted text. Writing to a `String` cannot fail.
-fn put(html: &mut String, text: std::fmt::Arguments) {
-    let _ = html.write_fmt(text);
 }
 
 #[cfg(test)]

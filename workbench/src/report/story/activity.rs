@@ -33,9 +33,10 @@ pub fn positions(message_window: &MessageWindow) -> impl Fn(&Activity) -> (Time,
         causes.filter_map(|message| Some((message.id, message.delivered()?))).collect();
     move |entry| {
         let cause = entry.last_message.filter(|id| arrivals.get(id) == Some(&entry.time));
+        let killed = info.kills(entry.node).nth(entry.incarnation).map(|kill| kill.from);
         // The story lists a kill at its planned time, but the node keeps running until the next whole millisecond. Move
         // any activity in that gap to just before the kill.
-        match (killed(info, entry).filter(|killed| *killed <= entry.time), cause) {
+        match (killed.filter(|killed| *killed <= entry.time), cause) {
             (Some(killed), _) => (killed, Rank::BeforeFaults),
             (None, Some(id)) => (entry.time, Rank::Message(id)),
             (None, None) => (entry.time, Rank::BeforeOperations),
@@ -154,11 +155,6 @@ fn disk_value(activity: &Activity) -> Option<&str> {
         Loaded(value) | LoadedTorn(value) | Saved(value) | Wrote(value) => Some(value),
         _ => None,
     }
-}
-
-/// When the process that produced `entry` was killed. `None` if it was never killed.
-fn killed(info: &RunInfo, entry: &Activity) -> Option<Time> {
-    info.kills(entry.node).nth(entry.incarnation).map(|kill| kill.from)
 }
 
 fn is_write(activity: &Activity) -> bool {

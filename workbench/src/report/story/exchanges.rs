@@ -208,13 +208,10 @@ impl Delivery {
         let reply = reply.map(|reply| {
             let is_late =
                 request.delivered().is_some_and(|arrival| reply.sent.since(arrival) > SLOW);
-            let sent = is_late.then(|| format!("sent at {}", reply.sent));
-            [body(reply, quoter)]
-                .into_iter()
-                .chain(sent)
-                .chain(mishap(reply))
-                .collect::<Vec<_>>()
-                .join(", ")
+            let mut parts = vec![body(reply, quoter)];
+            parts.extend(is_late.then(|| format!("sent at {}", reply.sent)));
+            parts.extend(mishap(reply));
+            parts.join(", ")
         });
         Delivery { request: mishap(request), reply, repeats: repeats.in_words() }
     }

@@ -16,7 +16,7 @@ pub const MARGIN: Duration = Duration::from_millis(100);
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Size {
     has_liveness_check: bool,
-    operations: usize,
+    pub operations: usize,
     faults: usize,
     nodes: usize,
     /// How many of these three network conditions are random: message loss, duplication and latency.
@@ -59,10 +59,6 @@ impl Size {
             random_conditions: count_true(is_random),
             message_faults: scenario.faults.iter().count(),
         }
-    }
-
-    pub fn operations(self) -> usize {
-        self.operations
     }
 }
 

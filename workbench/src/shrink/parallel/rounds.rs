@@ -88,7 +88,7 @@ impl<R: CaseRun> Rounds<R> {
             let mut round = self.candidates();
             let is_over = self.rounds >= MAX_ROUNDS || self.idle >= MAX_IDLE;
             let is_cut_short = is_over && !std::mem::take(&mut round).is_empty();
-            if round.len() < WIDTH || self.trials.best().size.operations() <= FEW_OPERATIONS {
+            if round.len() < WIDTH || self.trials.best().size.operations <= FEW_OPERATIONS {
                 round.extend(self.repeats());
             }
             if round.is_empty() {
@@ -136,12 +136,8 @@ impl<R: CaseRun> Rounds<R> {
         for ended in 0..ATTEMPTS_ALONE {
             executor.start_alone(best.clone());
             let run = loop {
-                if !should_continue(Progress {
-                    best,
-                    round: self.rounds,
-                    ended,
-                    runs: ATTEMPTS_ALONE,
-                }) {
+                let progress = Progress { best, round: self.rounds, ended, runs: ATTEMPTS_ALONE };
+                if !should_continue(progress) {
                     return Err(Over);
                 }
                 if let Some((_, run)) = executor.next() {
@@ -224,7 +220,7 @@ impl<R: CaseRun> Rounds<R> {
             failed.extend(run.is_some().then_some(&round[index]));
             self.trials.record(&round[index].case, run);
             let size = self.trials.best().size;
-            let is_much_smaller = |count: &usize| (1..=size.operations() / 2).contains(count);
+            let is_much_smaller = |count: &usize| (1..=size.operations / 2).contains(count);
             if size < before && !running.iter().flatten().any(is_much_smaller) {
                 deadline = deadline.min(executor.elapsed() + GRACE);
             }
@@ -234,7 +230,7 @@ impl<R: CaseRun> Rounds<R> {
         // Don't reuse edits that removed operations. An edit only means "take this pass's nth candidate", so it would
         // remove different operations from the new best case.
         failed.retain(|other| {
-            other.case != best.case && Size::of(&other.case).operations() == before.operations()
+            other.case != best.case && Size::of(&other.case).operations == before.operations
         });
         self.edits = failed.iter().filter_map(|candidate| candidate.edit).collect();
         Ok(())

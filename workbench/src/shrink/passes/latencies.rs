@@ -108,7 +108,7 @@ impl<J: Judge> Search<J> {
     }
 
     pub fn keep_if_fails_with(&mut self, case: &Case, delays: &[Delay]) -> Result<bool, Over> {
-        self.try_run(case.with_delays(&[]), delays)
+        Ok(self.attempt(case.with_delays(&[]), delays)? == Some(self.failure))
     }
 
     /// Removes message delays. Thins out a long list first, because `minimize` would spend the whole budget on it.
