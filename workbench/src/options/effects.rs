@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use world::error::Error;
-use world::record::outages::OutageKind;
 use world::text::{counted, listed};
 use world::workload::WorkloadKind;
 
@@ -126,19 +125,12 @@ impl Options {
                 "--concurrency has no effect on churn: every operation gets a free client".into(),
             );
         }
-        if self.targets.excuse_outages
-            && self.faults.is_empty()
-            && self.scenario.is_none()
-            && !self.has_node_faults()
-        {
+        let uses_only_nemesis = self.faults.is_empty() && self.scenario.is_none();
+        if self.targets.excuse_outages && uses_only_nemesis && !self.has_node_faults() {
             notes.push("--excuse-outages has no effect without kills or pauses".into());
         }
         notes.extend(self.note_on_races());
-        if self.added().separate_saves
-            && self.faults.is_empty()
-            && self.scenario.is_none()
-            && !self.outage_kinds().contains(&OutageKind::Killed)
-        {
+        if self.added().separate_saves && uses_only_nemesis && !self.has_kills() {
             notes.push("--separate-saves has no effect without kills".into());
         }
         if self.added().recovery_time.is_some() && self.session().final_operations().is_none() {

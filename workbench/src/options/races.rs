@@ -10,7 +10,6 @@ use world::plan::races::Race::{self, *};
 use world::plan::races::{MIN_NODES, RaceSetting};
 use world::plan::{Draw, Plan};
 use world::random;
-use world::record::outages::OutageKind;
 
 use super::churn::MAX_STEPS;
 use super::sample::pick;
@@ -74,7 +73,7 @@ impl Options {
 
     /// Picks the race for `turn` by cycling through `races`. If kills aren't enabled, skips the races that need them.
     fn race_in_turn(&self, races: &[Race], turn: u64) -> Option<Race> {
-        let may_kill = self.outage_kinds().contains(&OutageKind::Killed);
+        let may_kill = self.has_kills();
         let races: Vec<&Race> = races.iter().filter(|race| may_kill || !race.has_kills()).collect();
         Some(*races[turn.checked_rem(races.len() as u64)? as usize])
     }
@@ -102,8 +101,7 @@ impl Options {
         } else if !self.draws_races() {
             Some("--races has no effect: a race needs --consensus, partitions, three nodes and no fixed --rate".into())
         } else {
-            let has_kills = self.outage_kinds().contains(&OutageKind::Killed);
-            let skipped = races.iter().find(|race| race.has_kills() && !has_kills)?;
+            let skipped = races.iter().find(|race| race.has_kills() && !self.has_kills())?;
             Some(format!("--races: \"{}\" is skipped, because it needs kills", skipped.name()))
         }
     }

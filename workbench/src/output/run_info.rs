@@ -132,7 +132,7 @@ impl RunInfo {
     }
 
     /// The kills of a node, in order. The first kill ends the node's incarnation 0, the second ends incarnation 1, etc.
-    pub(crate) fn kills(&self, node: usize) -> impl Iterator<Item = &Outage> {
+    pub(crate) fn kills(&self, node: usize) -> impl DoubleEndedIterator<Item = &Outage> {
         let kills = self.outages.iter().filter(|outage| outage.kind == OutageKind::Killed);
         kills.filter(move |kill| kill.node == self.nodes[node])
     }

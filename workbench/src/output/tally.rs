@@ -188,14 +188,8 @@ impl Tally {
     /// The summary's closing rows. If no run failed, they show the costs. Otherwise they describe the runs that passed.
     /// Warnings come last.
     pub(crate) fn closing_rows(&self, reproduce: impl Fn(u64) -> String) -> String {
-        let mut rows = Rows::default();
-        let costs = if self.groups.failed().is_empty() {
-            self.costs()
-        } else {
-            self.passed(&mut rows);
-            String::new()
-        };
-        format!("{costs}{rows}{}", self.warning_rows(reproduce))
+        let rows = if self.groups.failed().is_empty() { self.costs() } else { self.passed() };
+        format!("{rows}{}", self.warning_rows(reproduce))
     }
 
     /// A row for each kind of warning, with a command that reproduces a run with that warning.
@@ -214,8 +208,9 @@ impl Tally {
         groups.map(|group| format!("{} with {}", counted(group.runs, "run"), group.with)).collect()
     }
 
-    /// If all valid runs had the same kind of faults, adds a row about these runs and why they may have passed.
-    fn passed(&self, rows: &mut Rows) {
+    /// If all valid runs had the same kind of faults, returns a row about these runs and why they may have passed.
+    fn passed(&self) -> String {
+        let mut rows = Rows::default();
         let (runs, _) = self.counts();
         if let [group] = self.groups.passed()[..] {
             let (runs, luck) = (counted(runs, "run"), self.groups.why_passed(group));
@@ -223,6 +218,7 @@ impl Tally {
             let (with, first) = (group.partitions(), group.first);
             rows.add("Passed", format!("{runs} with {with}, the first with seed {first}{luck}"));
         }
+        rows.to_string()
     }
 
     /// The rows about the runs' costs: messages per operation, and how long values took to reach the nodes.

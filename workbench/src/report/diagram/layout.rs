@@ -40,7 +40,7 @@ pub struct Layout<'a> {
     pub bands: Vec<Band<'a>>,
     /// The width of the longest name.
     names: f64,
-    top: f64,
+    pub top: f64,
     /// The distance between lifelines.
     gap: f64,
 }
@@ -92,14 +92,9 @@ impl<'a> Layout<'a> {
         let is_in_force = |partition: &&PartitionRecord| {
             partition.from <= to && partition.until.is_none_or(|until| until >= from)
         };
-        let partitions: Vec<&PartitionRecord> =
-            selection.message_window.info.partitions.iter().filter(is_in_force).collect();
-        let lanes = Lanes::new(
-            &selection.message_window.info.nodes,
-            &selection.nodes,
-            &selection.services,
-            &partitions,
-        );
+        let info = &selection.message_window.info;
+        let partitions: Vec<_> = info.partitions.iter().filter(is_in_force).collect();
+        let lanes = Lanes::new(&info.nodes, &selection.nodes, &selection.services, &partitions);
         let gap = match lanes.count() {
             0..=6 => 72.0,
             7..=10 => 56.0,
@@ -127,10 +122,6 @@ impl<'a> Layout<'a> {
 
     pub fn right(&self) -> f64 {
         self.left() + self.moments.width()
-    }
-
-    pub fn top(&self) -> f64 {
-        self.top
     }
 
     pub fn bottom(&self) -> f64 {

@@ -50,22 +50,19 @@ pub enum Sign {
 
 /// The symbols that appear in a diagram, in the legend's order.
 pub fn signs(layout: &Layout) -> Vec<Sign> {
-    let messages = layout.selection.messages.iter().zip(&layout.shapes);
-    let signs = messages.map(|(message, shape)| of(message, shape));
-    let mut signs: Vec<Sign> =
-        signs.flat_map(|(first, second)| [Some(first), second]).flatten().collect();
+    let has_values = layout.selection.message_window.info.workload.values().is_some();
+    let mut signs = vec![];
+    for (message, shape) in layout.selection.messages.iter().zip(&layout.shapes) {
+        let (first, second) = of(message, shape);
+        signs.push(if first == Sign::Message && !has_values { Sign::Typed } else { first });
+        signs.extend(second);
+    }
     let bands = layout.bands.iter().filter(|band| !band.partition.blocked.is_empty());
     signs.extend(
         bands.map(|band| if band.walls.is_empty() { Sign::Unwalled } else { Sign::Walled }),
     );
     signs.extend(layout.moments.wide().next().map(|_| Sign::Wide));
     signs.extend(layout.outages().map(|(outage, ..)| Sign::of_outage(outage)));
-    if layout.selection.message_window.info.workload.values().is_none() {
-        signs
-            .iter_mut()
-            .filter(|sign| **sign == Sign::Message)
-            .for_each(|sign| *sign = Sign::Typed);
-    }
     signs.sort_compact();
     signs.dedup();
     signs

@@ -101,12 +101,7 @@ impl<'a> Selection<'a> {
             message.sent < end || message.fate.time().is_some_and(|time| time <= end)
         });
         let left_out = found - messages.len() + message_window.left_out;
-        let ends = messages.iter().flat_map(|message| [message.src, message.dest]);
-        let services = ends.filter_map(|end| match end {
-            Endpoint::Service(service) => Some(service),
-            Endpoint::Node(_) | Endpoint::Client(_) => None,
-        });
-        let services = services.collect();
+        let services = messages.iter().filter_map(DiagramMessage::service).collect();
         Selection { message_window, nodes, services, messages, window, left_out }
     }
 }

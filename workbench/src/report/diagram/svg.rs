@@ -105,7 +105,7 @@ impl Picture {
     /// Draws everything behind the messages. `axis` is the y coordinate of the time axis.
     fn ground(&mut self, layout: &Layout, axis: f64) {
         let (left, right, top, bottom) =
-            (layout.left(), layout.right(), layout.top(), layout.bottom());
+            (layout.left(), layout.right(), layout.top, layout.bottom());
         let mut free = left;
         for band in &layout.bands {
             self.band(band, top, bottom, &mut free);

@@ -10,7 +10,6 @@ use world::json::abridge::KeyTable;
 use world::json::fields::{Fields, string};
 use world::json::value::JsonValue;
 use world::record::message::MessageRef;
-use world::record::outages::OutageKind;
 use world::record::states::{Track, UNKNOWN};
 use world::service::{Service, Services};
 use world::time::Time;
@@ -41,13 +40,10 @@ struct Seen {
 
 impl Revealed {
     pub(super) fn new(info: &RunInfo, from: Time) -> Revealed {
-        let seen = |name| {
-            let outages = info.outages.iter().rev().filter(|outage| outage.node == name);
-            let kills = outages.filter(|outage| outage.kind == OutageKind::Killed);
-            Seen { kills: kills.map(|kill| kill.from).collect(), ..Seen::default() }
-        };
+        let kill_times = |node| info.kills(node).rev().map(|kill| kill.from).collect();
+        let seen = |node| Seen { kills: kill_times(node), ..Seen::default() };
         let (stored, requests) = Default::default();
-        let nodes = info.nodes.iter().map(seen).collect();
+        let nodes = (0..info.nodes.count()).map(seen).collect();
         Revealed { from, services: Services::new(info.seed), stored, requests, nodes }
     }
 

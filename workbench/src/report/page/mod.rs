@@ -216,28 +216,22 @@ pub(super) fn player(
             captions.push(Caption { at, text: "The network is healed.".to_owned() });
         }
     }
-    captions.extend(
-        changes(&info.outages).into_iter().map(|(at, text)| Caption { at, text: text + "." }),
-    );
-    captions.extend(
-        holds::changes(history).into_iter().map(|(at, text)| Caption { at, text: text + "." }),
-    );
-    captions.extend(membership::changes(history).into_iter().map(|(at, mut text)| {
+    for (at, text) in changes(&info.outages).into_iter().chain(holds::changes(history)) {
+        captions.push(Caption { at, text: text + "." });
+    }
+    for (at, mut text) in membership::changes(history) {
         // Capitalise the sentence, unless it starts with a node's name.
         if !info.nodes.iter().any(|name| text.starts_with(&format!("{name} "))) {
             text[..1].make_ascii_uppercase();
         }
-        Caption { at, text: text + "." }
-    }));
+        captions.push(Caption { at, text: text + "." });
+    }
     let conflict = explanation.of::<Conflict>().first().copied();
     let key =
         conflict.map_or_else(String::new, |conflict| format!(" for \"{}\"", conflict.shown_key()));
-    captions.extend(node_events(info, conflict).into_iter().map(
-        |NodeEvent { node, at, action }| Caption {
-            at,
-            text: format!("{} {action}{key}.", &info.nodes[node]),
-        },
-    ));
+    for NodeEvent { node, at, action } in node_events(info, conflict) {
+        captions.push(Caption { at, text: format!("{} {action}{key}.", &info.nodes[node]) });
+    }
     captions.sort_compact_by_key(|caption| caption.at);
     // Start at the first violation, because that is what the user most wants to see.
     let at = FirstViolation::explained(info, explanation).map(|violation| violation.start);
