@@ -51,11 +51,8 @@ impl MakeArgs<'_> {
 
     /// A note that lists the variables taken from the environment, because the user may have forgotten setting them.
     pub fn note(&self, goal: Goal) -> Option<String> {
-        let mut names: Vec<String> = self
-            .inherited(goal)
-            .iter()
-            .map(|variable| variable.environment_name().to_owned())
-            .collect();
+        let mut names: Vec<&str> =
+            self.inherited(goal).into_iter().map(Variable::environment_name).collect();
         names.sort();
         let come = if names.len() == 1 { "comes" } else { "come" };
         let values: String =

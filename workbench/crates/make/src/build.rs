@@ -172,14 +172,11 @@ pub fn update_lock() -> Result<(), MakeError> {
 /// into words. The path of an existing file is not split, because it may contain spaces.
 fn cargo() -> Command {
     let cargo = std::env::var("CARGO").unwrap_or_default();
-    let mut words = cargo.split_whitespace();
-    match words.next() {
-        None => Command::new("cargo"),
-        Some(_) if Path::new(&cargo).is_file() => Command::new(cargo),
-        Some(program) => {
-            let mut command = Command::new(program);
-            command.args(words);
-            command
-        }
+    if Path::new(&cargo).is_file() {
+        return Command::new(cargo);
     }
+    let mut words = cargo.split_whitespace();
+    let mut command = Command::new(words.next().unwrap_or("cargo"));
+    command.args(words);
+    command
 }

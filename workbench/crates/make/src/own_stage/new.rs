@@ -107,12 +107,14 @@ impl NewStage<'_> {
         let original = self.from.filter(|_| solution.is_none()).unwrap_or(STARTER);
         let original = workspace.stage_crate(original);
         let (source, target) = (&root.join(&original.folder), root.join(name));
+        let copy = |stage: &StageCrate, file: &Path| {
+            let text = read(&root.join(&stage.folder).join(file))?;
+            let renamed = rename(&text, &crate_name(&stage.package), &crate_name(name));
+            write(&target.join(file), &renamed).map(|()| renamed)
+        };
         for folder in COPIED_FOLDERS {
             for path in files(&source.join(folder))? {
-                let inner = path.strip_prefix(source).unwrap_or(&path);
-                let text = read(&path)?;
-                let renamed = rename(&text, &crate_name(&original.package), &crate_name(name));
-                write(&target.join(inner), &renamed)?;
+                copy(&original, path.strip_prefix(source).unwrap_or(&path))?;
             }
         }
         if let Some(solution) = solution {
@@ -120,19 +122,10 @@ impl NewStage<'_> {
         }
         // If there is a custom workload, copy it together with `examples/simulate.rs`, which uses it.
         let stages = [workspace.stage_crate(self.challenge), original.clone()];
-        let with_workload = stages.iter().find(|stage| stage.has_workload(root));
         let mut workload = None;
-        if let Some(StageCrate { folder, package }) = with_workload {
-            let copy = |file| {
-                let text = rename(
-                    &read(&root.join(folder).join(file))?,
-                    &crate_name(package),
-                    &crate_name(name),
-                );
-                write(&target.join(file), &text).map(|()| text)
-            };
-            copy("examples/simulate.rs")?;
-            workload = workload_type(&copy(WORKLOAD_FILE)?);
+        if let Some(stage) = stages.iter().find(|stage| stage.has_workload(root)) {
+            copy(stage, Path::new("examples/simulate.rs"))?;
+            workload = workload_type(&copy(stage, Path::new(WORKLOAD_FILE))?);
         }
         write(&target.join("Cargo.toml"), &self.manifest(root, &original, solution)?)?;
         write(&target.join("tests/challenge.rs"), &test(name, workload))

@@ -290,29 +290,22 @@ impl Workspace {
         let Some(own) = self.find(stage) else {
             return reject(&format!("there is no stage `{stage}`"));
         };
+        let advice = "use FROM= to name the stage to compare it with";
+        let no_baseline = |why: &str| MakeError::Asked(format!("{stage} {why}: {advice}"));
         let named: Vec<&str> =
             own.previous.iter().chain(&own.references).map(String::as_str).collect();
-        let (before, otherwise) = match named.last() {
-            Some(last) => (
-                named.iter().copied().find(|name| *name == STARTER || self.stages().contains(name)),
-                format!("has the challenge {last}, which has no stage here"),
-            ),
-            None if own.mistake.is_some() => {
-                (None, "names no challenge in its Cargo.toml".to_owned())
-            }
-            None => {
-                let lines = self.names(&|one| !one.is_own() && self.has_folder(one));
-                (
-                    lines.into_iter().take_while(|name| *name != stage).last(),
-                    "is the first stage".to_owned(),
-                )
-            }
-        };
-        before.ok_or_else(|| {
-            MakeError::Asked(format!(
-                "{stage} {otherwise}: use FROM= to name the stage to compare it with"
-            ))
-        })
+        if let Some(last) = named.last() {
+            let before =
+                named.iter().copied().find(|name| *name == STARTER || self.stages().contains(name));
+            let why = format!("has the challenge {last}, which has no stage here");
+            return before.ok_or_else(|| no_baseline(&why));
+        }
+        if own.mistake.is_some() {
+            return Err(no_baseline("names no challenge in its Cargo.toml"));
+        }
+        let stages = self.names(&|one| !one.is_own() && self.has_folder(one));
+        let before = stages.into_iter().take_while(|name| *name != stage).last();
+        before.ok_or_else(|| no_baseline("is the first stage"))
     }
 
     fn find(&self, name: &str) -> Option<&Definition> {

@@ -296,8 +296,8 @@ impl Processes {
     /// The longest time that any thread has waited for a CPU since the last call. This covers the calling thread, and
     /// the threads of each node for which `should_run` returns true.
     pub(crate) fn starved(&mut self, should_run: impl Fn(usize) -> bool) -> Duration {
-        let nodes = self.nodes.iter_mut().map(NodeProcess::starved).enumerate();
-        let running = nodes.filter_map(|(node, starved)| should_run(node).then_some(starved));
+        let nodes = self.nodes.iter_mut().map(|node| node.starvation.of_process(node.group));
+        let running = nodes.enumerate().filter_map(|(node, time)| should_run(node).then_some(time));
         running.fold(self.own_starvation.of_this_thread(), Duration::max)
     }
 

@@ -97,7 +97,6 @@ impl NodeProcess {
             }
             events.send_now(NodeEvent::Ended { node: index, how: describe(status) + &note });
         });
-        let starvation = StarvationMeter::default();
         Ok(NodeProcess {
             group,
             stdin,
@@ -108,13 +107,8 @@ impl NodeProcess {
             supervisor,
             reader,
             is_killed,
-            starvation,
+            starvation: StarvationMeter::default(),
         })
-    }
-
-    /// The longest time that any of the process's threads was starved of CPU since the last call.
-    pub fn starved(&mut self) -> Duration {
-        self.starvation.of_process(self.group)
     }
 
     /// Closes stdin once the queued lines have been written.

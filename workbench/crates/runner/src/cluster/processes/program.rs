@@ -90,18 +90,15 @@ impl Executable<'_> {
         let text = self.command.file.to_string_lossy();
         let mut words = text.split_whitespace();
         let program = words.next()?;
-        let whole = |word: &str| match Path::new(word).exists() {
-            true => {
-                std::path::absolute(word).map_or(word.into(), |path| path.display().to_string())
-            }
-            false => word.to_owned(),
+        let whole = |word: &str| match std::path::absolute(word) {
+            Ok(path) if Path::new(word).exists() => path.display().to_string(),
+            _ => word.to_owned(),
         };
-        let arguments: Vec<String> = words.map(whole).collect();
+        let arguments = words.map(whole).collect::<Vec<_>>().join(" ");
         let is_missing = failure.kind() == io::ErrorKind::NotFound && !self.file.exists();
         (is_missing && !arguments.is_empty()).then(|| {
             format!(
-                " (--bin takes only the program, and its arguments go after --: `--bin {program} -- {}`)",
-                arguments.join(" ")
+                " (--bin takes only the program, and its arguments go after --: `--bin {program} -- {arguments}`)"
             )
         })
     }

@@ -13,14 +13,10 @@ pub struct NodeEventQueue<T> {
     events: VecDeque<T>,
     reader: Option<Waker>,
     /// The maximum queue length. Without a limit, a handler that sends in an endless loop would exhaust memory.
-    capacity: usize,
+    pub capacity: usize,
 }
 
 impl<T> NodeEventQueue<T> {
-    pub fn allow(&mut self, capacity: usize) {
-        self.capacity = capacity;
-    }
-
     /// The remaining capacity.
     pub fn room(&self) -> usize {
         self.capacity.saturating_sub(self.events.len())

@@ -242,8 +242,7 @@ impl Tasks {
 
     /// See [`Cluster::allow_at_once`](super::Cluster::allow_at_once).
     pub fn allow_at_once(&self, messages: usize) {
-        let most = messages + max_messages_at_once(&self.names);
-        self.events.unread.lock().allow(most);
+        self.events.unread.lock().capacity = messages + max_messages_at_once(&self.names);
     }
 
     /// Adds a message to a node's inbox. Fails if the inbox is full.
