@@ -91,6 +91,22 @@ fn every_notation_gives_the_same_output() {
 }
 
 #[test]
+fn named_keys_are_checked_even_without_invocations() {
+    let history = "0 :ok :write [:x 1]\n1 :ok :read [:x LAST]";
+    assert_check(history.replace("LAST", "1"), "", 0, "on 1 key");
+    assert_check(history.replace("LAST", "2"), "", 1, "");
+}
+
+#[test]
+fn the_last_item_of_a_list_can_be_discarded() {
+    let write = "{:process 0 :type :ok :f :write :value [7 1 #_2] #_#_ :time 5}";
+    let read = "#_{:process 1 :type :ok :f :read :value [7 3]}";
+    for history in [format!("{write} {read}"), format!("[{write} {read}]")] {
+        assert_check(history, "", 0, "1 operation");
+    }
+}
+
+#[test]
 fn transactions_are_checked_against_the_given_model() {
     // Write skew: each transaction misses the other's append.
     let history =

@@ -49,9 +49,11 @@ impl Survey {
         } else {
             self.has_registers = true;
             let is_keyed = is_pair(value) && (*f != "cas" || is_pair(&value[1]));
-            self.has_named_keys |= is_keyed && *kind == Kind::Invoke && !value[0].is_i64();
             // A failed operation may have an error in place of its value.
-            self.has_unkeyed |= !is_keyed && matches!(kind, Kind::Invoke | Kind::Ok);
+            if matches!(kind, Kind::Invoke | Kind::Ok) {
+                self.has_named_keys |= is_keyed && !value[0].is_i64();
+                self.has_unkeyed |= !is_keyed;
+            }
         }
         self.has_invocations |= *kind == Kind::Invoke;
         self.has_untimed |= time.is_none();

@@ -31,7 +31,7 @@ struct EdnParser<'a> {
 impl<'a> EdnParser<'a> {
     fn events(&mut self, take: &mut dyn FnMut(Json) -> Result<(), String>) -> Result<(), String> {
         let close = [('[', ']'), ('(', ')')].into_iter().find(|(open, _)| self.eat(*open));
-        while let Some(next) = self.peek() {
+        while let Some(next) = self.peek_past_discarded(0)? {
             if close.is_some_and(|(_, close)| self.eat(close)) {
                 return self
                     .peek()
@@ -72,7 +72,10 @@ impl<'a> EdnParser<'a> {
         if depth > MAX_DEPTH {
             return Err(format!("a value is nested more than {MAX_DEPTH} levels deep"));
         }
-        match self.peek().ok_or("a value is missing: is the file truncated?")? {
+        match self
+            .peek_past_discarded(depth)?
+            .ok_or("a value is missing: is the file truncated?")?
+        {
             '[' => self.items(']', depth).map(Json::Array),
             '(' => self.items(')', depth).map(Json::Array),
             '{' => self.map(depth),
@@ -82,12 +85,7 @@ impl<'a> EdnParser<'a> {
                 self.items('}', depth).map(Json::Array)
             }
             '#' if !self.rest.starts_with("##") => {
-                if self.rest.starts_with("#_") {
-                    self.rest = &self.rest[2..];
-                    self.value(depth + 1)?;
-                } else {
-                    self.word();
-                }
+                self.word();
                 self.value(depth + 1)
             }
             close @ (']' | ')' | '}') => Err(format!("unexpected `{close}`")),
@@ -99,15 +97,16 @@ impl<'a> EdnParser<'a> {
     fn items(&mut self, close: char, depth: usize) -> Result<Vec<Json>, String> {
         let (start, mut items) = (self.rest, vec![]);
         self.rest = &self.rest[1..];
-        while !self.eat(close) {
-            if self.peek().is_none() {
-                self.mark = start;
-                return Err(format!("`{}` has no closing `{close}`", &start[..1]));
-            }
+        while self.peek_past_discarded(depth)?.is_some_and(|next| next != close) {
             items.push(self.value(depth + 1)?);
         }
+        let is_closed = self.eat(close);
         self.mark = start;
-        Ok(items)
+        if is_closed {
+            Ok(items)
+        } else {
+            Err(format!("`{}` has no closing `{close}`", &start[..1]))
+        }
     }
 
     fn map(&mut self, depth: usize) -> Result<Json, String> {
@@ -160,6 +159,15 @@ impl<'a> EdnParser<'a> {
         let next = self.rest.chars().next()?;
         self.mark = self.rest;
         Some(next)
+    }
+
+    /// Like `peek`, but also skips values that are commented out with `#_`.
+    fn peek_past_discarded(&mut self, depth: usize) -> Result<Option<char>, String> {
+        while self.peek().is_some() && self.rest.starts_with("#_") {
+            self.rest = &self.rest[2..];
+            self.value(depth + 1)?;
+        }
+        Ok(self.peek())
     }
 
     fn eat(&mut self, expected: char) -> bool {

@@ -25,8 +25,8 @@ pub fn untried_restarts(run: &FinishedRun) -> Option<String> {
         answers().any(|(node, at)| at <= kill.from && (share_state || node == kill.node))
             && answers().any(|(node, at)| at >= restart && node == kill.node)
     };
-    let mut kills =
-        run.info.outages.iter().filter(|outage| outage.kind == OutageKind::Killed).peekable();
+    let is_kill = |outage: &&Outage| outage.kind == OutageKind::Killed && !outage.is_destruction();
+    let mut kills = run.info.outages.iter().filter(is_kill).peekable();
     (is_valid && kills.peek().is_some() && !kills.any(is_tested)).then(|| {
         "No node answered a client both before a kill and after the restart, so this run says nothing about \
          restarts. A client of a dead node waits for seconds: try --concurrency 20n, or a longer --time-limit. A \

@@ -222,7 +222,7 @@ fn whole(number: f64) -> String {
 
 /// A percentage with up to two decimals. It is rounded down, so that 99.999 is not shown as 100.
 fn percent(fraction: f64) -> String {
-    ((fraction * 1e4).floor() / 1e2).to_string()
+    ((fraction * 1e4 + 1e-9).floor() / 1e2).to_string()
 }
 
 /// A run's verdict and its reason, such as `valid` or `invalid (16 of 110 values lost)`.
@@ -232,5 +232,13 @@ fn ending(run: &SeedOutcome) -> String {
     match reason.as_str() {
         "" => name.to_owned(),
         reason => format!("{name} ({})", truncate(reason, MAX_REASON_CHARS)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn only_inexact_percentages_are_rounded_down() {
+        assert_eq!([0.57, 0.99999, 1.0].map(super::percent), ["57", "99.99", "100"]);
     }
 }

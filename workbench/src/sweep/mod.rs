@@ -72,7 +72,8 @@ impl SeedOutcome {
         let values = results.workload.values();
         let latencies = values.and_then(|values| values.set_full.stable_latencies);
         let outages = outages(&recording.history);
-        let count = |kind| outages.iter().filter(|outage| outage.kind == kind).count();
+        let injected = || outages.iter().filter(|outage| !outage.is_destruction());
+        let count = |kind| injected().filter(|outage| outage.kind == kind).count();
         let converged = values.and_then(|values| converged(recording, &outages, values));
         let (messages, logs) = (&results.net.traffic, results.workload.logs());
         let mut findings: Vec<_> =

@@ -227,6 +227,43 @@ fn the_outages_row_names_each_node_once_in_natural_order() {
 }
 
 #[test]
+fn a_skip_after_a_rejected_commit_is_explained() {
+    let mut run = Run::new();
+    (1..=3).for_each(|message| send(&mut run, message, message as u64, message - 1));
+    for offset in 0..3 {
+        let poll = run.invoke_json(10 + offset, 1, "poll", json!([["poll"]]));
+        match offset {
+            1 => run.fail(10 + offset, poll, Failure::Reply { code: json!(11), text: "".into() }),
+            _ => run.ok(10 + offset, poll, json!([["poll", {"1": [[offset, offset + 1]]}]])),
+        }
+    }
+    assert_contains(&printed(&run, Kafka), "the client's poll failed at 0.011 s");
+}
+
+/// The final reads of key 5, after a write that got no reply. `values` has each node's result, if it replied.
+fn final_reads_after_a_timeout(values: [Option<Json>; 3]) -> String {
+    let mut run = Run::new();
+    run.options = serde_json::from_value(json!({"final-reads": true})).unwrap();
+    run.invoke_json(0, 2, "txn", json!([["w", 5, 1]]));
+    for (node, value) in values.into_iter().enumerate() {
+        let (ms, read) = (10 + node as i64, Value::Json(json!([["r", 5, null]])));
+        let read = run.history.invoke(Time::from_millis(ms), node as u64, node, "txn", read, true);
+        value.into_iter().for_each(|value| run.ok(ms, read, json!([["r", 5, value]])));
+    }
+    printed(&run, TxnRwRegister)
+}
+
+#[test]
+fn final_reads_are_called_the_same_only_if_they_are() {
+    let same = final_reads_after_a_timeout([1; 3].map(|one| Some(json!(one))));
+    assert_contains(&same, "1 key, the same at every node");
+    let changed = final_reads_after_a_timeout([json!(null), json!(1), json!(1)].map(Some));
+    assert_contains(&changed, "1 key; 1 may have changed between the reads");
+    let unread = final_reads_after_a_timeout([Some(json!(1)), Some(json!(1)), None]);
+    assert_contains(&unread, "1 key; 1 could not be read at every node");
+}
+
+#[test]
 fn divergence_is_reported_as_disagreement_on_a_key() {
     let mut run = Run::new();
     run.options = serde_json::from_value(json!({"final-reads": true})).unwrap();
@@ -240,6 +277,8 @@ fn divergence_is_reported_as_disagreement_on_a_key() {
     let printed = printed(&run, TxnRwRegister);
     assert_contains(&printed, "Nodes disagree on key 5 (not checked by Maelstrom)");
     assert!(printed.contains("1 diverged key") && !printed.contains("(diverged)"), "{printed}");
+    let tile = &run.check(TxnRwRegister).workload.tiles()[0];
+    assert_eq!((&*tile.number, &*tile.words), ("2", "that strict-serializable or a flag forbids"));
 }
 
 #[test]
@@ -307,4 +346,22 @@ fn a_failed_request_mentions_the_outage_of_a_peer_only_if_its_node_sent_somethin
     let failure = "it failed at 7.000 s: no answer in time";
     assert_contains(&with_read_at(3), &format!("n1 sent read (1) {failure} n0 was killed"));
     assert!(with_read_at(1).ends_with(&format!("sent at 2.000 s {failure}")));
+}
+
+#[test]
+fn only_delivered_replies_count_as_a_polling_loop() {
+    let mut run = two_timeouts();
+    (run.targets.max_failures, run.targets.excuse_outages) = (Some(0), true);
+    let with_replies = |fate: &str| {
+        let (at, mut journal) = (3_000_000_000_u64, String::new());
+        for id in 0..5 {
+            let (read, ok) = (json!({"type": "read", "msg_id": id}), json!({"in_reply_to": id}));
+            let read = json!({"id": 2 * id, "src": "n1", "dest": "lin-kv", "sent": at, "delivered": at, "body": read});
+            let ok = json!({"id": 2 * id + 1, "src": "lin-kv", "dest": "n1", "sent": at, fate: at, "body": ok});
+            journal += &format!("{read}\n{ok}\n");
+        }
+        printed_with(&run, UniqueIds, &journal)
+    };
+    assert_contains(&with_replies("delivered"), "5 times");
+    assert!(!with_replies("lost").contains("5 times"));
 }

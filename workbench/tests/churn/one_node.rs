@@ -3,10 +3,12 @@
 use common::{Error, ErrorCode, Handler, Node, Result};
 use runner::cluster::tasks::Program;
 use serde_json::{Value as Json, json};
+use workbench::output::summary::summary;
 use workbench::shrink::shrink;
 use world::checker::Verdict;
 use world::record::liveness::probes;
 
+use super::reconfiguration::Reconfigured;
 use super::{explanation, findings, rejection, run, run_scenario};
 
 const FLAGS: &str = "-w unique-ids --node-count 3 --time-limit 1 --liveness 5 --probe-one-node";
@@ -51,6 +53,17 @@ fn a_cluster_passes_if_all_nodes_or_only_its_leader_accept_requests() {
     assert_eq!(run::<FirstNodes<3>>(FLAGS, seed()).results.verdict, Verdict::Valid);
     assert_eq!(run::<FirstNodes<1>>(FLAGS, seed()).results.verdict, Verdict::Valid);
     assert_eq!(run::<FirstNodes<0>>(FLAGS, seed()).results.verdict, Verdict::Invalid);
+}
+
+#[test]
+fn the_check_probes_one_node_after_a_membership_change() {
+    for seed in 1..=10 {
+        let flags = format!("{FLAGS} --node-count 6 --initial-members 3");
+        let run = run::<Reconfigured<true>>(&flags, seed);
+        let summary = summary(&run.results, &[]);
+        assert!(summary.contains("answered after"), "seed {seed}: {summary}");
+        assert!(!summary.contains("the majority"), "seed {seed}: {summary}");
+    }
 }
 
 #[test]

@@ -11,6 +11,7 @@ use workbench::lab::Experiment;
 use workbench::options::Options;
 use workbench::shrink::shrink;
 use workbench::simulation::JudgedRun;
+use workbench::sweep::judge_seed;
 use world::checker::Verdict;
 use world::plan::scenario::ScenarioFile;
 use world::record::liveness::probes;
@@ -20,14 +21,14 @@ use super::{explanation, findings, rejection, run, run_scenario};
 
 /// A grow-only set whose nodes send each value to all other nodes, or else only to the initial members. It also
 /// generates IDs, as long as an initial member answers or `REACHES_SPARES` is set.
-struct Reconfigured<const REACHES_SPARES: bool> {
+pub struct Reconfigured<const REACHES_SPARES: bool> {
     node: Node,
     values: Mutex<BTreeSet<u64>>,
 }
 
 #[derive(Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
-enum Request {
+pub enum Request {
     Add { element: u64 },
     Copy { element: u64 },
     Read,
@@ -129,6 +130,13 @@ fn an_acknowledgement_without_a_change_shrinks_to_one_reconfiguration() {
             .unwrap();
     let shrunk = shrink(&Program::of::<Reconfigured<false>>(), &options, 2, |_, _| true).unwrap();
     assert_eq!(shrunk.case.size(), "0 operations, 3 nodes and 1 reconfiguration");
+}
+
+#[test]
+fn destroying_a_removed_node_does_not_count_as_a_kill() {
+    let options = "-w unique-ids --node-count 7 --initial-members 3".parse().unwrap();
+    let outcome = judge_seed(&Program::of::<Reconfigured<true>>(), &options, 1);
+    assert_eq!((outcome.kills, outcome.findings), (0, vec![]));
 }
 
 #[test]

@@ -62,6 +62,10 @@ fn a_script_with_windows_line_endings_is_rejected() {
         );
         Launcher::of_program(&script).flags("-w echo").run().fails(254, &[&words, "dos2unix"]);
     }
+    // Here the carriage return is only part of an argument, so the system does start the interpreter.
+    write_program(&script, "#!/bin/echo -n\r\n");
+    let finished = Launcher::of_program(&script).flags("-w echo").run();
+    assert!(!finished.stderr.contains("would look for"), "{}", finished.stderr);
 }
 
 /// A wrapper script must find the files next to it. Any other program keeps the name that it was called by.

@@ -25,6 +25,7 @@ crate::tests![
     a_node_in_its_own_process_shows_its_state_in_the_report,
     tokio_tasks_in_a_nodes_process_are_paused_and_killed_on_time,
     state_in_a_file_is_rejected_before_anything_is_stored,
+    an_existing_file_that_a_nodes_process_renames_is_kept,
     a_node_whose_process_exits_is_named,
     a_node_that_sleeps_in_its_process_is_named,
     a_long_stretch_of_timers_without_messages_is_not_a_stall,
@@ -57,6 +58,7 @@ impl Handler for Counts {
             "saved" => COUNT.store(node.disk().load().unwrap().unwrap_or(0), Ordering::Relaxed),
             "ticking" => drop(tokio::spawn(tick(node.clone()))),
             "busy" => drop(tokio::spawn(work_on_a_timer())),
+            "rotation" => drop(fs::write("backup", "0")),
             _ => {}
         }
         Counts { node, way }
@@ -74,6 +76,7 @@ impl Handler for Counts {
                 let count = fs::read("count").unwrap_or_default().len() + 1;
                 json!(fs::write("count", vec![0; count]).map(|()| count).expect("a file"))
             }
+            "rotation" => json!(fs::rename("older", "backup").is_ok()),
             "exits" => std::process::exit(3),
             "sleeps" => loop {
                 std::thread::park();
@@ -191,6 +194,17 @@ fn state_in_a_file_is_rejected_before_anything_is_stored() {
         let finished = finished.fails(254, &["survives a simulated kill", "were 1, 2 and 3"]);
         assert!(!finished.store.join("latest").exists());
     }
+}
+
+fn an_existing_file_that_a_nodes_process_renames_is_kept() {
+    if runner::system::skip_without_interception() {
+        return;
+    }
+    let launcher = counting("rotation", KILLED_ECHO).with(|command, folder| {
+        fs::write(folder.join("older"), "").expect("a file");
+        command.current_dir(folder)
+    });
+    assert!(launcher.run().folder.path().join("backup").exists());
 }
 
 fn a_node_whose_process_exits_is_named() {

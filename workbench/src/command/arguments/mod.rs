@@ -76,7 +76,7 @@ pub fn arguments(words: impl Iterator<Item = OsString>) -> Result<Vec<OsString>,
     let mut words: Vec<OsString> = words.collect();
     let text: Vec<_> = words.iter().map(|word| word.display().to_string()).collect();
     let text: Vec<&str> = text.iter().map(String::as_str).collect();
-    if let Some(path) = values(&text, &["--scenario"]).first() {
+    if let Some(path) = values(&text, &["--scenario"]).last() {
         let path = Path::new(path);
         if path.is_dir() {
             let path = path.display();
@@ -123,6 +123,10 @@ mod tests {
             format!("bench test {flags} --scenario {path} --bin x")
         );
         assert_eq!(expanded(&["bench", "test", &named]), format!("bench test {flags} {named}"));
+        assert_eq!(
+            expanded(&["bench", "test", "--scenario=overridden", &named]),
+            format!("bench test {flags} --scenario=overridden {named}")
+        );
         let of_node = ["bench", "test", "--", "--scenario", "none"];
         assert_eq!(expanded(&of_node), of_node.join(" "));
     }

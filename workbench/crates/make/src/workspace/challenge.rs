@@ -16,12 +16,17 @@ pub struct Challenge {
 }
 
 impl Challenge {
-    /// Its workload: the value of `-w` or `--workload`.
+    /// Its workload: the value of the last `-w` or `--workload`.
     pub fn workload(&self) -> &str {
         let words = self.flags.split(|c: char| c.is_whitespace() || c == '=');
-        let mut words = words.filter(|word| !word.is_empty());
-        words.find(|word| matches!(*word, "-w" | "--workload"));
-        words.next().unwrap_or_default()
+        let (mut words, mut workload) = (words.filter(|word| !word.is_empty()), "");
+        while let Some(word) = words.next().filter(|word| *word != "--") {
+            workload = match word {
+                "-w" | "--workload" => words.next().unwrap_or_default(),
+                _ => word.strip_prefix("-w").unwrap_or(workload),
+            };
+        }
+        workload
     }
 
     /// Whether it belongs to the tutorial, rather than to a stage that the user created.

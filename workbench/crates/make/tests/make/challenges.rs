@@ -169,6 +169,7 @@ fn stages_refer_to_each_other_in_any_order() {
         ("a", "'$(gone)'"),
         ("b", "'$(c) --rate 1'"),
         ("c", "'--workload=kafka'"),
+        ("d", "'$(echo) -wg-set'"),
         ("echo", "'-w other'"),
     ] {
         own_stage(&folder, name, flags);
@@ -180,6 +181,7 @@ fn stages_refer_to_each_other_in_any_order() {
         ("second-stage", "broadcast", None),
         ("c", "kafka", Some("c")),
         ("b", "kafka", Some("c")),
+        ("d", "g-set", Some("echo")),
         ("a", "", Some("gone")),
     ];
     assert_eq!(found.collect::<Vec<_>>(), expected);

@@ -5,17 +5,22 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::mem::take;
 use std::path::{Component, Path, PathBuf};
 
 use common::Mutex;
+use serde::{Deserialize, Serialize};
 
 struct CreatedFiles {
     paths: BTreeSet<PathBuf>,
+    /// The paths to which a node has moved a file that it didn't create. Only needed by [`take_file_changes`].
+    kept: BTreeSet<PathBuf>,
     /// How many simulations are running.
     users: usize,
 }
 
-static CREATED: Mutex<CreatedFiles> = Mutex::new(CreatedFiles { paths: BTreeSet::new(), users: 0 });
+static CREATED: Mutex<CreatedFiles> =
+    Mutex::new(CreatedFiles { paths: BTreeSet::new(), kept: BTreeSet::new(), users: 0 });
 
 /// A guard that each simulation holds. Dropping the last guard removes the created files.
 pub struct InUse(());
@@ -40,7 +45,7 @@ impl Drop for InUse {
 /// Call this before a node writes to `path`. Records the path for removal if it is relative and doesn't exist yet.
 pub fn note_if_new(path: &Path) {
     if path.is_relative() && fs::symlink_metadata(path).is_err() {
-        note_created([normalised(path)]);
+        CREATED.lock().paths.insert(normalised(path));
     }
 }
 
@@ -50,8 +55,7 @@ pub fn note_rename(from: &Path, to: &Path) {
     if is_created {
         note_if_new(to);
     } else if fs::symlink_metadata(from).is_ok() {
-        let to = normalised(to);
-        CREATED.lock().paths.retain(|path| !path.starts_with(&to));
+        CREATED.lock().keep(normalised(to));
     }
 }
 
@@ -59,13 +63,23 @@ fn normalised(path: &Path) -> PathBuf {
     path.components().filter(|part| *part != Component::CurDir).collect()
 }
 
-pub fn note_created(paths: impl IntoIterator<Item = PathBuf>) {
-    CREATED.lock().paths.extend(paths);
+/// What a node in a separate process has done to files. The simulation's process removes the created files.
+#[derive(Serialize, Deserialize)]
+pub struct FileChanges {
+    created: BTreeSet<PathBuf>,
+    kept: BTreeSet<PathBuf>,
 }
 
-/// Takes the recorded paths, so that another process can remove the files.
-pub fn take_created_files() -> Vec<PathBuf> {
-    std::mem::take(&mut CREATED.lock().paths).into_iter().collect()
+/// Takes the changes since the last call.
+pub fn take_file_changes() -> FileChanges {
+    let mut files = CREATED.lock();
+    FileChanges { created: take(&mut files.paths), kept: take(&mut files.kept) }
+}
+
+pub fn apply_file_changes(FileChanges { created, kept }: FileChanges) {
+    let mut files = CREATED.lock();
+    kept.into_iter().for_each(|path| files.keep(path));
+    files.paths.extend(created);
 }
 
 /// Removes the files that simulated nodes have created. Call this if the program exits during a simulation.
@@ -74,9 +88,14 @@ pub fn remove_created_files() {
 }
 
 impl CreatedFiles {
+    fn keep(&mut self, kept: PathBuf) {
+        self.paths.retain(|path| !path.starts_with(&kept));
+        self.kept.insert(kept);
+    }
+
     /// Removes the recorded paths, each file before its directory. A directory that still has other files is kept.
     fn remove(&mut self) {
-        for path in std::mem::take(&mut self.paths).iter().rev() {
+        for path in take(&mut self.paths).iter().rev() {
             let _ = fs::remove_file(path).or_else(|_| fs::remove_dir(path));
         }
     }

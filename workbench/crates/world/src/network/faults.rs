@@ -97,12 +97,13 @@ impl MessageFaults {
         }
     }
 
-    /// Overrides the latency of each message in `latencies`, and removes the latency overrides of all other messages.
+    /// Replaces all latency overrides with `latencies`. A lost message never arrives, so it gets no latency.
     pub fn set_latencies(&mut self, latencies: impl Iterator<Item = (MessagePlace, Duration)>) {
         self.messages.values_mut().for_each(|fault| fault.latency = None);
         self.messages.retain(|_, fault| *fault != MessageFault::default());
         for (place, latency) in latencies {
-            self.messages.entry(place).or_default().latency = Some(latency);
+            let fault = self.messages.entry(place).or_default();
+            fault.latency = (!fault.is_lost).then_some(latency);
         }
     }
 

@@ -187,7 +187,7 @@ impl Network {
             let latency = fault.latency.or(sampled);
             self.delays.extend(latency.map(|latency| Delay { place, departure, latency }));
         }
-        fault.is_lost |= chance.loss < self.conditions.loss;
+        fault.is_lost |= !fault.is_duplicated && chance.loss < self.conditions.loss;
         fault.is_duplicated |= !fault.is_lost && chance.duplicate < self.conditions.duplicate;
         self.happened.add(place, fault);
         let latency = |random| fault.latency.unwrap_or_else(|| self.conditions.latency(random));

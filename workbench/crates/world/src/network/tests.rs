@@ -234,3 +234,23 @@ fn the_second_copy_of_a_message_can_have_its_own_latency() {
     let (first, second) = send(&mut Network::new(FAULTLESS, faults, 1), 1, now);
     assert_eq!([first.due - now, second.unwrap().due - now], [early, late]);
 }
+
+#[test]
+fn a_planned_duplicate_is_never_lost_at_random() {
+    let place = MessagePlace { src: Endpoint::Node(0), dest: Endpoint::Node(1), nth: 1 };
+    let fault = MessageFault { is_duplicated: true, ..MessageFault::default() };
+    let conditions = Conditions { loss: 1.0, ..FAULTLESS };
+    let mut network = Network::new(conditions, [(place, fault)].into_iter().collect(), 1);
+    send(&mut network, 1, Instant::now());
+    assert_eq!(network.take_what_happened().iter().collect::<Vec<_>>(), [(place, fault)]);
+}
+
+/// A scenario can't give a lost message a latency, so the shrinker mustn't write one.
+#[test]
+fn a_lost_message_gets_no_latency() {
+    let place = MessagePlace { src: Endpoint::Node(0), dest: Endpoint::Node(1), nth: 1 };
+    let lost = MessageFault { is_lost: true, ..MessageFault::default() };
+    let mut faults: MessageFaults = [(place, lost)].into_iter().collect();
+    faults.set_latencies([(place, Duration::from_millis(5))].into_iter());
+    assert_eq!(faults.iter().collect::<Vec<_>>(), [(place, lost)]);
+}

@@ -66,11 +66,22 @@ impl Claim {
 
 /// Finds the JSON that follows `claim:` in a line. Ignores ordinary log messages, such as `received claim: {…}`.
 fn after_marker(line: &[u8]) -> Option<&[u8]> {
-    const MARKER: &[u8] = b"claim:";
-    let (prefix, rest) = line.split_at(line.iter().position(|byte| *byte == b'{')?);
-    let prefix = prefix.trim_ascii_end().strip_suffix(MARKER)?.trim_ascii_end();
-    let is_sentence = prefix.last().is_some_and(|last| last.is_ascii_lowercase() || *last == b'_');
-    (!is_sentence).then_some(rest)
+    // A logger's prefix may have braces too, as in `node{id=n1}: claim: {…}`.
+    let mut depth = 0_usize;
+    for (index, byte) in line.iter().enumerate() {
+        match byte {
+            b'{' if depth == 0 && ends_with_marker(&line[..index]) => return Some(&line[index..]),
+            b'{' => depth += 1,
+            b'}' => depth = depth.saturating_sub(1),
+            _ => {}
+        }
+    }
+    None
+}
+
+fn ends_with_marker(text: &[u8]) -> bool {
+    let Some(prefix) = text.trim_ascii_end().strip_suffix(b"claim:") else { return false };
+    !matches!(prefix.trim_ascii_end().last(), Some(b'a'..=b'z' | b'_'))
 }
 
 /// Two claims that give the same key different values.
@@ -185,7 +196,9 @@ mod tests {
 
     #[test]
     fn only_a_line_that_starts_like_a_claim_can_be_malformed() {
-        for line in ["", "claim: the lock", r#"my claim: {"key":"a","value":1}"#] {
+        for line in
+            ["", "claim: the lock", r#"my claim: {"key":"a","value":1}"#, r#"{"m":"claim: {"}"#]
+        {
             assert_eq!(Claim::parse(line.as_bytes()), Ok(None));
         }
         for json in ["{", r#"{"key":"a"}"#, r#"{"key":1,"value":1}"#] {
@@ -201,6 +214,7 @@ mod tests {
             ("2026/01/02 15:04:05 claim: ", ""),
             ("[2026-01-02T15:04:05Z INFO raft] claim: ", ""),
             (" INFO raft: claim: ", " term=3"),
+            (" INFO node{id=n1}: raft: claim: ", ""),
         ] {
             let line = format!(r#"{before}{{"key":"a","value":1}}{after}"#);
             assert_eq!(Claim::parse(line.as_bytes()), Ok(Some(claim("a", "1"))), "{line}");

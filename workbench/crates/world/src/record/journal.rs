@@ -83,7 +83,7 @@ pub struct Journal {
 
 /// A line of the journal: a JSON object with these fields, in this order. Times are nanoseconds since the main phase
 /// started. If the network duplicates a message (`--duplicate`), each copy has a separate line.
-/// 
+///
 /// One of the fields `delivered`, `dropped`, `lost` and `missed` says what became of the message. If the line has none
 /// of them, the message was still in flight when the run ended.
 #[derive(Debug, Serialize, Deserialize)]

@@ -122,13 +122,17 @@ fn is_text(file: &Path) -> bool {
     !first_bytes(file).contains(&0)
 }
 
-/// The last word of a script's shebang line, if that line ends in a carriage return. The system
-/// treats the carriage return as part of the word.
+/// The interpreter in a script's shebang line, if a carriage return follows it. The system treats the carriage return
+/// as part of the interpreter's name.
 fn program_with_carriage_return(file: &Path) -> Option<String> {
     let first_bytes = first_bytes(file);
     let line = first_bytes.strip_prefix(b"#!")?.split(|byte| *byte == b'\n').next()?;
     let line = String::from_utf8_lossy(line.strip_suffix(b"\r")?).into_owned();
-    line.split_whitespace().last().map(str::to_owned)
+    match line.split_whitespace().collect::<Vec<_>>()[..] {
+        [program] => Some(program.to_owned()),
+        [env, program] if env.ends_with("/env") => Some(program.to_owned()),
+        _ => None,
+    }
 }
 
 fn first_bytes(file: &Path) -> Vec<u8> {

@@ -27,10 +27,12 @@ pub fn changeable_static(of_crate: &str) -> Option<String> {
     own.map(|path| name(&path).to_owned()).filter(|name| !CALLSITES.contains(&name.as_str())).min()
 }
 
-/// The variable's name: the first upper-case segment of `path`. For a `thread_local!`, more segments follow the name.
+/// The variable's name: the last upper-case segment of `path`, as in `stage::KV::next::COUNT`.
 fn name(path: &str) -> &str {
+    // Remove what the compiler appends: a suffix such as `.0`, or the internals of a `thread_local!`.
+    let ends = [".", "::{{constant}}", "::{K#"].into_iter().filter_map(|suffix| path.find(suffix));
     let is_name = |part: &&str| part.chars().all(|c| matches!(c, 'A'..='Z' | '0'..='9' | '_'));
-    path.split([':', '.']).filter(|part| !part.is_empty()).find(is_name).unwrap_or(path)
+    path[..ends.min().unwrap_or(path.len())].rsplit("::").find(is_name).unwrap_or(path)
 }
 
 /// Whether the program can write to a section. `.data.rel.ro` doesn't count, because only the loader writes to it.
@@ -54,5 +56,17 @@ mod tests {
         assert!(changeable_static("tokio").is_some());
         assert_eq!(changeable_static("toki"), None);
         assert_eq!(changeable_static(env!("CARGO_CRATE_NAME")).as_deref(), Some("B_COUNT"));
+    }
+
+    #[test]
+    fn a_static_is_named_without_its_type_or_the_internals_of_std() {
+        for path in [
+            "stage::KV::next::COUNT",
+            "<stage::KV as common::Handler>::handle::{{closure}}::COUNT.0",
+            "stage::COUNT::{{constant}}::{{closure}}::VAL",
+            "stage::COUNT::{K#0}::{closure#1}::__RUST_STD_INTERNAL_VAL",
+        ] {
+            assert_eq!(name(path), "COUNT", "{path}");
+        }
     }
 }

@@ -22,9 +22,10 @@ impl EventLoop<'_> {
         self.act(start, partition.map_or(NemesisAction::Stop, NemesisAction::Start));
         self.end_outages(start);
         let majority: Vec<&str> = check.majority().iter().map(|&node| &nodes[node]).collect();
+        let all: Vec<&str> = nodes.iter().collect();
         let (history, limit) = (&mut self.history, check.limit());
         match check.solo() {
-            Some(node) => record_one_node(history, start, &majority, &nodes[node], limit),
+            Some(node) => record_one_node(history, start, &all, &nodes[node], limit),
             None => record(history, start, &majority, limit),
         }
         for probe in check.probes(start, self.session.as_ref(), &self.history) {

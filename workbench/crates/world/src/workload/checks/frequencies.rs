@@ -42,7 +42,8 @@ impl Exchanges {
     }
 
     pub fn add_reply(&mut self, reply: &MessageRef) {
-        if let Some((id, reply)) = split_id(reply, "in_reply_to")
+        if reply.delivered().is_some()
+            && let Some((id, reply)) = split_id(reply, "in_reply_to")
             && let Some(request) = self.requests.remove(&id)
         {
             *self.counts.entry((request, reply)).or_default() += 1;

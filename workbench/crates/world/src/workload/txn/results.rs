@@ -217,10 +217,12 @@ impl WorkloadResults for TransactionResults {
     }
 
     fn tiles(&self) -> Vec<Tile> {
-        let number =
-            self.judgement.reported.iter().map(|anomaly| self.analysis.anomalies[anomaly].len());
-        let words = format!("that {} forbids", self.models());
-        vec![Tile { label: "Anomalies", number: number.sum::<usize>().to_string(), words }]
+        let found = || self.judgement.reported.iter().filter(|found| !found.is_about_the_check());
+        let number: usize = found().map(|anomaly| self.analysis.anomalies[anomaly].len()).sum();
+        let has_flags = found().any(|anomaly| anomaly.is_forbidden_only_by_flags());
+        let or_flag = if has_flags { " or a flag" } else { "" };
+        let words = format!("that {}{or_flag} forbids", self.models());
+        vec![Tile { label: "Anomalies", number: number.to_string(), words }]
     }
 
     fn rows(&self, _stats: &StatsResults) -> Vec<(&'static str, String)> {

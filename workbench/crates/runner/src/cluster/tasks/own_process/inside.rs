@@ -63,7 +63,7 @@ fn effects() -> Option<SystemEffects> {
     system::with(|system| SystemEffects {
         clocks: system.clocks.borrow().state_of(0),
         uses: system.uses.borrow().bits(),
-        created_files: system::take_created_files(),
+        files: system::take_file_changes(),
     })
 }
 

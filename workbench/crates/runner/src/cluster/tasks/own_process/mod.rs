@@ -161,12 +161,12 @@ impl OwnProcess {
 }
 
 /// Applies a node process's side effects, such as created files, to the simulation's `SimulatedSystem`.
-fn apply(SystemEffects { clocks, uses, created_files }: SystemEffects) {
+fn apply(SystemEffects { clocks, uses, files }: SystemEffects) {
     system::with(|system| {
         system.clocks.borrow_mut().catch_up_with(clocks);
         system.uses.borrow().add_bits(uses);
     });
-    system::note_created(created_files);
+    system::apply_file_changes(files);
 }
 
 impl Drop for OwnProcess {

@@ -1,7 +1,6 @@
 //! The protocol between a simulation and a node's process. They take turns, so only one runs at a time.
 
 use std::io::{self, BufRead, Write};
-use std::path::PathBuf;
 use std::time::Duration;
 
 use common::Message;
@@ -9,7 +8,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
-use crate::system::ClockState;
+use crate::system::{ClockState, FileChanges};
 
 /// The first message to the process.
 #[derive(Serialize, Deserialize)]
@@ -57,7 +56,7 @@ pub struct SystemEffects {
     pub clocks: ClockState,
     /// The system features that the node has used (see `Uses`), as a bit set.
     pub uses: u16,
-    pub created_files: Vec<PathBuf>,
+    pub files: FileChanges,
 }
 
 /// Encodes a message's body as a string, because raw JSON may contain line breaks, and each value in this protocol must

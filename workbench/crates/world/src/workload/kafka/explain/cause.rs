@@ -2,11 +2,13 @@
 
 use super::overwrite::words;
 use crate::json::value::JsonValue;
+use crate::record::history::Kind;
 use crate::text::{ID, cut};
 use crate::workload::causes::duplicated_cas::DuplicatedCas;
 use crate::workload::causes::rounding::{LOOK_ROUNDED, is_large, look_rounded};
-use crate::workload::kafka::check::anomaly::{LogAnomaly, LogFault};
+use crate::workload::kafka::check::anomaly::{LogAnomaly, LogFault, Succession};
 use crate::workload::kafka::check::known_log::KnownLog;
+use crate::workload::kafka::log_history::{LogHistory, LogOperation};
 use crate::workload::kafka::message::LogMessage;
 
 /// How many offsets to inspect for signs of rounding.
@@ -17,6 +19,7 @@ pub fn find(
     anomaly: &LogAnomaly,
     key: &str,
     log: &KnownLog,
+    history: &LogHistory,
     duplicated: &[DuplicatedCas],
 ) -> Option<String> {
     match anomaly.fault {
@@ -32,6 +35,15 @@ pub fn find(
             let mut all = duplicated.iter().filter(|cas| during_send.contains(&cas.sent));
             all.find(|cas| stores(cas, key, message)).map(DuplicatedCas::in_words)
         }
+        LogFault::Jump { step: Succession::BetweenPolls, delta: 2.., operations, .. }
+            if failed_poll_between(operations, history).is_some() =>
+        {
+            let failed = failed_poll_between(operations, history)?.completion.time;
+            Some(format!(
+                "the client's poll failed at {failed}: if only its commit_offsets was rejected, the client has \
+                 still moved past the polled messages, as in Maelstrom"
+            ))
+        }
         // A duplicated message can make a correct poll look as if it skipped offsets. The checker assigns each message
         // a single offset, but the poll may have returned a copy from another offset.
         LogFault::Jump { from, to, .. } => {
@@ -46,6 +58,17 @@ pub fn find(
         }
         _ => None,
     }
+}
+
+/// Finds a poll that failed between two successful polls of the same client.
+fn failed_poll_between<'a>(
+    [earlier, later]: [&LogOperation; 2],
+    history: &'a LogHistory,
+) -> Option<&'a LogOperation<'a>> {
+    history.operations.iter().find(|poll| {
+        (poll.process, poll.invocation.f, poll.ending()) == (later.process, "poll", Kind::Fail)
+            && (earlier.completion.index..later.invocation.index).contains(&poll.invocation.index)
+    })
 }
 
 /// Whether `cas` adds `message` to the log named `key`. We assume that the key of the `cas` contains the log's name.

@@ -141,7 +141,7 @@ pub fn explain(nodes: &NodeNames, history: &History, requests: Vec<ServiceReques
         };
         let omitted = not_shown(skipped.saturating_sub(MAX_SKIPPED), "more skipped message");
         let polls = excerpt::polls(anomaly);
-        let cause = cause::find(anomaly, &key, log, &duplicated);
+        let cause = cause::find(anomaly, &key, log, &history, &duplicated);
         let broken = BrokenLog {
             anomaly: anomaly.name(),
             missing_from: match anomaly.fault {

@@ -225,8 +225,12 @@ impl Anomaly {
 
     /// Whether every consistency model allows the anomaly, but a flag such as `--strict` can forbid it.
     pub fn is_forbidden_only_by_flags(self) -> bool {
-        let is_about_the_check = matches!(self, Anomaly::EmptyGraph | Anomaly::SearchLimit);
-        self.forbidden_by().is_empty() && !is_about_the_check
+        self.forbidden_by().is_empty() && !self.is_about_the_check()
+    }
+
+    /// Whether this only says that the check was inconclusive.
+    pub fn is_about_the_check(self) -> bool {
+        matches!(self, Anomaly::EmptyGraph | Anomaly::SearchLimit)
     }
 
     pub fn is_forbidden_by(self, model: Model) -> bool {

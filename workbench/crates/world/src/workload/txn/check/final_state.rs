@@ -25,6 +25,8 @@ pub struct FinalState {
     pub read: usize,
     /// How many keys could not be read at every node.
     pub unread: usize,
+    /// How many keys had different values at different nodes, but may have been written between the reads.
+    uncertain: usize,
     pub anomalies: Vec<(Anomaly, Vec<Evidence>)>,
 }
 
@@ -43,10 +45,13 @@ pub fn check(
     let (mut diverged, mut lost, mut orders) = (vec![], vec![], vec![]);
     let (read, unread): (Vec<_>, Vec<_>) =
         final_reads.into_iter().partition(|(_, reads)| reads.len() == nodes);
-    let counts = (read.len(), unread.len());
+    let (counts, mut uncertain) = ((read.len(), unread.len()), 0);
     for (key, reads) in read.into_iter().chain(unread) {
         if reads.iter().any(|read| run.shown(*read) != run.shown(reads[0])) {
-            diverged.extend(run.is_certain(&reads).then_some(Evidence::Diverged { key, reads }));
+            match run.is_certain(&reads) {
+                true => diverged.push(Evidence::Diverged { key, reads }),
+                false => uncertain += 1,
+            }
         } else if reads.len() == nodes {
             orders.extend(run.last_write(key, &reads));
             lost.extend(run.lost_write(key, reads));
@@ -57,7 +62,7 @@ pub fn check(
         (Anomaly::Diverged, diverged),
         (Anomaly::LostWrite, lost),
     ];
-    FinalState { nodes, read: counts.0, unread: counts.1, anomalies }
+    FinalState { nodes, read: counts.0, unread: counts.1, uncertain, anomalies }
 }
 
 /// Summarises the final reads: `12 keys, the same at every node`.
@@ -66,10 +71,11 @@ impl fmt::Display for FinalState {
         let diverged = self.anomalies.iter().find(|(anomaly, _)| *anomaly == Anomaly::Diverged);
         let diverged = diverged.map_or(0, |(_, evidence)| evidence.len());
         write!(f, "{}", counted(self.read + self.unread, "key"))?;
-        match (self.nodes, diverged) {
-            (1, _) => {}
-            (_, 0) => write!(f, ", the same at every node")?,
-            (_, diverged) => write!(f, "; the nodes disagree on {diverged}")?,
+        match (diverged, self.uncertain) {
+            (0, 0) if self.nodes > 1 && self.unread == 0 => write!(f, ", the same at every node")?,
+            (0, 0) => {}
+            (0, uncertain) => write!(f, "; {uncertain} may have changed between the reads")?,
+            (diverged, _) => write!(f, "; the nodes disagree on {diverged}")?,
         }
         match self.unread {
             0 => Ok(()),
