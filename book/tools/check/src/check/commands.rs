@@ -62,17 +62,12 @@ fn new_stage(command: &str) -> Option<String> {
 fn commands(parts: &[Part]) -> Vec<(usize, &str)> {
     let mut commands = Vec::new();
     let mut shell = false;
-    let mut inside = false;
     for part in parts {
-        let Part::Line { line, text, code: true } = part else {
-            inside = false;
-            continue;
-        };
+        let Part::Line { line, text, code: true } = part else { continue };
         let text = text.trim();
         if text.starts_with("```") {
-            // Track the fences, because one block may directly follow another. A fence with a language opens a block.
-            inside = !inside || text.len() > 3;
-            shell = inside && text.trim_start_matches('`') == "sh";
+            // A closing fence names no language, so it resets `shell`.
+            shell = text.trim_start_matches('`') == "sh";
         } else if shell && (text == "make" || text.starts_with("make ")) {
             commands.push((*line, text));
         }
