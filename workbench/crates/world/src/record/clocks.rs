@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::json;
 
 use crate::clock::ClockError;
-use crate::record::history::{Event, History, Process, Value};
+use crate::record::history::{Event, History, Value};
 use crate::time::Time;
 
 /// The name of a clock change in histories and scenarios.
@@ -36,8 +36,7 @@ pub fn record_unread(history: &mut History) {
 }
 
 pub(crate) fn were_unread(history: &History) -> bool {
-    let mut events = history.events().iter().rev();
-    let last = events.find(|event| (event.process, event.f) == (Process::Nemesis, CLOCK));
+    let last = history.events().iter().rfind(|event| event.is_nemesis(CLOCK));
     last.is_some_and(|event| matches!(&event.value, Value::Json(value) if value == UNREAD))
 }
 

@@ -3,7 +3,7 @@
 
 use serde_json::json;
 
-use crate::record::history::{History, Process, Value};
+use crate::record::history::{History, Value};
 use crate::time::Time;
 
 /// The name of the history event that records which node gets the final reads.
@@ -16,8 +16,5 @@ pub fn record(history: &mut History, time: Time, node: &str) {
 
 /// Whether only one node got final reads.
 pub(crate) fn is_recorded(history: &History) -> bool {
-    history
-        .events()
-        .iter()
-        .any(|event| (event.process, event.f) == (Process::Nemesis, FINAL_READER))
+    history.events().iter().any(|event| event.is_nemesis(FINAL_READER))
 }

@@ -203,10 +203,15 @@ pub struct Event {
 }
 
 impl Event {
+    /// Whether this is a nemesis event called `name`.
+    pub(super) fn is_nemesis(&self, name: &str) -> bool {
+        self.process == Process::Nemesis && self.f == name
+    }
+
     /// Returns the event's JSON value if this is a nemesis event called `name`.
     pub(crate) fn nemesis_json(&self, name: &str) -> Option<&serde_json::Value> {
         let Value::Json(value) = &self.value else { return None };
-        (self.process == Process::Nemesis && self.f == name).then_some(value)
+        self.is_nemesis(name).then_some(value)
     }
 }
 
