@@ -134,12 +134,9 @@ impl Writer<'_> {
 
     /// Formats a read as `:mop` (micro-operation), with its transaction as `:op`.
     fn read(&self, read: &StepId) -> Edn {
-        let MicroOperation { key, access } = self.transactions.micro_operation(*read);
-        let shown = match access {
-            Access::Read(shown) => self.shown(*key, shown),
-            Access::Write(value) => self.value(*value),
-        };
-        let step = Edn::Vector(vec![Edn::keyword("r"), self.key(*key), shown]);
+        let step = self.transactions.micro_operation(*read);
+        let shown = self.shown(step.key, step.shown().unwrap_or_default());
+        let step = Edn::Vector(vec![Edn::keyword("r"), self.key(step.key), shown]);
         Edn::map([("op", self.transaction(read.transaction)), ("mop", step)])
     }
 

@@ -128,12 +128,7 @@ impl Transactions {
     pub fn reads(&self) -> impl Iterator<Item = (StepId, KeyId, &[ValueId])> {
         self.ok().flat_map(|(transaction, ok)| {
             ok.steps().iter().enumerate().filter_map(move |(step, operation)| {
-                match &operation.access {
-                    Access::Read(shown) => {
-                        Some((StepId { transaction, step }, operation.key, &**shown))
-                    }
-                    Access::Write(_) => None,
-                }
+                Some((StepId { transaction, step }, operation.key, operation.shown()?))
             })
         })
     }
@@ -152,6 +147,14 @@ impl Transaction {
 }
 
 impl MicroOperation {
+    /// The result of this read, or `None` for a write.
+    pub fn shown(&self) -> Option<&[ValueId]> {
+        match &self.access {
+            Access::Read(shown) => Some(shown),
+            Access::Write(_) => None,
+        }
+    }
+
     /// The value that this step writes or appends, or `None` for a read.
     pub fn written(&self) -> Option<ValueId> {
         match self.access {

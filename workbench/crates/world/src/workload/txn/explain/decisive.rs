@@ -6,7 +6,7 @@ use crate::compact::{CollectCompact, SortCompact};
 use crate::text::MAX_LISTED;
 use crate::workload::txn::check::evidence::Evidence;
 use crate::workload::txn::check::transaction::{
-    Access, KeyId, MicroOperation, StepId, Transactions, ValueId,
+    KeyId, MicroOperation, StepId, Transactions, ValueId,
 };
 
 impl Transactions {
@@ -19,7 +19,8 @@ impl Transactions {
         if let Evidence::Diverged { reads, .. } | Evidence::LostWrite { reads, .. } = evidence {
             steps.extend(reads.iter().map(|read| self.micro_operation(*read)));
         }
-        let mut lists: Vec<(KeyId, &[ValueId])> = steps.into_iter().filter_map(list).collect();
+        let mut lists: Vec<(KeyId, &[ValueId])> =
+            steps.into_iter().filter_map(|step| Some((step.key, step.shown()?))).collect();
         if let Evidence::Unexpected { read, expected, .. } = evidence {
             lists.push((self.micro_operation(*read).key, expected));
         }
@@ -50,17 +51,10 @@ impl Transactions {
             }
             Evidence::Unexpected { expected, is_end: true, .. } => expected.clone(),
             Evidence::Unwritten(read) => {
-                let read = list(self.micro_operation(*read)).into_iter().flat_map(|(_, list)| list);
+                let read = self.micro_operation(*read).shown().into_iter().flatten();
                 read.copied().filter(|value| self.known.values[*value].writer.is_none()).collect()
             }
             _ => vec![],
         }
-    }
-}
-
-fn list(step: &MicroOperation) -> Option<(KeyId, &[ValueId])> {
-    match &step.access {
-        Access::Read(shown) => Some((step.key, shown)),
-        Access::Write(_) => None,
     }
 }

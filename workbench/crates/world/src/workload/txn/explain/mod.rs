@@ -50,9 +50,7 @@ impl Transactions {
 
     /// The transaction that wrote the value that `read` returned. For a list, that is the last element's writer.
     pub fn writer(&self, read: StepId) -> Option<usize> {
-        let Access::Read(shown) = &self.micro_operation(read).access else {
-            return None;
-        };
+        let shown = self.micro_operation(read).shown()?;
         self.known.values[*shown.last()?].writer
     }
 }
