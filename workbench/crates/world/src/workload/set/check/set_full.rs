@@ -120,13 +120,8 @@ impl SetFullResults {
 pub fn check(history: &History, add: &str) -> SetFullResults {
     let elements = elements(history, add);
     let latencies = |outcome| {
-        let elements = elements.iter();
-        quantiles(
-            elements
-                .filter(|element| element.outcome == outcome)
-                .filter_map(|element| element.latency)
-                .collect(),
-        )
+        let elements = elements.iter().filter(|element| element.outcome == outcome);
+        quantiles(elements.filter_map(|element| element.latency).collect())
     };
     let (stable_latencies, lost_latencies) = (latencies(Outcome::Stable), latencies(Outcome::Lost));
     let verdict = match (lost_latencies, stable_latencies) {

@@ -169,8 +169,10 @@ impl<'a> ValueReads<'a> {
         let adds = history.pairs().filter(|(_, invocation, _)| invocation.f == add).collect();
         let mut reads: BTreeMap<usize, Vec<OkRead>> = BTreeMap::new();
         for (operation, invocation, completion) in history.pairs() {
-            let read = completion.and_then(|completion| OkRead::new(invocation, completion));
-            read.into_iter().for_each(|read| reads.entry(operation.node).or_default().push(read));
+            if let Some(Event { kind: Kind::Ok, value: Value::Set(elements), .. }) = completion {
+                let read = OkRead { index: invocation.index, time: invocation.time, elements };
+                reads.entry(operation.node).or_default().push(read);
+            }
         }
         ValueReads { adds, reads, outages: outages(history) }
     }
@@ -291,16 +293,7 @@ struct OkRead<'a> {
     elements: &'a ValueSet,
 }
 
-impl<'a> OkRead<'a> {
-    fn new(invocation: &Event, completion: &'a Event) -> Option<OkRead<'a>> {
-        match &completion.value {
-            Value::Set(elements) if completion.kind == Kind::Ok => {
-                Some(OkRead { index: invocation.index, time: invocation.time, elements })
-            }
-            _ => None,
-        }
-    }
-
+impl OkRead<'_> {
     fn has(&self, value: usize) -> bool {
         self.elements.contains(value)
     }
