@@ -290,10 +290,9 @@ impl<O: Observer> Round<'_, O> {
             return self.read_run(RoundKind::Invalid, story(&finished));
         }
         let info = RunInfo::read(&Store::folder(&self.subject.store().join("latest")));
-        self.read_run(
-            RoundKind::Valid,
-            info.map(|run| paragraphs(&run.caveats)).unwrap_or_default(),
-        )
+        let caveats = info.map(|run| run.caveats).unwrap_or_default();
+        let text = caveats.iter().map(|caveat| wrap("", "", caveat) + "\n").collect();
+        self.read_run(RoundKind::Valid, text)
     }
 
     /// An outcome with the latest run's report. The caller adds the headline.
@@ -376,8 +375,4 @@ fn story(shown: &Finished) -> String {
     let why = why.rsplit_once(RUN_AGAIN).map_or(why, |(why, _)| why);
     let why = why.split_inclusive('\n').filter(|line| status_message(line).is_none());
     format!("{stdout}{}", why.collect::<String>())
-}
-
-fn paragraphs(caveats: &[String]) -> String {
-    caveats.iter().map(|caveat| wrap("", "", caveat) + "\n").collect()
 }
