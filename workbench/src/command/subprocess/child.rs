@@ -71,13 +71,12 @@ async fn run_to_string(
     Ok(Finished { stdout, ..finished })
 }
 
-/// Like [`run_with_input`], and passes each line of stdout to `each`. If `each` returns `Break`, the program is killed.
+/// Like [`run`], and passes each line of stdout to `each`. If `each` returns `Break`, the program is killed.
 pub async fn run_by_line(
     command: &mut Command,
-    input: &[u8],
     each: impl FnMut(&str) -> ControlFlow<()>,
 ) -> Result<Finished, Error> {
-    communicate(command, input, each, |_| {}, pending()).await
+    communicate(command, &[], each, |_| {}, pending()).await
 }
 
 async fn communicate(
@@ -92,18 +91,16 @@ async fn communicate(
     let group = ProcessGroup::start().map_err(Error::path("run", SHELL))?;
     let spawned = command.process_group(group.id.as_raw_pid()).spawn();
     let mut child = spawned.map_err(Error::path("run", &program))?;
-    let (stdout, stderr) = (child.stdout.take(), child.stderr.take());
-    let stdin = child.stdin.take();
-    let feed = async {
-        if let Some(mut stdin) = stdin {
-            // Ignore write errors. If the program exits before reading its input, it reports the reason itself.
-            let _ = stdin.write_all(input).await;
-        }
+    let mut stdin = child.stdin.take().expect("stdin is piped");
+    let mut stdout = BufReader::new(child.stdout.take().expect("stdout is piped"));
+    let mut stderr = BufReader::new(child.stderr.take().expect("stderr is piped"));
+    let feed = async move {
+        // Ignore write errors. If the program exits before reading its input, it reports the reason itself.
+        let _ = stdin.write_all(input).await;
         Ok(())
     };
     let read_stdout = async {
-        let Some(stdout) = stdout else { return Ok(()) };
-        let (mut stdout, mut line) = (BufReader::new(stdout), vec![]);
+        let mut line = vec![];
         while stdout.read_until(b'\n', &mut line).await? > 0 {
             let text = String::from_utf8_lossy(&line);
             if on_stdout(text.strip_suffix('\n').unwrap_or(&text)).is_break() {
@@ -116,8 +113,6 @@ async fn communicate(
     };
     let mut errors = vec![];
     let read_stderr = async {
-        let Some(stderr) = stderr else { return Ok(()) };
-        let mut stderr = BufReader::new(stderr);
         while let length @ 1.. =
             (&mut stderr).take(MAX_STDERR as u64).read_until(b'\n', &mut errors).await?
         {

@@ -95,7 +95,7 @@ pub async fn read_outcomes(
 ) -> Result<Result<(), String>, Error> {
     let mut command = command(&[flags, &["--seeds".to_owned(), seeds.to_string()]].concat());
     let (mut left, mut is_enough) = (seeds, false);
-    let finished = child::run_by_line(&mut command, &[], |line| {
+    let finished = child::run_by_line(&mut command, |line| {
         let Ok(outcome) = SeedOutcome::read(line) else { return ControlFlow::Continue(()) };
         left = left.saturating_sub(1);
         let flow = each(outcome);
