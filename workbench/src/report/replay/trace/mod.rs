@@ -64,7 +64,7 @@ use super::body::{Field, shape};
 use super::logs::{TraceLogs, logs};
 use crate::report::message_window::{Message, MessageWindow};
 
-#[derive(Serialize)]
+#[derive(Default, Serialize)]
 struct Trace<'a> {
     workload: &'a str,
     seed: u64,
@@ -174,23 +174,15 @@ pub fn trace(message_window: &MessageWindow) -> String {
             .filter_map(|outage| TraceOutage::new(outage, &info.nodes))
             .collect(),
         standings: standings(&message_window.membership, &info.nodes),
-        shapes: vec![],
-        routes: vec![],
-        route: vec![],
-        ended: vec![],
-        flight: vec![],
         fate: messages.iter().map(|message| letter(message.fate)).collect(),
         duplicates: differences(
             (0..).zip(&messages).filter(|(_, message)| message.duplicate).map(|(place, _)| place),
         ),
-        fields: vec![],
-        values: vec![],
-        told: vec![],
-        copies: vec![],
         logs: logs(message_window, &messages),
         states: states(message_window, &messages, &services, to),
         violation: TraceViolation::of(message_window, to),
         left_out: message_window.left_out,
+        ..Trace::default()
     };
     let (mut shapes, mut routes) = (NumberedRows::default(), NumberedRows::default());
     let mut ends = vec![];
