@@ -93,17 +93,13 @@ pub fn attempt(program: &Program, case: &Case, delays: &[Delay], work: &mut u64)
         Err(error) => return Attempt::NoVerdict(error),
     };
     *work += recording.traffic.all.messages + MESSAGES_PER_TURN * turns.load(Ordering::Relaxed);
-    let exception = outcome.as_ref().err().and_then(FatalException::signature_in);
-    let (failure, verdict) = match outcome {
-        Ok(()) => {
-            let results = check_scenario(&recording, options);
-            (FailureKind::of(&results), Ok(results.verdict))
-        }
-        Err(error) => (FailureKind::of_error(&error), Err(error)),
-    };
-    match (failure, verdict) {
-        (Some(failure), _) => Attempt::Failed(failure, exception, Box::new(recording)),
-        (None, Ok(verdict)) => Attempt::Passed(verdict),
-        (None, Err(error)) => Attempt::NoVerdict(error),
+    if let Err(error) = outcome {
+        let Some(failure) = FailureKind::of_error(&error) else { return Attempt::NoVerdict(error) };
+        return Attempt::Failed(failure, FatalException::signature_in(&error), Box::new(recording));
+    }
+    let results = check_scenario(&recording, options);
+    match FailureKind::of(&results) {
+        Some(failure) => Attempt::Failed(failure, None, Box::new(recording)),
+        None => Attempt::Passed(results.verdict),
     }
 }
