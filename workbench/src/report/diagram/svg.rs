@@ -247,22 +247,28 @@ impl Picture {
                 self.text("middle", Point { y: at.y + 4.0, ..at }, &words);
             }
             Shape::Request(at) => self.path("square", &shapes::square(at)),
-            Shape::Answer(at) => {
-                self.line(at, Point { y: at.y - 19.0, ..at }, End::Delivered, false)
-            }
+            Shape::Answer(at) => self.arrow(at, Point { y: at.y - 19.0, ..at }, 1),
             Shape::Line { from, to, end } => self.line(from, to, end, message.duplicate),
         }
         put!(self, "</g>");
     }
 
     fn line(&mut self, from: Point, to: Point, end: End, twice: bool) {
+        if matches!(end, End::Delivered) {
+            return self.arrow(from, to, if twice { 2 } else { 1 });
+        }
         self.path("line", &shapes::line(from, to));
         match end {
-            End::Delivered => self.path("solid", &shapes::heads(from, to, 1 + usize::from(twice))),
             End::Dropped | End::Missed => self.path("end", &shapes::cross(to)),
             End::Lost => self.path("end", &shapes::ring(to, 5.0)),
-            End::Edge => {}
+            End::Delivered | End::Edge => {}
         }
+        self.path("hit", &shapes::line(from, to));
+    }
+
+    fn arrow(&mut self, from: Point, to: Point, heads: usize) {
+        self.path("line", &shapes::line(from, to));
+        self.path("solid", &shapes::heads(from, to, heads));
         self.path("hit", &shapes::line(from, to));
     }
 
@@ -320,12 +326,12 @@ impl Picture {
             Sign::Request => self.path("square", &shapes::square(middle)),
             Sign::Answer => {
                 let (y, x) = (at.y, middle.x);
-                self.line(Point { x, y: y + 9.0 }, Point { x, y: y - 9.0 }, End::Delivered, false);
+                self.arrow(Point { x, y: y + 9.0 }, Point { x, y: y - 9.0 }, 1);
             }
             Sign::Message | Sign::Typed | Sign::Reply | Sign::ServiceReply => {
-                self.line(from, to, End::Delivered, false)
+                self.arrow(from, to, 1)
             }
-            Sign::Duplicate => self.line(from, to, End::Delivered, true),
+            Sign::Duplicate => self.arrow(from, to, 2),
             Sign::Outage(_) | Sign::Destroyed => self.outage(sign, from, to),
             Sign::Dropped | Sign::Missed => self.line(from, to, End::Dropped, false),
             Sign::Lost => self.line(from, to, End::Lost, false),
