@@ -1,8 +1,9 @@
 //! The optional methods of a handler.
 
 use std::sync::Arc;
+use std::time::Duration;
 
-use common::{Handler, Node, Transcript};
+use common::{Handler, Node, Result, Transcript};
 use serde_json::Value;
 
 const INIT: &str = r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}"#;
@@ -44,4 +45,32 @@ fn a_server_without_a_handler_says_what_to_implement() {
     let transcript = Transcript::new::<Starts>(1).send(INIT).send(request).finish();
     assert!(transcript.contains(r#""code":10"#), "{transcript}");
     assert!(transcript.contains("implement `handle` or `handle_from`"), "{transcript}");
+}
+
+/// A server that forwards each request to n2, and returns n2's reply unchanged.
+struct Forwards(Node);
+
+impl Handler for Forwards {
+    type Request = Value;
+    type Response = Value;
+
+    fn init(node: Node) -> Forwards {
+        Forwards(node)
+    }
+
+    async fn handle(&self, request: Value) -> Result<Value> {
+        self.0.rpc("n2", &request, Duration::from_secs(1)).await
+    }
+}
+
+#[test]
+fn a_forwarded_reply_has_only_the_id_of_the_request_that_it_answers() {
+    let transcript = Transcript::new::<Forwards>(1)
+        .send(INIT)
+        .send(r#"{"src":"c1","dest":"n1","body":{"type":"read","msg_id":7}}"#)
+        .send(r#"{"src":"n2","dest":"n1","body":{"type":"read_ok","in_reply_to":1}}"#)
+        .finish();
+    let reply = transcript.lines().last().unwrap();
+    assert!(reply.contains(r#""in_reply_to":7"#), "{reply}");
+    assert_eq!(reply.matches("in_reply_to").count(), 1, "{reply}");
 }

@@ -240,27 +240,30 @@ fn a_skip_after_a_rejected_commit_is_explained() {
     assert_contains(&printed(&run, Kafka), "the client's poll failed at 0.011 s");
 }
 
-/// The final reads of key 5, after a write that got no reply. `values` has each node's result, if it replied.
-fn final_reads_after_a_timeout(values: [Option<Json>; 3]) -> String {
+/// Reads key 5 at every node, after a write of 1 that got no reply. n0 returns `first`, and the other nodes return 1.
+fn final_reads_after_a_timeout(first: Option<Json>) -> String {
     let mut run = Run::new();
     run.options = serde_json::from_value(json!({"final-reads": true})).unwrap();
-    run.invoke_json(0, 2, "txn", json!([["w", 5, 1]]));
-    for (node, value) in values.into_iter().enumerate() {
+    run.invoke_json(0, 20, "txn", json!([["w", 5, 1]]));
+    for node in 0..nodes().count() {
         let (ms, read) = (10 + node as i64, Value::Json(json!([["r", 5, null]])));
         let read = run.history.invoke(Time::from_millis(ms), node as u64, node, "txn", read, true);
-        value.into_iter().for_each(|value| run.ok(ms, read, json!([["r", 5, value]])));
+        if let Some(value) = if node == 0 { first.clone() } else { Some(json!(1)) } {
+            run.ok(ms, read, json!([["r", 5, value]]));
+        }
     }
     printed(&run, TxnRwRegister)
 }
 
 #[test]
 fn final_reads_are_called_the_same_only_if_they_are() {
-    let same = final_reads_after_a_timeout([1; 3].map(|one| Some(json!(one))));
-    assert_contains(&same, "1 key, the same at every node");
-    let changed = final_reads_after_a_timeout([json!(null), json!(1), json!(1)].map(Some));
-    assert_contains(&changed, "1 key; 1 may have changed between the reads");
-    let unread = final_reads_after_a_timeout([Some(json!(1)), Some(json!(1)), None]);
-    assert_contains(&unread, "1 key; 1 could not be read at every node");
+    for (first, words) in [
+        (Some(json!(1)), "1 key, the same at every node"),
+        (Some(json!(null)), "1 key; 1 may have changed between the reads"),
+        (None, "1 key; 1 could not be read at every node"),
+    ] {
+        assert_contains(&final_reads_after_a_timeout(first), words);
+    }
 }
 
 #[test]
