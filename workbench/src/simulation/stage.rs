@@ -124,6 +124,8 @@ impl fmt::Display for Simulated {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::Stage;
 
     #[test]
@@ -137,5 +139,20 @@ mod tests {
     #[should_panic(expected = "Cargo.toml. In a project of its own: Stage::with_flags(\"mine\", ")]
     fn an_unknown_stage_suggests_with_flags() {
         Stage::named("mine");
+    }
+
+    #[test]
+    fn a_typo_in_the_manifest_of_a_stage_is_reported() {
+        let root = tempfile::tempdir().unwrap();
+        let manifest = "[package.metadata.stage]\nflags = '$(echo)'\nprevius = 'echo'\n";
+        for (folder, file, text) in
+            [("workbench", "challenges.mk", "echo = -w echo\n"), ("mine", "Cargo.toml", manifest)]
+        {
+            let folder = root.path().join(folder);
+            fs::create_dir(&folder).unwrap();
+            fs::write(folder.join(file), text).unwrap();
+        }
+        let error = Stage::find(root.path(), "mine").unwrap_err();
+        assert!(error.ends_with("has no key `previus`: write `previous`"), "{error}");
     }
 }

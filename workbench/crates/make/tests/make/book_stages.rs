@@ -63,6 +63,51 @@ fn a_copy_gets_the_challenge_and_is_compared_with_its_original() {
     assert_eq!(folder.workspace().stage_before("mine").unwrap(), "counter");
 }
 
+/// A workspace with the book's stage `lock`, which has a custom workload, and its copy `my-lock`.
+fn with_locks() -> Folder {
+    let folder = Folder::new();
+    folder.book_stage("lock", "-w lock", "echo");
+    folder.write("book/stages/lock/workload.rs", "");
+    folder.write("book/stages/lock/examples/simulate.rs", "");
+    folder.does("make new MODULE=my-lock FROM=lock");
+    folder
+}
+
+#[test]
+fn a_run_is_reproduced_with_the_workload_that_judged_it() {
+    let folder = with_locks();
+    for line in [
+        "make run BIN=node.py CHALLENGE=my-lock",
+        "make run MODULE=echo CHALLENGE=my-lock",
+        "make run MODULE=my-lock CHALLENGE=lock",
+    ] {
+        let started = folder.does(line);
+        assert_contains(&started, "built/simulate-my-lock test ");
+        assert_contains(&started, &format!("--reproduce-with <{line}>"));
+    }
+    assert_contains(&folder.does("make run MODULE=my-lock"), " CHALLENGE=lock>");
+}
+
+#[test]
+fn a_comparison_is_rejected_if_a_stage_is_missing_the_custom_workload() {
+    let folder = with_locks();
+    for variables in
+        ["MODULE=lock", "MODULE=my-lock FROM=echo", "MODULE=echo FROM=lock CHALLENGE=lock"]
+    {
+        let error = folder.rejects(&format!("make compare {variables}"));
+        assert_contains(&error, "echo has no workload.rs, so it can't run the workload `lock`");
+    }
+    folder.does("make new MODULE=mine FROM=lock CHALLENGE=echo");
+    for variables in [
+        "MODULE=my-lock",
+        "MODULE=lock CHALLENGE=echo",
+        "MODULE=lock FLAGS='-w echo'",
+        "MODULE=mine FROM=echo",
+    ] {
+        folder.does(&format!("make compare {variables}"));
+    }
+}
+
 #[test]
 fn watch_does_not_change_the_challenge_of_a_book_stage() {
     let folder = with_counters(Folder::new());

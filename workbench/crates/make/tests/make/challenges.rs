@@ -92,6 +92,31 @@ fn a_readers_flags_follow_the_targets_and_are_not_randomised() {
 }
 
 #[test]
+fn the_flags_of_a_helper_line_are_not_randomised() {
+    let folder = Folder::new();
+    folder.line("slow = --latency 200");
+    for (written, expected) in [
+        ("'$(echo) $(slow)'", "-w echo --node-count 1 --draw --latency 200"),
+        ("'-w echo $(slow)'", "--draw --latency 200 -w echo"),
+    ] {
+        own_stage(&folder, "mine", written);
+        assert_eq!(flags(&folder, "mine", true), expected);
+    }
+}
+
+#[test]
+fn a_tutorial_challenge_can_be_extended_with_a_helper_line() {
+    let folder = Folder::new();
+    folder.line("slow = --rate 1\nsecond-stage += $(slow) --strict");
+    assert_eq!(flags(&folder, "second-stage", false), "-w broadcast --rate 10 --rate 1 --strict");
+    assert_eq!(folder.workspace().stage_before("second-stage").unwrap(), "echo");
+    assert_contains(
+        &folder.rejects("make remove MODULE=second-stage"),
+        "no such stage of your own",
+    );
+}
+
+#[test]
 fn churn_and_races_are_passed_only_to_commands_whose_seeds_vary_the_challenge() {
     let folder = Folder::new();
     folder.line("a = -w lin-kv\na_targets = --churn --races duel");

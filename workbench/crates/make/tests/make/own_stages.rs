@@ -133,6 +133,25 @@ fn a_new_stage_is_a_renamed_server_with_a_test_of_its_challenge() {
 }
 
 #[test]
+fn a_module_with_the_name_of_its_crate_is_not_renamed() {
+    let folder = with_echo();
+    let library = [
+        ("src/lib.rs", "mod echo;\nmod log;\n\nuse echo::Role;\n"),
+        ("src/log.rs", "use crate::echo;\n\nstruct Entry(echo::Role);\n"),
+    ];
+    for (file, source) in library {
+        folder.write(&format!("echo/{file}"), source);
+    }
+    folder.does("make new MODULE=mine FROM=echo");
+    for (file, source) in library {
+        assert_eq!(folder.read(&format!("mine/{file}")), source);
+    }
+    for file in ["src/main.rs", "examples/simulate.rs"] {
+        assert_contains(&folder.read(&format!("mine/{file}")), "use mine::Server;");
+    }
+}
+
+#[test]
 fn a_copy_can_have_a_different_challenge() {
     let folder = with_echo();
     let challenges = folder.read("workbench/challenges.mk") + "counter = -w g-counter\n";

@@ -53,6 +53,17 @@ fn the_first_seeds_are_profiled_again_only_when_the_program_changes() {
 }
 
 #[test]
+fn flags_that_limit_a_sweep_are_not_passed_to_the_profiling_run() {
+    let folder = with_merger("bin/llvm-profdata", "22.1.2");
+    folder
+        .shell("make sweep MODULE=echo SEEDS=100000 FLAGS='--strict --fail-fast --jobs 2'")
+        .succeeds();
+    let calls = folder.called(SIMULATION).expect("a sweep");
+    assert_contains(&calls, " --strict --seeds 100 sweep ");
+    assert!(calls.ends_with(" --strict --fail-fast --jobs 2"), "{calls}");
+}
+
+#[test]
 fn llvm_profdata_must_match_the_compilers_llvm_version() {
     let folder = with_merger("bin/llvm-profdata", "22.0.1");
     assert_contains(&folder.shell(LONG_SWEEP).succeeds(), "The build is profile-guided");
