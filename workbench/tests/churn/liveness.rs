@@ -11,6 +11,7 @@ use world::time::Time;
 use super::servers::{Forgets, NeedsAll, NeedsMajority, ReadsNull, StartsSlowly, WithoutCas};
 use super::{explanation, findings, rejection, run, run_scenario};
 use crate::known_bad::registers::KeysInMemory;
+use crate::known_bad::transactions::one_node::{OneNode, Serial};
 
 const CHURN: &str =
     "-w unique-ids --node-count 5 --nemesis partition,kill --liveness 5 --churn --draw";
@@ -104,6 +105,19 @@ fn probes_of_lists_read_the_latest_keys_and_append_new_elements() {
         probes(&run.recording.history).map(|(_, invoked, _)| invoked.value.steps()).collect();
     let appends = ["9 2", "7 2", "9 3", "7 4", "9 4"];
     assert_eq!(probes, appends.map(|append| format!("r 9 null, r 7 null, append {append}")));
+}
+
+#[test]
+fn a_final_read_that_is_due_during_the_check_waits_for_the_recovery_time() {
+    // The check lasts from 1 s to 3 s.
+    for (planned, millis) in [(2, 13_000), (3, 13_000), (4, 4_000)] {
+        let run = run_scenario::<OneNode<Serial>>(&format!(
+            "workload = 'txn-list-append'\nnode-count = 1\nfinal-reads = true
+            time-limit = 1\nliveness = 2\nfinal-read = {planned}"
+        ));
+        let read = run.recording.history.events().iter().find(|event| event.is_final).unwrap();
+        assert_eq!(read.time, Time::from_millis(millis), "final-read = {planned}");
+    }
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! `--probe-one-node`: in a healthy cluster, no node may fail every request.
 
+use std::time::Duration;
+
 use common::{Error, ErrorCode, Handler, Node, Result};
 use runner::cluster::tasks::Program;
 use serde_json::{Value as Json, json};
@@ -32,6 +34,23 @@ impl<const COUNT: usize> Handler for FirstNodes<COUNT> {
     }
 }
 
+/// Takes 3 s to generate an ID.
+struct AnswersSlowly(Node);
+
+impl Handler for AnswersSlowly {
+    type Request = Json;
+    type Response = Json;
+
+    fn init(node: Node) -> Self {
+        AnswersSlowly(node)
+    }
+
+    async fn handle(&self, _request: Json) -> Result<Json> {
+        tokio::time::sleep(Duration::from_secs(3)).await;
+        Ok(json!({"type": "generate_ok", "id": self.0.random_range(0..u64::MAX)}))
+    }
+}
+
 /// A seed that probes n2.
 fn seed() -> u64 {
     let probed =
@@ -56,6 +75,16 @@ fn a_cluster_passes_if_all_nodes_or_only_its_leader_accept_requests() {
 }
 
 #[test]
+fn an_answer_after_twice_the_limit_is_too_late() {
+    let scenario = "workload = 'unique-ids'\nnode-count = 3\nprobe-one-node = true\nliveness = ";
+    let in_time = run_scenario::<AnswersSlowly>(&format!("{scenario}2"));
+    assert_eq!(in_time.results.verdict, Verdict::Valid);
+    let too_late = run_scenario::<AnswersSlowly>(&format!("{scenario}1"));
+    assert!(findings(&too_late).contains(&"no-progress"));
+    assert!(explanation(&too_late).contains("ok, but too late"), "{}", explanation(&too_late));
+}
+
+#[test]
 fn the_check_probes_one_node_after_a_membership_change() {
     for seed in 1..=10 {
         let flags = format!("{FLAGS} --node-count 6 --initial-members 3");
@@ -64,6 +93,15 @@ fn the_check_probes_one_node_after_a_membership_change() {
         assert!(summary.contains("answered after"), "seed {seed}: {summary}");
         assert!(!summary.contains("the majority"), "seed {seed}: {summary}");
     }
+}
+
+#[test]
+fn after_a_membership_change_the_explanation_says_that_only_the_members_were_running() {
+    let run = run_scenario::<Reconfigured<false>>(
+        "workload = 'unique-ids'\nnode-count = 3\ninitial-members = 1\nliveness = 1\nprobe-one-node = true
+        steps = [{ at = 1, reconfigure = 'n1 n2' }]",
+    );
+    assert!(explanation(&run).contains("all members were running"), "{}", explanation(&run));
 }
 
 #[test]

@@ -7,7 +7,7 @@ use common::{Error, ErrorCode, Handler, Mutex, Node, Result};
 use runner::cluster::tasks::Program;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
-use workbench::lab::Experiment;
+use workbench::lab::{Experiment, LabRun};
 use workbench::options::Options;
 use workbench::shrink::shrink;
 use workbench::simulation::JudgedRun;
@@ -18,6 +18,7 @@ use world::record::liveness::probes;
 use world::record::membership::{MembershipHistory, changes};
 
 use super::{explanation, findings, rejection, run, run_scenario};
+use crate::known_bad::transactions::one_node::{OneNode, Serial};
 
 /// A grow-only set whose nodes send each value to all other nodes, or else only to the initial members. It also
 /// generates IDs, as long as an initial member answers or `REACHES_SPARES` is set.
@@ -108,6 +109,22 @@ fn a_workload_with_final_reads_needs_its_values_at_the_last_members() {
 }
 
 #[test]
+fn final_reads_find_a_lost_write_although_spares_are_not_read() {
+    // This server never acknowledges a change, so the joining node n2 is read too.
+    for change in ["", "{ at = 2, reconfigure = 'n2' }"] {
+        let run = run_scenario::<OneNode<Serial>>(&format!(
+            "workload = 'txn-list-append'\nnode-count = 4\ninitial-members = 2\nfinal-reads = true
+            steps = [
+              {{ at = 0, node = 'n0', op = 'txn', value = [['append', 1, 1]] }},
+              {{ at = 1, kill = 'n0' }},
+              {change}
+            ]"
+        ));
+        assert!(findings(&run).contains(&"lost-write"), "{change}: {:?}", findings(&run));
+    }
+}
+
+#[test]
 fn the_liveness_check_probes_a_majority_of_the_acknowledged_members() {
     for seed in 1..=10 {
         let run = run::<Reconfigured<true>>(
@@ -164,6 +181,21 @@ fn a_removed_node_runs_during_its_grace_period_and_never_restarts() {
 }
 
 #[test]
+fn destroying_a_node_that_is_down_is_recorded_and_is_not_a_restart() {
+    let run = run_scenario::<Reconfigured<true>>(
+        r#"workload = "unique-ids"
+        node-count = 3
+        steps = [
+          { at = 1, kill = "n0" },
+          { at = 2, reconfigure = "n1 n2", node = "n1" },
+          { at = 5, start = "n0" },
+        ]"#,
+    );
+    let outages: Vec<String> = run.info.outages.iter().map(|outage| outage.in_words()).collect();
+    assert_eq!(outages, ["n0 was killed at 1.000 s", "n0 and its disk were destroyed at 2.000 s"]);
+}
+
+#[test]
 fn a_later_request_replaces_an_unacknowledged_one_and_the_last_may_finish_after_the_faults() {
     let steps = r#"liveness = 5
         steps = [
@@ -188,6 +220,15 @@ fn a_change_that_is_never_acknowledged_is_a_finding_with_the_replies() {
     assert_eq!(findings(&run), ["stalled-reconfiguration"]);
     assert!(run.info.outages.is_empty());
     insta::assert_snapshot!(explanation(&run));
+}
+
+#[test]
+fn the_lab_names_the_guarantee_of_a_stalled_change_without_initial_members() {
+    let scenario =
+        "workload = 'txn-list-append'\nnode-count = 3\nsteps = [{ at = 1, reconfigure = 'n0' }]";
+    let experiment = Experiment::read(ScenarioFile::new("file", scenario)).unwrap();
+    let run = LabRun::of(&Program::of::<stage_raft_snapshots::Server>(), &experiment).unwrap();
+    assert_eq!(json!(run)["promise"], "After the faults, a change of the members is acknowledged.");
 }
 
 #[test]

@@ -183,6 +183,15 @@ fn a_leader_may_stay_in_the_minority_while_it_has_a_quorum_and_need_not_forward(
 }
 
 #[test]
+fn a_leader_that_does_not_forward_meets_the_smallest_downtime_limit() {
+    // With partial links, all three nodes are probed. The check runs only if n0 passes the liveness check.
+    let settings = "max-downtime = 200\nminority-links = 'partial'";
+    let mut runs = (1..30).map(|seed| lists::<FixedLeader>(&format!("{settings}\nseed = {seed}")));
+    let run = runs.find(|run| DowntimeWindow::find(&run.recording.history).is_some()).unwrap();
+    assert_eq!(run.results.verdict, Verdict::Valid, "{}", explanation(&run));
+}
+
+#[test]
 fn one_churn_seed_in_three_checks_downtime_unless_the_flag_is_fixed() {
     let checks = |more: &str| {
         let options: Options = churn(more).parse().unwrap();
