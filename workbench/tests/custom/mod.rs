@@ -4,11 +4,15 @@ mod model;
 mod tickets;
 
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use common::{Error, ErrorCode, Handler, Node, Result};
+use runner::cluster::tasks::Program;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use workbench::custom::{History, Outcome, Random, Violation, Workload};
 use workbench::options::Options;
+use workbench::sweep::{Next, Sweep};
 use workbench::{Finding, Simulated, Stage, Verdict};
 use world::plan::scenario::ScenarioFile;
 
@@ -145,4 +149,78 @@ fn the_plan_of_a_seed_is_a_scenario_with_the_same_journal() {
         stage.scenario::<Counter>(&scenario).journal,
         stage.simulate::<Counter>(flags, 3).journal
     );
+}
+
+#[test]
+fn a_scenario_can_contain_the_largest_u64() {
+    let step =
+        format!("{{ at = 1, node = 'a', op = 'show', value = {{ ticket = {} }} }}", u64::MAX);
+    let run = run::<Tickets>("'a'", &step);
+    assert!(run.journal.contains(&format!(r#""ticket":{}"#, u64::MAX)), "{}", run.journal);
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+enum NullsRequest {
+    Write { list: Value, value: Value },
+}
+
+/// Sends nulls in every position, and a table that resembles a scenario's null.
+struct Nulls;
+
+impl Workload for Nulls {
+    const NAME: &str = "nulls";
+    type Request = NullsRequest;
+    type Response = Value;
+
+    fn generate(_number: u64, _random: &mut Random) -> NullsRequest {
+        let list = json!([null, 1, {"a": null}, {"null": true}, null]);
+        NullsRequest::Write { list, value: Value::Null }
+    }
+
+    fn check(_history: &History<Self>) -> std::result::Result<(), Violation> {
+        Ok(())
+    }
+}
+
+#[test]
+fn nulls_in_a_request_reach_the_node_and_survive_in_a_scenario() {
+    let flags = "-w nulls --node-count 1 --time-limit 1 --rate 10";
+    let stage = Stage::with_flags("", flags).with_workload::<Nulls>();
+    let run = stage.simulate::<Counter>(flags, 1);
+    for field in [r#""list":[null,1,{"a":null},{"null":true},null]"#, r#""value":null"#] {
+        assert!(run.journal.contains(field), "{}", run.journal);
+    }
+    let options: Options = flags.parse().unwrap();
+    let scenario = options.render_scenario(&options.whole_plan(1).unwrap(), 1);
+    assert_eq!(stage.scenario::<Counter>(&scenario).journal, run.journal);
+}
+
+/// Panics instead of generating a request.
+struct Panicking;
+
+impl Workload for Panicking {
+    const NAME: &str = "panicking";
+    type Request = Request;
+    type Response = Response;
+
+    fn generate(_number: u64, _random: &mut Random) -> Request {
+        panic!("out of requests")
+    }
+
+    fn check(_history: &History<Self>) -> std::result::Result<(), Violation> {
+        Ok(())
+    }
+}
+
+#[test]
+fn a_sweep_reports_the_seed_for_which_a_workload_panics() {
+    let _ = Stage::with_flags("", "").with_workload::<Panicking>();
+    let options: Options = "-w panicking --node-count 1".parse().unwrap();
+    let sweep = Sweep::start(&Program::of::<Counter>(), &options, 7..8).unwrap();
+    let Next::Outcome(outcome) = sweep.next(Duration::from_secs(60)) else {
+        panic!("the seed has no outcome")
+    };
+    assert_eq!((outcome.seed, outcome.verdict), (7, None));
+    assert!(outcome.reason().contains("out of requests"), "{}", outcome.reason());
 }

@@ -11,6 +11,7 @@ crate::tests![
     saved_experiments_run_again_after_each_save,
     an_experiment_is_saved_in_its_stage_without_overwriting_a_file,
     a_saved_experiment_gives_the_same_run_in_simulate_and_shrink,
+    an_experiment_with_a_custom_workload_is_saved_with_a_test_that_uses_the_workload,
     only_its_own_page_may_use_the_lab,
     a_servers_stdout_does_not_corrupt_the_labs_response,
 ];
@@ -79,6 +80,23 @@ fn a_saved_experiment_gives_the_same_run_in_simulate_and_shrink() {
         // Only the lab records the nodes' states.
         traces.iter_mut().for_each(|trace| trace["states"] = Json::Null);
         assert_eq!(traces[0], traces[1]);
+    }
+    watch.end();
+}
+
+fn an_experiment_with_a_custom_workload_is_saved_with_a_test_that_uses_the_workload() {
+    let watch = Watch::start_with_tickets();
+    let experiment = json!({
+        "settings": [["workload", "tickets"], ["node-count", "1"]],
+        "steps": [{"at": 0, "do": "ask", "node": "n0", "op": "take"}],
+    });
+    let request = json!({"name": "one", "experiment": experiment, "as_test": true});
+    let (status, words) = watch.post("/lab/save", &request);
+    assert_eq!(status, 200, "{words}");
+    let test = watch.folder.join("my-stage/tests/experiment-one.rs");
+    let test = fs::read_to_string(test).expect("a file");
+    for code in ["mod workload;", ".with_workload::<workload::Tickets>()"] {
+        assert!(test.contains(code), "{test}");
     }
     watch.end();
 }

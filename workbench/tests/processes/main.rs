@@ -34,6 +34,8 @@ mod statics;
 mod stored;
 mod surroundings;
 mod sweeps;
+#[path = "../custom/tickets.rs"]
+mod tickets;
 mod transactions;
 mod unsimulated;
 mod watch;

@@ -45,6 +45,7 @@ pub fn simulate(name: &str) -> ExitCode {
         "sleeps" => workbench::simulate::<Sleeps>(),
         "claims" => crate::claims::simulate(),
         "counts-in-lin-kv" => workbench::simulate::<Counts>(),
+        "static:tickets" => statics::simulate_tickets(),
         _ if name.starts_with("static:") => statics::simulate(),
         _ if name.starts_with("uses:") => crate::unsimulated::simulate(),
         _ => {

@@ -15,11 +15,13 @@ use tokio::time::{Instant, sleep};
 
 use crate::harness::{ENDLESS, Finished, Launcher};
 use crate::simulated::{RUN_AS_SIMULATION, scenario_of, simulation};
+use crate::tickets::Tickets;
 
 crate::tests![
     a_node_that_loops_in_its_process_is_named,
     a_kill_clears_a_static_even_if_no_reply_shows_it,
     nodes_do_not_share_a_static,
+    nodes_do_not_share_a_static_in_a_custom_workload,
     a_correct_server_with_a_static_is_valid_and_deterministic,
     the_standard_library_is_simulated_in_a_nodes_process,
     a_node_in_its_own_process_shows_its_state_in_the_report,
@@ -39,6 +41,11 @@ static COUNT: AtomicU64 = AtomicU64::new(0);
 /// Runs as the simulation of [`Counts`].
 pub fn simulate() -> ExitCode {
     workbench::simulate::<Counts>()
+}
+
+/// Runs as the simulation of [`Counts`], with the custom workload [`Tickets`].
+pub fn simulate_tickets() -> ExitCode {
+    workbench::simulate_with::<Counts, Tickets>()
 }
 
 /// Generates IDs from a counter in a static. The suffix of the simulation's name selects the variant.
@@ -67,6 +74,7 @@ impl Handler for Counts {
     async fn handle(&self, _request: Value) -> Result<Value> {
         let (name, count) = (self.node.id(), COUNT.fetch_add(1, Ordering::Relaxed));
         let id = match self.way.as_str() {
+            "tickets" => return Ok(json!({"type": "take_ok", "ticket": count + 1})),
             "hashed" => json!([name, StdRng::seed_from_u64(count).random::<u64>()]),
             "saved" => self.node.disk().save(&(count + 1)).map(|()| json!([name, count]))?,
             "std" => json!([count, crate::unsimulated::id_from_the_standard_library()]),
@@ -153,6 +161,14 @@ fn nodes_do_not_share_a_static() {
         |way| counting(way, "test -w unique-ids --node-count 2 --time-limit 2 --seed 1").run();
     assert!(has_processes(&run("bare").ends(1, &["returned more than once"])));
     assert!(!has_processes(&run("hashed").ends(0, &[])), "without kills, it has to show");
+}
+
+/// Real nodes both issue ticket 1. Nodes that share the counter would hide this bug.
+fn nodes_do_not_share_a_static_in_a_custom_workload() {
+    let scenario = "workload = 'tickets'\nnode-count = 2\nsteps = [
+        { at = 0, node = 'n0', op = 'take' }, { at = 0.1, node = 'n1', op = 'take' }]";
+    let finished = scenario_of("static:tickets", scenario, true).run().ends(1, &[]);
+    assert!(has_processes(&finished), "{}", finished.stderr);
 }
 
 fn a_correct_server_with_a_static_is_valid_and_deterministic() {

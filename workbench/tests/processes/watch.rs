@@ -101,6 +101,16 @@ impl Watch {
         Watch::start_with(source, FLAGS)
     }
 
+    /// Starts watching a stage that defines the custom workload `tickets`.
+    pub fn start_with_tickets() -> Watch {
+        let launcher = launcher("static:tickets", "-- -w tickets --node-count 1 --time-limit 1");
+        Watch::of(launcher.with(|command, folder| {
+            let workload = include_str!("../custom/tickets.rs");
+            fs::write(folder.join("my-stage/workload.rs"), workload).expect("a file");
+            command
+        }))
+    }
+
     fn start_with(source: &str, flags: &str) -> Watch {
         Watch::of(launcher(source, flags))
     }
