@@ -97,6 +97,35 @@ fn named_keys_are_checked_even_without_invocations() {
     assert_check(history.replace("LAST", "2"), "", 1, "");
 }
 
+/// The pairs could be two keys with their values, or two values of one register. The verdicts would differ.
+#[test]
+fn a_read_without_a_key_is_rejected_if_the_other_operations_seem_to_have_keys() {
+    let history = "0 :invoke :write [0 1]\n0 :ok :write [0 1]
+        0 :invoke :write [1 2]\n0 :ok :write [1 2]
+        0 :invoke :read nil\n0 :ok :read [0 1]";
+    assert_check(history, "", 254, "line 5: this read has no key");
+    assert_check(history.replace("nil", "[0 nil]"), "", 0, "on 2 keys");
+}
+
+#[test]
+fn a_single_register_can_hold_pairs() {
+    for overwrite in [":write 3", ":cas [[0 1] [1 2]]"] {
+        let history = format!(
+            "0 :invoke :write [0 1]\n0 :ok :write [0 1]
+            0 :invoke {overwrite}\n0 :ok {overwrite}
+            0 :invoke :read nil\n0 :ok :read [0 1]"
+        );
+        assert_check(history, "", 1, "The history has one register");
+    }
+}
+
+#[test]
+fn a_cas_from_nil_succeeds_only_on_an_empty_register() {
+    let cas = "0 :invoke :cas [nil 1]\n0 :ok :cas [nil 1]\n";
+    assert_check(cas, "", 0, "Everything looks good");
+    assert_check(cas.repeat(2), "", 1, "these cannot all be true");
+}
+
 #[test]
 fn the_last_item_of_a_list_can_be_discarded() {
     let write = "{:process 0 :type :ok :f :write :value [7 1 #_2] #_#_ :time 5}";

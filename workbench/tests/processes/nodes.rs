@@ -43,6 +43,7 @@ pub fn simulate(name: &str) -> ExitCode {
         "storms" => workbench::simulate::<Storms>(),
         "is-stopped" => workbench::simulate::<crate::delays::StopsTheSimulation>(),
         "sleeps" => workbench::simulate::<Sleeps>(),
+        "passes-as-the-example" => workbench::simulate::<PassesAsTheExample>(),
         "claims" => crate::claims::simulate(),
         "counts-in-lin-kv" => workbench::simulate::<Counts>(),
         "static:tickets" => statics::simulate_tickets(),
@@ -221,6 +222,26 @@ impl Handler for Sleeps {
     async fn handle(&self, request: Value) -> Result<Value> {
         thread::sleep(Duration::from_millis(50));
         Ok(json!({"type": "echo_ok", "echo": request["echo"]}))
+    }
+}
+
+/// A flaky server. Its echoes are wrong, except while a sweep in the folder `$SWEEPS` stores its example.
+struct PassesAsTheExample;
+
+impl Handler for PassesAsTheExample {
+    type Request = Value;
+    type Response = Value;
+
+    fn init(_node: Node) -> Self {
+        PassesAsTheExample
+    }
+
+    async fn handle(&self, request: Value) -> Result<Value> {
+        let sweeps = std::fs::read_dir(std::env::var_os("SWEEPS").expect("a folder"));
+        let mut sweeps = sweeps.into_iter().flatten().flatten();
+        let is_example = sweeps.any(|sweep| sweep.path().join("example").exists());
+        let echo = if is_example { request["echo"].clone() } else { json!("wrong") };
+        Ok(json!({"type": "echo_ok", "echo": echo}))
     }
 }
 

@@ -3,6 +3,8 @@
 use std::path::Path;
 use std::process::Command;
 
+use world::text::quoted;
+
 use crate::harness::{Launcher, this_program};
 
 crate::tests![
@@ -11,6 +13,7 @@ crate::tests![
     a_script_without_a_shebang_runs_under_sh,
     a_relative_path_is_relative_to_the_caller,
     a_name_is_looked_up_on_the_path,
+    a_program_on_the_path_is_suggested_if_a_folder_hides_it,
     symlinks_are_resolved_only_for_scripts,
 ];
 
@@ -132,4 +135,19 @@ fn a_name_is_looked_up_on_the_path() {
     let program = finished.folder.path().join("node-on-the-path");
     let words = format!("n0 exited with status 3 (it ran {}, found on", program.display());
     finished.fails(255, &[&words]);
+}
+
+fn a_program_on_the_path_is_suggested_if_a_folder_hides_it() {
+    let launcher = Launcher::of_program("python").flags("-w echo --node-count 1");
+    let launcher = launcher.with(|command, folder| {
+        for name in ["python", "bin"] {
+            std::fs::create_dir(folder.join(name)).expect("a folder");
+        }
+        write_program(&folder.join("bin/python"), NODE);
+        let path = std::env::var("PATH").expect("a PATH");
+        command.current_dir(folder).env("PATH", format!("{}:{path}", folder.join("bin").display()))
+    });
+    let finished = launcher.run();
+    let hint = format!("`--bin {}`", quoted(finished.folder.path().join("bin/python").display()));
+    finished.fails(255, &["it is a folder: name the program in it", &hint]);
 }

@@ -22,6 +22,7 @@ crate::tests![
     a_short_real_sleep_is_reported_too,
     flags_without_effect_on_a_simulation_are_rejected,
     a_scenario_gives_the_same_result_in_real_and_virtual_time,
+    stages_can_be_compared_on_a_scenario,
     a_panic_in_the_background_is_reported,
     a_rejection_that_is_only_logged_reaches_the_summary_and_the_report,
     server_output_is_shown_only_for_single_runs,
@@ -212,6 +213,19 @@ fn a_scenario_gives_the_same_result_in_real_and_virtual_time() {
         let partition = "Partitions      0.000 s to 0.200 s, one: n0 | n1\n";
         finished.ends(1, &["Values          1: 0 stable (0 of them stale), 1 lost", partition]);
     }
+}
+
+fn stages_can_be_compared_on_a_scenario() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let scenario = folder.path().join("cut.toml");
+    fs::write(&scenario, CUT).expect("a file");
+    let mut compare = command::workbench();
+    compare.args(["compare", "--seeds", "2"]).args([this_program(), this_program()]);
+    compare.args(["--seed", "5", "--scenario"]).arg(scenario).env(RUN_AS_SIMULATION, "forwards");
+    let Output { status, stdout, stderr } = compare.output().expect("the workbench");
+    let text = String::from_utf8([stderr, stdout].concat()).expect("text");
+    assert!(status.success() && text.contains("seeds 5 to 6"), "{text}");
+    assert!(text.contains("The verdicts are the same"), "{text}");
 }
 
 /// A background task that panics just ends, without sending any message.

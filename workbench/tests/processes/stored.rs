@@ -8,10 +8,12 @@ use std::process::Output;
 
 use crate::command;
 use crate::harness::{Launcher, workbench};
+use crate::simulated::simulation;
 
 crate::tests![
     a_run_without_a_verdict_cannot_be_checked_again,
     a_check_uses_the_current_contents_of_the_files,
+    check_judges_the_run_for_its_own_files_and_imports_other_files,
     prune_says_what_it_removed,
     nodes_have_the_names_they_are_given,
     the_newest_workbench_run_is_opened_even_after_a_maelstrom_run,
@@ -68,6 +70,21 @@ fn a_check_uses_the_current_contents_of_the_files() {
     let (code, words) = check(finished.store.join("latest"));
     assert_eq!(code, Some(255));
     assert!(words.contains("could not read ") && words.contains("history.json"), "{words}");
+}
+
+fn check_judges_the_run_for_its_own_files_and_imports_other_files() {
+    let finished = simulation("test -w echo --node-count 1 --time-limit 2").run().ends(0, &[]);
+    let latest = finished.store.join("latest");
+    fs::write(latest.join("mine.edn"), "0 :ok :write 1").expect("a file");
+    for (name, expected) in
+        [("history.json", "every reply returned"), ("mine.edn", "lin-kv: 1 operation")]
+    {
+        for path in [latest.join(name), name.into()] {
+            let output = command::workbench().current_dir(&latest).arg("check").arg(path).output();
+            let (code, words) = status_and_text(&output.expect("the workbench"));
+            assert!(code == Some(0) && words.contains(expected), "{words}");
+        }
+    }
 }
 
 fn prune_says_what_it_removed() {

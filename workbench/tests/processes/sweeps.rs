@@ -19,6 +19,7 @@ crate::tests![
     the_first_failure_is_explained_while_the_sweep_continues,
     the_summary_does_not_wait_for_the_smallest_run,
     a_sweep_without_a_smallest_run_says_why,
+    a_run_that_passes_when_it_runs_again_is_not_the_example,
     warnings_of_valid_runs_are_counted,
     progress_is_printed_without_a_terminal,
     ctrl_c_compares_the_seeds_so_far,
@@ -165,6 +166,18 @@ fn a_sweep_without_a_smallest_run_says_why() {
     let finished = sweep.with(|command, _| command.env(RUN_AS_SIMULATION, "forwards")).run();
     assert!(finished.stdout.contains("none: targets apply to a whole run"), "{}", finished.stdout);
     assert!(stored(&finished, "report.html").contains("The run of seed 1"));
+}
+
+fn a_run_that_passes_when_it_runs_again_is_not_the_example() {
+    let sweep = simulation("sweep -w echo --node-count 1 --time-limit 2 --seeds 1");
+    let sweep = sweep.with(|command, folder| {
+        command.env("SWEEPS", folder.join("store/sweep"));
+        command.env(RUN_AS_SIMULATION, "passes-as-the-example")
+    });
+    let finished = sweep.run().fails(1, &[]);
+    assert!(finished.stdout.contains("none: the shrunk run did not fail"), "{}", finished.stdout);
+    assert!(!finished.stdout.contains("Failing run"), "{}", finished.stdout);
+    assert!(!finished.store.join("sweep/latest/example").exists());
 }
 
 fn warnings_of_valid_runs_are_counted() {

@@ -124,6 +124,19 @@ fn lookalike_characters_are_named_in_the_error() {
 }
 
 #[test]
+fn a_comma_between_the_nodes_of_a_side_is_named_as_the_mistake() {
+    for fields in [
+        "partition = 'n0 | n1, n2'",
+        "partition = ['n0, n1 | n2']",
+        "hold = 'n0 | n1, n2', until = 2",
+    ] {
+        let text = format!("workload = 'echo'\nnode-count = 3\nsteps = [{{ at = 1, {fields} }}]");
+        let why = mistake(&text);
+        assert!(why.contains("the nodes of a side are separated by spaces"), "{why}");
+    }
+}
+
+#[test]
 fn a_byte_order_mark_is_ignored() {
     let file = ScenarioFile::new("cut.toml", "\u{feff}workload = \"echo\"");
     assert_eq!(Options::of_scenario(file).unwrap().workload.name(), "echo");
