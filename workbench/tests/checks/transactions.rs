@@ -1,7 +1,7 @@
 //! Transaction results in Elle's format, and the explanations of cycles.
 
 use serde_json::{Value as Json, json};
-use world::checker::Verdict::{Unknown, Valid};
+use world::checker::Verdict::{Invalid, Unknown, Valid};
 use world::edn::Edn;
 use world::record::history::Failure;
 use world::workload::Results;
@@ -215,4 +215,28 @@ fn nodes_that_never_showed_a_write_are_named() {
     (0..100).for_each(|position| transaction(100 + position, 1, json!(["r", 1, 1])));
     let results = run.check(TxnRwRegister).workload.to_edn().to_string();
     assert!(results.contains(r#":missing-write ({:writer "n0", :reader "n1"})"#), "{results}");
+}
+
+#[test]
+fn an_unwritten_list_element_is_invalid_only_with_strict() {
+    let (mut run, results) = check(TxnListAppend, json!([[["append", 1, 1]], [["r", 1, [1, 7]]]]));
+    assert_eq!(results.workload.verdict(), Unknown);
+    assert_eq!(keys(&results.workload.to_edn()), ":valid? :error");
+    run.strict = true;
+    let results = run.check(TxnListAppend);
+    assert_eq!(results.workload.verdict(), Invalid);
+    assert_eq!(results.workload.failure().as_deref(), Some("1 unwritten value"));
+    assert_eq!(keys(entry(&results.workload.to_edn(), "anomalies")), ":unwritten-value");
+}
+
+#[test]
+fn an_inconclusive_check_does_not_claim_that_the_model_was_violated() {
+    for (read, expected) in [
+        (json!(null), "Could not check serializable: 1 empty history"),
+        (json!(7), "1 unwritten value, and could not check serializable: 1 empty history"),
+    ] {
+        let (_, results) = check_under("serializable", TxnRwRegister, json!([[["r", 1, read]]]));
+        let failure = results.workload.failure().expect("a failure");
+        assert!(failure.starts_with(expected), "{failure}");
+    }
 }

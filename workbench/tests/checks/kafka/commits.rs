@@ -92,3 +92,17 @@ fn the_reason_says_who_forgot_which_commit() {
     listed by n0  ·  ×!
     ");
 }
+
+#[test]
+fn the_table_shows_the_committed_and_the_listed_offset_even_if_they_are_long() {
+    let first = 1_700_000_000_000_i64;
+    let entries: Vec<(i64, u64)> = (first..).zip(1..=6).collect();
+    let mut logs = Logs::default();
+    entries.iter().for_each(|(offset, message)| logs.send(0, "1", *message, *offset));
+    logs.poll(0, json!({"1": entries}));
+    logs.resume(1, &["1"], json!({"1": first}));
+    let nodes = NodeNames::numbered(2);
+    let explanation = logs.results().explain(&nodes, &logs.history, &mut io::empty()).unwrap();
+    let words = explanation.in_words(&[]);
+    assert_eq!(words.matches('×').count(), 2, "{words}");
+}

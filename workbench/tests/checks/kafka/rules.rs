@@ -55,8 +55,25 @@ fn a_node_is_incomplete_only_if_it_never_returns_a_message() {
     let mut logs = Logs::of_final_phase();
     logs.send(0, "1", 1, 1);
     logs.poll(0, json!({"1": [[0, 1]]}));
+    logs.assign(1, &["1"]);
     logs.poll(1, json!({"1": []}));
     assert_eq!(logs.results().incomplete.into_keys().collect::<Vec<_>>(), ["n1"]);
+}
+
+#[test]
+fn a_node_is_not_incomplete_if_its_client_was_replaced_during_the_final_polls() {
+    for successful_polls in [0, 1] {
+        let mut logs = Logs::of_final_phase();
+        logs.send(0, "1", 1, 0);
+        logs.poll(0, json!({"1": [[0, 1]]}));
+        logs.assign(1, &["1"]);
+        (0..successful_polls).for_each(|_| logs.poll(1, json!({"1": []})));
+        let poll = logs.invoke(1, "poll", json!([["poll"]]));
+        logs.complete(poll, Err(Kind::Info));
+        // Process 3 replaces process 1 at n1, and has no keys to poll.
+        logs.poll(3, json!({}));
+        assert!(logs.results().incomplete.is_empty(), "{successful_polls}");
+    }
 }
 
 #[test]
@@ -255,6 +272,19 @@ fn each_kind_of_anomaly_has_a_reason() {
         .paragraphs(&[])
         .map(|reason| reason.heading + "\n  " + &reason.lines.join("\n  "));
     insta::assert_snapshot!(words.collect::<Vec<_>>().join("\n"));
+}
+
+#[test]
+fn the_table_of_an_aborted_read_marks_the_aborted_message() {
+    let mut logs = Logs::default();
+    (0..10).for_each(|offset| logs.send(0, "1", offset, offset as i64));
+    logs.send_unsuccessfully(0, "1", 10, Kind::Fail);
+    let entries: Vec<_> = (0..=10).map(|offset| (offset, offset)).collect();
+    logs.poll(1, json!({"1": entries}));
+    let nodes = NodeNames::numbered(2);
+    let explanation = logs.results().explain(&nodes, &logs.history, &mut io::empty()).unwrap();
+    let words = explanation.in_words(&[]);
+    assert!(words.contains("10!"), "{words}");
 }
 
 /// A final poll returns every message of the run, and many anomalies may each quote such a poll.
