@@ -214,6 +214,19 @@ mod tests {
     }
 
     #[test]
+    fn strict_gets_a_note_if_some_nodes_have_no_final_read() {
+        for (flags, notes) in [
+            ("-w broadcast --concurrency 4 --strict", 1),
+            ("-w broadcast --concurrency 5 --strict", 0),
+            ("-w broadcast --concurrency 4", 0),
+            ("-w kafka --concurrency 4 --strict", 0),
+        ] {
+            let options: Options = format!("{flags} --node-count 5").parse().unwrap();
+            assert_eq!(options.without_effect().len(), notes, "{flags}");
+        }
+    }
+
+    #[test]
     fn names_that_maelstrom_takes_for_clients_get_a_note() {
         let notes = |flags: &str| flags.parse::<Options>().unwrap().without_effect();
         let note = notes("-w broadcast --nodes cat,dog,cow");

@@ -5,13 +5,18 @@ mod links;
 mod mistakes;
 mod written;
 
+use std::collections::BTreeSet;
+
 use common::Handler;
 use runner::cluster::tasks::Program;
 use workbench::Stage;
 use workbench::options::Options;
 use workbench::simulation::{JudgedRun, judge_run};
+use world::checker::Verdict;
 use world::plan::scenario::ScenarioFile;
 use world::time::Time;
+
+use crate::known_bad::broadcast::{Flaw, Flawless, Server};
 
 /// A run of `H` in the scenario `text`.
 fn run<H: Handler>(text: &str) -> JudgedRun {
@@ -100,6 +105,70 @@ fn operations_happen_at_their_node_and_at_their_time() {
     assert_eq!(run.results.findings(), []);
     let between_nodes = run.journal.lines().filter(|line| !line.contains("\"c"));
     insta::assert_snapshot!(between_nodes.collect::<Vec<_>>().join("\n"));
+}
+
+/// The first broadcast waits for a free worker, so the second is sent before it. Only the first is acknowledged.
+#[test]
+fn a_broadcast_that_overtakes_a_queued_broadcast_does_not_cause_a_lost_value() {
+    let run = run::<Server<Flawless>>(
+        r#"
+        workload = "broadcast"
+        node-count = 3
+        concurrency = 1
+        steps = [
+          { at = 0, pause = "n0" },
+          { at = 0, kill = "n1" },
+          { at = 0.1, worker = 0, op = "read" },
+          { at = 0.2, worker = 0, op = "broadcast" },
+          { at = 0.3, node = "n1", op = "broadcast" },
+          { at = 0.4, node = "n2", op = "read" },
+        ]
+        "#,
+    );
+    assert_eq!(run.results.verdict, Verdict::Valid, "{}", run.printed());
+}
+
+/// Forwards nothing, but every read returns the value 0.
+struct AlwaysReturnsZero;
+
+impl Flaw for AlwaysReturnsZero {
+    fn recipients(_peers: &[String]) -> Vec<String> {
+        vec![]
+    }
+
+    fn read(_values: &mut BTreeSet<u64>) -> common::Result<Vec<u64>> {
+        Ok(vec![0])
+    }
+}
+
+#[test]
+fn strict_rejects_a_read_of_the_value_that_is_broadcast_next() {
+    let run = run::<Server<AlwaysReturnsZero>>(
+        r#"
+        workload = "broadcast"
+        node-count = 1
+        strict = true
+        steps = [
+          { at = 0.1, node = "n0", op = "read" },
+          { at = 1, node = "n0", op = "broadcast" },
+        ]
+        "#,
+    );
+    assert_eq!(run.results.verdict, Verdict::Invalid, "{}", run.printed());
+}
+
+/// With one client, the final read goes only to n0.
+#[test]
+fn the_warning_about_shared_state_needs_a_value_from_another_node() {
+    let scenario = |node: &str| {
+        format!(
+            "workload = 'broadcast'\nnode-count = 2\nconcurrency = 1\n\
+             steps = [{{ at = 0, node = '{node}', op = 'broadcast' }}]"
+        )
+    };
+    let warning = "values reached other nodes";
+    assert!(!run::<Server<AlwaysReturnsZero>>(&scenario("n0")).printed().contains(warning));
+    assert!(run::<Server<AlwaysReturnsZero>>(&scenario("n1")).printed().contains(warning));
 }
 
 #[test]

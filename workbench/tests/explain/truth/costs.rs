@@ -36,7 +36,8 @@ fn is_value(facts: &Facts, value: u64, until: Option<Time>) -> bool {
 fn uses(facts: &Facts) -> BTreeMap<&'static str, usize> {
     // The first message that delivered each value to each node. The journal is in arrival order.
     let mut first: BTreeMap<(&str, u64), &Message> = BTreeMap::new();
-    for message in facts.messages.iter().filter(|message| message.delivered.is_some()) {
+    let originals = facts.messages.iter().filter(|message| !message.duplicate);
+    for message in originals.filter(|message| message.delivered.is_some()) {
         let until = message.delivered;
         for value in
             carried(&message.body).into_iter().filter(|value| is_value(facts, *value, until))
@@ -167,4 +168,12 @@ fn explanations_of_message_counts_are_true() {
         let told = check(&stage, &flags, 1..=10);
         assert!(told.iter().any(|line| line.contains(words)), "{flags}: {told:#?}");
     }
+}
+
+#[test]
+fn a_message_brings_a_new_value_even_if_its_duplicate_arrives_first() {
+    let flags = "-w broadcast --node-count 5 --rate 20 --time-limit 1 --max-msgs-per-op 1 \
+                 --duplicate 0.9 --latency 20 --latency-dist uniform";
+    let told = check(&Program::of::<broadcast_3b::Server>(), flags, 1..=1);
+    assert!(told.iter().any(|line| line.contains("4 bring a node a new value")), "{told:#?}");
 }

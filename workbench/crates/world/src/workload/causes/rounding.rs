@@ -77,4 +77,19 @@ mod tests {
             assert_eq!(look_rounded([&value]), expected, "{values}");
         }
     }
+
+    #[test]
+    fn timestamps_from_a_coarse_clock_do_not_look_rounded() {
+        for (values, expected) in [
+            ("[1893456000123000000, 1893456000123457000]", false),
+            // This timestamp is also the exact value of a float.
+            ("[1893456000124000000]", false),
+            ("[1893456000123000000, 1790000000123456800]", true),
+            ("[1.893456000123e18]", true),
+            ("[7507804160004194000]", true),
+        ] {
+            let value = JsonValue::read(serde_json::from_str(values).unwrap()).unwrap();
+            assert_eq!(look_rounded([&value]), expected, "{values}");
+        }
+    }
 }
