@@ -242,6 +242,20 @@ mod tests {
     }
 
     #[test]
+    fn a_go_panic_is_identified_by_its_innermost_frame_outside_the_runtime() {
+        let signature = |line, key| {
+            let error = format!(
+                "main.go:9: reading {key}\npanic: no {key}\n\ngoroutine 7 [running]:\n\
+                 panic()\n    /go/src/runtime/panic.go:770 +0x132\n\
+                 main.f()\n    /src/main.go:{line} +0x1d"
+            );
+            FatalException::in_error(&error).unwrap().signature()
+        };
+        assert_eq!(signature(2, 'a'), signature(2, 'b'));
+        assert_ne!(signature(2, 'a'), signature(3, 'a'));
+    }
+
+    #[test]
     fn ordinary_lines_and_errors_after_the_run_are_not_panics() {
         assert_eq!(
             search("nobody panicked\nError: timeout\n  at term 3\n  from n1: hello\n\u{fffd}"),

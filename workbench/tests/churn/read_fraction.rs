@@ -6,7 +6,7 @@ use world::plan::scenario::Action;
 use world::record::history::Value;
 use world::workload::Results;
 
-use super::{rejection, run};
+use super::{rejection, run, run_scenario};
 use crate::known_bad::registers::KeysInMemory;
 use crate::known_bad::transactions::at_service::InLinKv;
 
@@ -65,6 +65,16 @@ fn a_correct_register_passes_even_if_no_cas_can_succeed() {
         |results: &Results| results.stats.by_f.get("cas").is_some_and(|cas| cas.ok == 0);
     assert!(unlucky.filter(has_no_cas).count() > 0);
     assert!(rejection(&format!("{flags} --read-fraction 1")).contains("no read can succeed"));
+}
+
+#[test]
+fn a_run_in_which_no_cas_can_succeed_also_passes_as_a_scenario() {
+    let flags =
+        "-w lin-kv --node-count 1 --concurrency 2 --time-limit 2 --rate 20 --read-fraction 0.9";
+    let options: Options = flags.parse().unwrap();
+    let scenario = options.render_scenario(&options.whole_plan(1).unwrap(), 1);
+    let results = run_scenario::<KeysInMemory>(&scenario).results;
+    assert_eq!((results.verdict, results.stats.total.ok), (Verdict::Valid, 0));
 }
 
 #[test]

@@ -130,6 +130,64 @@ fn a_save_at_the_instant_of_a_kill_comes_before_the_kill() {
     assert!(story.starts_with("     0.000 s  n0 saves 0\n     0.000 s  n0 is killed\n"), "{story}");
 }
 
+/// Saves an empty list, then a list that is too long to be recorded in full, and then an empty list again.
+struct GrowsAndShrinks(Node);
+
+impl Handler for GrowsAndShrinks {
+    type Request = Value;
+    type Response = Value;
+
+    fn init(node: Node) -> Self {
+        GrowsAndShrinks(node)
+    }
+
+    async fn handle(&self, _: Value) -> Result<Value> {
+        for length in [0, 10_000, 0] {
+            self.0.disk().save(&vec![7; length])?;
+        }
+        Ok(json!({"type": "generate_ok", "id": 1}))
+    }
+}
+
+#[test]
+fn equal_saves_are_not_folded_across_a_truncated_save() {
+    let scenario = "workload = 'unique-ids'\nnode-count = 1
+        steps = [{ at = 0, node = 'n0', op = 'generate' }, { at = 1, kill = 'n0' }]";
+    let story = story_of(&run(Program::of::<GrowsAndShrinks>(), scenario));
+    assert_eq!(story.matches("n0 saves []\n").count(), 2, "{story}");
+}
+
+/// The story of a run in which n0 sends n1 two requests with the same `msg_id`, and n1 then replies once.
+fn story_of_reused_id(first: &str, second: &str) -> String {
+    let scenario = "workload = 'echo'\nnode-count = 2
+        steps = [{ at = 1, node = 'n0', op = 'echo', value = 'hello' }]";
+    let mut run = run(Program::of::<echo::Server>(), scenario);
+    // Only a story with many messages pairs requests with their replies.
+    let pings = (0..20).map(|ms| (ms, "n0", "n1", json!({"type": "ping"})));
+    let calls = [
+        (100, "n0", "n1", json!({"type": first, "msg_id": 1})),
+        (500, "n0", "n1", json!({"type": second, "msg_id": 1})),
+        (501, "n1", "n0", json!({"type": "done", "in_reply_to": 1})),
+    ];
+    for (ms, src, dest, body) in pings.chain(calls) {
+        let (id, time) = (1_000 + ms, ms * 1_000_000);
+        let message = json!({
+            "id": id, "src": src, "dest": dest, "sent": time, "delivered": time, "body": body,
+        });
+        run.journal.push_str(&format!("{message}\n"));
+    }
+    story_of(&run)
+}
+
+#[test]
+fn a_reply_is_paired_with_the_request_that_reused_an_id_unless_that_is_a_retry() {
+    let reused = story_of_reused_id("old", "new");
+    let (_, after) = reused.split_once("n0 -> n1 new\n").unwrap();
+    assert!(after.trim_start().starts_with("from n1: done\n"), "{reused}");
+    let retried = story_of_reused_id("old", "old");
+    assert!(retried.contains("from n1: done, sent at 0.501 s"), "{retried}");
+}
+
 #[test]
 fn a_torn_write_appears_in_the_story_and_in_the_summary() {
     let with_seed = |seed| {

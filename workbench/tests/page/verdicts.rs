@@ -120,6 +120,32 @@ fn a_lost_value_is_explained_with_a_link_to_its_moment() {
 }
 
 #[test]
+fn a_target_that_was_not_measured_comes_after_the_cause() {
+    let mut stored = broadcasts(1);
+    stored.run["targets"] = json!({"max-median-latency": 100});
+    stored.history[1]["type"] = "fail".into();
+    stored.history[1]["error"] = json!(["temporarily-unavailable", ""]);
+    final_read(&mut stored, "n1", 2000, &[]);
+    let page = page(&stored);
+    assert_eq!(text(&page, "h1"), "✗ Invalid No broadcast succeeded");
+    assert!(text(&page, ".points").contains("median-latency not measured"));
+}
+
+#[test]
+fn a_partition_that_cuts_no_link_has_no_caption_and_no_shading() {
+    let mut stored = Stored::new();
+    stored.operation("hello", "hello", None);
+    stored.message(&json!({"type": "echo"}));
+    stored.run["partitions"] = json!([{
+        "number": 0, "shape": "minority-third", "sides": "n0 n1", "from": 0,
+        "until": 1_000_000_000, "blocked": {},
+    }]);
+    let page = page(&stored);
+    assert_eq!(count(&page, "run-replay li"), 0);
+    assert!(!text(&page, "#plots").contains("network partitioned"));
+}
+
+#[test]
 fn folded_and_omitted_explanations_are_counted_by_kind() {
     let mut stored = broadcasts(40);
     final_read(&mut stored, "n1", 2000, &(35..40).collect::<Vec<_>>());
