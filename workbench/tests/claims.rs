@@ -136,6 +136,26 @@ fn a_sweep_finds_a_conflict_and_it_shrinks() {
     assert_eq!(shrunk.case.size(), "2 operations, 1 node and 1 kill");
 }
 
+/// Claims to be the leader as soon as it starts.
+struct Usurper;
+
+impl Handler for Usurper {
+    type Request = Value;
+    type Response = Value;
+
+    fn init(node: Node) -> Self {
+        node.claim("leader", node.id());
+        Usurper
+    }
+}
+
+#[test]
+fn a_conflict_in_a_run_without_operations_shrinks() {
+    let flags = "-w echo --node-count 3 --time-limit 2 --rate 0 --nemesis partition";
+    let shrunk = shrink(&Program::of::<Usurper>(), &flags.parse().unwrap(), 1, |_, _| true);
+    assert_eq!(shrunk.unwrap().case.size(), "0 operations and 2 nodes");
+}
+
 #[test]
 fn heartbeats_that_differ_in_a_number_are_folded_if_they_are_too_many() {
     let story = story_of(&run_scenario::<Issuer<SILENT, true>>(&killed_during_a_sync(1)));

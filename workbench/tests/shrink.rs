@@ -1,14 +1,15 @@
 //! Tests that shrinking makes a failing run small, and that the result still fails.
 
+use common::{Handler, Node};
 use runner::cluster::tasks::Program;
-use serde_json::json;
+use serde_json::{Value, json};
 use workbench::Stage;
 use workbench::options::{Concurrency, Options};
-use workbench::shrink::{FailureKind, MAX_RUNS, Shrunk, shrink, story};
+use workbench::shrink::{Case, FailureKind, MAX_RUNS, Shrunk, shrink, story};
 use workbench::simulation::judge_run;
 use world::checker::{Finding, Verdict};
 use world::error::Error;
-use world::plan::scenario::{Action, Step};
+use world::plan::scenario::{Action, ScenarioFile, Step};
 
 use crate::known_bad::counters::{ForwardsOnce, Gossiper};
 use crate::known_bad::logs::leaders::{Leaders, SendsAgain};
@@ -142,6 +143,44 @@ fn the_smallest_run_is_reproduced_by_shrinking_the_first_one() {
     options.reproduce_with = Some("make simulate MODULE=mine".into());
     let small = shrunk(&flags, seed).unwrap().options(&options, seed).unwrap();
     assert_eq!(small.reproduce(7), format!("make shrink MODULE=mine SEED={seed}"));
+}
+
+#[test]
+fn an_edited_case_has_a_final_order_for_all_its_workers() {
+    let case = |flags: &str| {
+        let options: Options = format!("-w broadcast --node-count 5 {flags}").parse().unwrap();
+        Case { scenario: options.whole_plan(1).unwrap(), options, seed: 1 }
+    };
+    for Case { options, seed, scenario } in [
+        case("--concurrency 2").with_operations_at_nodes(),
+        case("--concurrency 2 --rate 0").without_node(0).unwrap(),
+        case("--concurrency 2n --rate 0").without_node(0).unwrap(),
+    ] {
+        let file = ScenarioFile::new("test", options.render_scenario(&scenario, seed));
+        let parsed = Options::of_scenario(file).unwrap().whole_plan(seed).unwrap();
+        assert_eq!(parsed.final_order, scenario.final_order);
+    }
+}
+
+/// Panics if it has peers, and calls a service otherwise.
+struct PanicsWithPeers;
+
+impl Handler for PanicsWithPeers {
+    type Request = Value;
+    type Response = Value;
+
+    fn init(node: Node) -> Self {
+        assert!(node.peers().is_empty(), "too many peers");
+        node.send("lin-kv", &json!({"type": "read", "key": 0}));
+        PanicsWithPeers
+    }
+}
+
+#[test]
+fn a_panic_does_not_shrink_to_a_failure_without_a_panic() {
+    let options = "-w echo --node-count 3 --time-limit 1 --no-services".parse().unwrap();
+    let shrunk = shrink(&Program::of::<PanicsWithPeers>(), &options, 1, |_, _| true).unwrap();
+    assert_eq!(shrunk.case.size(), "0 operations and 2 nodes");
 }
 
 #[test]

@@ -98,6 +98,15 @@ fn the_explanation_says_whether_a_copy_was_sent_before_the_kill() {
 }
 
 #[test]
+fn a_value_that_a_single_node_loses_is_not_attributed_to_the_topology() {
+    let scenario = "workload = 'broadcast'\nnode-count = 1
+        steps = [{ at = 0.1, kill = 'n0' }, { at = 0.2, start = 'n0' },
+        { at = 0.5, node = 'n0', op = 'broadcast' }, { at = 2, kill = 'n0' }]";
+    let printed = run(server("values::KEEPS_ALL_IN_MEMORY"), scenario).printed();
+    assert!(printed.contains("was lost") && !printed.contains("topology"), "{printed}");
+}
+
+#[test]
 fn after_a_kill_the_final_read_of_every_node_counts() {
     for order in ["[0, 1]", "[1, 0]"] {
         let scenario = format!(

@@ -12,6 +12,7 @@ use crate::nodes;
 crate::tests![
     a_crash_long_after_a_restart_is_not_attributed_to_it,
     a_crash_without_a_second_topology_names_that_rule,
+    a_crash_of_a_single_node_is_not_attributed_to_the_topology,
     silence_after_a_restart_is_attributed_to_the_topology_unless_the_node_sends,
     a_slow_reply_to_init_after_a_restart_is_reported,
     a_missing_reply_to_init_after_a_restart_is_reported,
@@ -128,6 +129,19 @@ const BROADCAST: &str = "op = 'broadcast', value = 0";
 fn a_crash_without_a_second_topology_names_that_rule() {
     let finished = long_after_a_restart("broadcast", BROADCAST, "*) exit 1;;");
     finished.fails(255, &["n0 was killed at 0.100 s", "second topology"]);
+}
+
+fn a_crash_of_a_single_node_is_not_attributed_to_the_topology() {
+    let scenario = "workload = 'broadcast'\nnode-count = 1\nsteps = [
+        { at = 0.1, kill = 'n0' }, { at = 0.2, start = 'n0' }, { at = 0.5, node = 'n0', op = 'read' }]";
+    let script = r#"while read -r line; do case $line in
+        *init*) reply '"type":"init_ok"';;
+        *topology*) reply '"type":"topology_ok"';;
+        *) exit 1;;
+    esac; done"#;
+    let finished = Launcher::of_scripted_scenario(script, scenario).run();
+    let finished = finished.fails(255, &["n0 exited with status 1"]);
+    assert!(!finished.stderr.contains("second topology"), "{}", finished.stderr);
 }
 
 fn silence_after_a_restart_is_attributed_to_the_topology_unless_the_node_sends() {

@@ -27,6 +27,7 @@ crate::tests![
     a_node_in_its_own_process_shows_its_state_in_the_report,
     tokio_tasks_in_a_nodes_process_are_paused_and_killed_on_time,
     state_in_a_file_is_rejected_before_anything_is_stored,
+    a_save_from_another_thread_is_rejected_in_a_nodes_process,
     an_existing_file_that_a_nodes_process_renames_is_kept,
     a_node_whose_process_exits_is_named,
     a_node_that_sleeps_in_its_process_is_named,
@@ -77,6 +78,11 @@ impl Handler for Counts {
             "tickets" => return Ok(json!({"type": "take_ok", "ticket": count + 1})),
             "hashed" => json!([name, StdRng::seed_from_u64(count).random::<u64>()]),
             "saved" => self.node.disk().save(&(count + 1)).map(|()| json!([name, count]))?,
+            "saved in a thread" => {
+                let node = self.node.clone();
+                std::thread::spawn(move || node.disk().save(&count)).join().expect("a thread")?;
+                json!([name, count])
+            }
             "std" => json!([count, crate::unsimulated::id_from_the_standard_library()]),
             "clock" => json!(crate::unsimulated::id_from_the_standard_library()[0]),
             "with its pid" => json!([std::process::id(), count]),
@@ -210,6 +216,11 @@ fn state_in_a_file_is_rejected_before_anything_is_stored() {
         let finished = finished.fails(254, &["survives a simulated kill", "were 1, 2 and 3"]);
         assert!(!finished.store.join("latest").exists());
     }
+}
+
+fn a_save_from_another_thread_is_rejected_in_a_nodes_process() {
+    let finished = counting("saved in a thread", &format!("test {KILLS}")).run();
+    finished.fails(254, &["saves from another thread"]);
 }
 
 fn an_existing_file_that_a_nodes_process_renames_is_kept() {

@@ -7,7 +7,7 @@ use std::collections::HashSet;
 use std::hint::black_box;
 use std::process::ExitCode;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
-use std::{fs, thread};
+use std::{fs, io, thread};
 
 use common::{Handler, Node, Result};
 use serde_json::{Value, json};
@@ -24,6 +24,8 @@ crate::tests![
     a_failing_verdict_names_only_the_unsimulated_facility_that_was_used,
     #[cfg(target_os = "linux")]
     files_that_nodes_create_are_removed_and_existing_files_are_kept,
+    #[cfg(target_os = "linux")]
+    a_renamed_folder_is_removed_unless_it_contains_an_existing_file,
     what_a_node_writes_to_stderr_reaches_its_log,
     clock_faults_are_suggested_and_are_rejected_for_real_processes,
     clock_skew_applies_to_simulations_and_is_ignored_for_real_processes,
@@ -71,6 +73,8 @@ impl Handler for UsesSystem {
             "rotation" => {
                 let _ = fs::write("backup", "0").and_then(|()| fs::rename("older", "backup"));
             }
+            "snapshot" => drop(snapshot(|data| fs::write(data, "0"))),
+            "archive" => drop(replace_a_snapshot_with("older")),
             "recursion" => id = json!(recurse(0)),
             "allocation" => drop(black_box(Vec::<u8>::with_capacity(1 << 60))),
             "exit" => {
@@ -81,6 +85,21 @@ impl Handler for UsesSystem {
         }
         Ok(json!({"type": "generate_ok", "id": id}))
     }
+}
+
+/// Lets `create` make a file in a temporary folder, and then renames the folder to `snap`.
+fn snapshot(create: impl FnOnce(&str) -> io::Result<()>) -> io::Result<()> {
+    fs::create_dir("snap.tmp")?;
+    create("snap.tmp/data")?;
+    fs::rename("snap.tmp", "snap")
+}
+
+/// Takes a snapshot, and replaces it with a snapshot that contains `file`. Does nothing once `file` has been moved.
+fn replace_a_snapshot_with(file: &str) -> io::Result<()> {
+    fs::metadata(file)?;
+    snapshot(|data| fs::write(data, "0"))?;
+    fs::remove_dir_all("snap")?;
+    snapshot(|data| fs::rename(file, data))
 }
 
 fn recurse(depth: u64) -> u64 {
@@ -163,6 +182,22 @@ fn files_that_nodes_create_are_removed_and_existing_files_are_kept() {
         let folder = finished.store.parent().expect("a folder");
         assert_eq!(fs::read_to_string(folder.join("older")).expect("a file"), "0");
         assert!(!folder.join("data").exists() && !folder.join("state").exists());
+    }
+}
+
+#[cfg(target_os = "linux")]
+fn a_renamed_folder_is_removed_unless_it_contains_an_existing_file() {
+    if runner::system::skip_without_interception() {
+        return;
+    }
+    for (what, is_kept) in [("snapshot", false), ("archive", true)] {
+        let launcher = using(what, &format!("test {IDS}")).with(|command, folder| {
+            fs::write(folder.join("older"), "").expect("a file");
+            command
+        });
+        let finished = launcher.run();
+        let exists = ["snap", "snap/data"].map(|path| finished.folder.path().join(path).exists());
+        assert_eq!(exists, [is_kept; 2], "{what}");
     }
 }
 

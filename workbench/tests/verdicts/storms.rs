@@ -104,6 +104,12 @@ fn a_slow_storm_is_stopped_by_the_total_number_of_messages() {
 }
 
 #[test]
+fn a_mostly_idle_run_may_send_as_much_as_a_run_with_one_operation_per_second() {
+    let flags = "-w broadcast --node-count 2 --time-limit 400 --rate 0.5 --latency 1";
+    assert_is_storm(&error::<Parrot>(flags), "more than 364000 in all");
+}
+
+#[test]
 fn a_long_scenario_may_send_as_much_as_a_run_with_as_many_operations() {
     let flags = "-w broadcast --node-count 2 --time-limit 10 --rate 100 --latency 1";
     let sampled: Options = flags.parse().unwrap();

@@ -83,6 +83,17 @@ mod tests {
         assert!((9.5..10.5).contains(&mean), "a gap is {mean} s on average");
     }
 
+    /// A ring of more than five nodes is built link by link, and every link depends on a shuffle.
+    #[test]
+    fn a_released_seed_keeps_its_large_ring() {
+        let first = Nemesis::new(NodeNames::numbered(7), Duration::from_secs(10), 3).next();
+        let Some((_, NemesisAction::Start(ring))) = first else { panic!("{first:?}") };
+        let blocked: Vec<_> = ring.pairs().filter(|(sender, receiver)| sender > receiver).collect();
+        let expected =
+            [(3, 0), (5, 0), (6, 0), (2, 1), (4, 1), (6, 1), (4, 2), (5, 2), (4, 3), (6, 5)];
+        assert_eq!(blocked, expected);
+    }
+
     #[test]
     fn the_four_shapes_are_equally_likely() {
         let mut counts = std::collections::BTreeMap::new();
