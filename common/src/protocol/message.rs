@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use serde_json::value::RawValue;
+use serde_json::value::{RawValue, to_raw_value};
 
 use crate::{Error, ErrorCode, MessageId, Result, excerpt};
 
@@ -98,9 +98,20 @@ pub struct Body<'a, B> {
 impl<B: Serialize> Body<'_, B> {
     /// A message with this body. Fails as [`Message::new`] does.
     pub fn to_message(&self, src: &str, dest: &str) -> Result<Message> {
-        let body = serde_json::value::to_raw_value(self).map_err(not_an_object)?;
+        let body = to_raw_value(self).map_err(not_an_object)?;
+        let body = self.in_reply_to.and_then(|_| without_old_reply_id(&body)).unwrap_or(body);
         Ok(Message { src: src.to_owned(), dest: dest.to_owned(), body })
     }
+}
+
+/// A handler may return another node's reply as its own. The body then has two `in_reply_to` fields, and the last is
+/// the correct one. Returns the body without the first, or `None` if there is no such duplicate.
+fn without_old_reply_id(body: &RawValue) -> Option<Box<RawValue>> {
+    const FIELD: &str = "\"in_reply_to\"";
+    // Parsing is slow, so search the text first.
+    body.get().rsplit_once(FIELD).filter(|(before, _)| before.contains(FIELD))?;
+    let fields: BTreeMap<String, &RawValue> = serde_json::from_str(body.get()).ok()?;
+    to_raw_value(&fields).ok().filter(|unique| unique.get().len() < body.get().len())
 }
 
 fn not_an_object(error: serde_json::Error) -> Error {
