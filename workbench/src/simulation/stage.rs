@@ -8,6 +8,7 @@ use std::{env, fmt};
 use common::Handler;
 use runner::cluster::tasks::Program;
 use workbench_make::Workspace;
+use workbench_make::workspace::FlagsFor;
 use world::plan::scenario::ScenarioFile;
 
 use crate::challenge::{Challenge, challenges_file};
@@ -28,11 +29,9 @@ impl Stage {
     /// Looks up a stage and its challenge by name, such as `env!("CARGO_PKG_NAME")`. This works only in this
     /// repository's Cargo workspace. In a separate project, use [`Stage::with_flags`].
     ///
-    /// Panics if the stage has no challenge, since this function is meant for tests.
+    /// Panics if the stage has no valid challenge, since this function is meant for tests.
     pub fn named(name: &str) -> Stage {
-        Stage::find(&workspace_root(), name).unwrap_or_else(|why| {
-            panic!("{why}. In a project of its own: Stage::with_flags(\"{name}\", \"-w …\")")
-        })
+        Stage::find(&workspace_root(), name).unwrap_or_else(|why| panic!("{why}"))
     }
 
     /// Creates a stage with its own challenge. Write `flags` as you would for `workbench test`, but omit `--bin`.
@@ -48,13 +47,20 @@ impl Stage {
     }
 
     fn find(root: &Path, name: &str) -> Result<Stage, String> {
-        let workspace = Workspace::read(root).map_err(|error| error.to_string())?;
-        let challenges = workspace.challenges().map_err(|error| error.to_string())?;
+        let advice = format!("In a project of its own: Stage::with_flags(\"{name}\", \"-w …\")");
+        let workspace = Workspace::read(root).map_err(|error| format!("{error}. {advice}"))?;
         let listed = workspace.canonical_name(name);
+        // `challenges` omits a challenge that has a mistake, whereas `flags` says what the mistake is.
+        if workspace.challenge_names().contains(&listed.as_str()) {
+            workspace
+                .flags(&listed, FlagsFor::Workbench { draws: false })
+                .map_err(|error| error.to_string())?;
+        }
+        let challenges = workspace.challenges().map_err(|error| error.to_string())?;
         let challenge = challenges.into_iter().find(|challenge| challenge.name == listed);
         let Challenge { flags, .. } = challenge.ok_or_else(|| {
             format!(
-                "no line `{name} = …` in {}, and no `flags` in {name}/Cargo.toml",
+                "no line `{name} = …` in {}, and no `flags` in {name}/Cargo.toml. {advice}",
                 challenges_file(root).display()
             )
         })?;

@@ -109,7 +109,10 @@ impl NewStage<'_> {
         let (source, target) = (&root.join(&original.folder), root.join(name));
         let copy = |stage: &StageCrate, file: &Path| {
             let text = read(&root.join(&stage.folder).join(file))?;
-            let renamed = rename(&text, &crate_name(&stage.package), &crate_name(name));
+            let renamed = match is_crate_name_a_module(root, stage, file) {
+                true => text,
+                false => rename(&text, &crate_name(&stage.package), &crate_name(name)),
+            };
             write(&target.join(file), &renamed).map(|()| renamed)
         };
         for folder in COPIED_FOLDERS {
@@ -179,6 +182,16 @@ pub(crate) fn files(folder: &Path) -> Result<Vec<PathBuf>, MakeError> {
         }
     }
     Ok(files)
+}
+
+/// Whether the crate's name means a module in `file`. In a library that has `mod raft;`, the path `raft::Role` refers
+/// to that module, even if the crate is also called `raft`.
+fn is_crate_name_a_module(root: &Path, stage: &StageCrate, file: &Path) -> bool {
+    let is_program = file.starts_with("src/main.rs") || file.starts_with("src/bin");
+    let library = read(&root.join(stage.server())).unwrap_or_default();
+    let has_module =
+        |end: &str| library.contains(&format!("mod {}{end}", crate_name(&stage.package)));
+    file.starts_with("src") && !is_program && (has_module(";") || has_module(" {"))
 }
 
 /// Renames the crate `old` at the start of Rust paths. Renaming `echo` changes `echo::Server`, but not `a::echo::X`.

@@ -82,6 +82,10 @@ impl Context<'_> {
         self.workspace.stage_crate(stage).package
     }
 
+    pub(super) fn has_workload(&self, stage: &str) -> bool {
+        self.workspace.stage_crate(stage).has_workload(self.workspace.root())
+    }
+
     /// The stage to copy or compare with: `FROM=`, which defaults to the stage before `MODULE=`.
     pub(super) fn other_stage(&self) -> Result<&str, MakeError> {
         match self.asked.get(From) {
@@ -126,10 +130,9 @@ impl Context<'_> {
 
     /// Finds the stage that defines a custom workload, if any. Tries the stage in `MODULE=` first, then `CHALLENGE=`.
     fn stage_with_workload(&self) -> Option<StageCrate> {
-        let names = [Stage, Challenge].into_iter().filter_map(|variable| self.asked.get(variable));
-        names
-            .map(|name| self.workspace.stage_crate(name))
-            .find(|stage| stage.has_workload(self.workspace.root()))
+        let mut names =
+            [Stage, Challenge].into_iter().filter_map(|variable| self.asked.get(variable));
+        names.find(|name| self.has_workload(name)).map(|name| self.workspace.stage_crate(name))
     }
 
     /// Like [`Context::workbench`], but for a run with real processes. If the stage has a custom workload, this returns

@@ -55,7 +55,7 @@ pub(super) fn run(make: &Context) -> Result<Command, MakeError> {
         }
     }
     let challenge = make.challenge()?;
-    if make.workspace.stage_crate(challenge).has_workload(make.workspace.root()) {
+    if make.has_workload(challenge) {
         return reject(&format!(
             "Maelstrom doesn't have the workload of {challenge}: remove BENCH=maelstrom"
         ));

@@ -4,12 +4,13 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use super::context::{Context, NodeProgram};
+use super::flags::take_flag;
 use crate::build::{Build, Profile, simulation_of};
 use crate::error::{MakeError, reject};
 use crate::goal::Goal;
 use crate::goal::Variable::{AllowedHost, Challenge, Port, Scenario, Seeds, Stage};
 use crate::invocation::Invocation;
-use crate::workspace::FlagsFor;
+use crate::workspace::{FlagsFor, WORKLOAD_FILE, workload_in};
 
 /// Chooses a build profile: an optimised build takes longer to compile, so it pays off only with many seeds. Small
 /// sweeps use the same profile as `make simulate`, `shrink` and `watch`, so that an edit is compiled only once.
@@ -50,7 +51,10 @@ pub(super) fn simulate(
     flags.extend(last_flags(make, &single_run(make, make.asked)?));
     let mut command = Command::new(match profile {
         Profile::LongSweep => {
-            let package = &make.package(stage);
+            // The build profiles a few seeds with the `outcomes` command, which has no flags to limit a sweep.
+            let (package, mut flags) = (&make.package(stage), flags.clone());
+            flags.retain(|flag| flag != "--fail-fast");
+            take_flag(&mut flags, "--jobs");
             make.builder.build_for_long_sweep(package, &flags)?.join(simulation_of(package))
         }
         Profile::Dev | Profile::Sweep => simulation(make, stage, profile)?,
@@ -90,6 +94,7 @@ pub(super) fn watch(make: &Context) -> Result<Command, MakeError> {
 pub(super) fn compare(make: &Context) -> Result<Command, MakeError> {
     let (stage, flags) = (make.stage()?, challenge_flags(make)?);
     let stages = [make.other_stage()?, stage];
+    check_workload(make, stages, &flags)?;
     let (mut command, _) = make.workbench(&[])?;
     let seeds = make.asked.get_or(Seeds, "200");
     command.args(["compare", "--seeds", seeds, "--reproduce-with"]);
@@ -101,6 +106,23 @@ pub(super) fn compare(make: &Context) -> Result<Command, MakeError> {
     }
     command.args(flags).args(make.asked.added_flags(make.more_flags));
     Ok(command)
+}
+
+/// Rejects a comparison if its workload is custom, and one of the stages defines no workload.
+fn check_workload(make: &Context, stages: [&str; 2], flags: &[String]) -> Result<(), MakeError> {
+    let flags = [flags, make.more_flags].concat().join(" ");
+    let workload = workload_in(&flags);
+    // A workload is custom if the first challenge that uses it belongs to a stage with a `workload.rs`.
+    let challenges = make.workspace.challenges().unwrap_or_default();
+    let first = challenges.iter().find(|challenge| challenge.workload() == workload);
+    let is_custom = first.is_some_and(|challenge| make.has_workload(&challenge.name));
+    match stages.into_iter().find(|stage| is_custom && !make.has_workload(stage)) {
+        Some(stage) => reject(&format!(
+            "{stage} has no {WORKLOAD_FILE}, so it can't run the workload `{workload}`: name two stages that \
+             have one with MODULE= and FROM=, or choose a built-in workload with CHALLENGE="
+        )),
+        None => Ok(()),
+    }
 }
 
 pub(super) fn progress(make: &Context) -> Result<Command, MakeError> {
@@ -139,10 +161,15 @@ pub(super) fn challenge_flags(make: &Context) -> Result<Vec<String>, MakeError> 
 /// The command that reproduces one run. It names the challenge explicitly, so that it keeps working if the user later
 /// assigns a different challenge to the stage.
 pub(super) fn single_run(make: &Context, command: &Invocation) -> Result<Invocation, MakeError> {
-    Ok(match command.get(Scenario) {
-        Some(_) => command.single_run(),
-        None => command.single_run().facing(make.workspace.lasting_name(make.challenge()?)),
-    })
+    if command.get(Scenario).is_some() {
+        return Ok(command.single_run());
+    }
+    let challenge = make.challenge()?;
+    // If the workload comes from the challenge's stage, another name would select another stage's checker.
+    let supplies_workload = make.has_workload(challenge)
+        && !command.get(Stage).is_some_and(|stage| make.has_workload(stage));
+    let name = if supplies_workload { challenge } else { make.workspace.lasting_name(challenge) };
+    Ok(command.single_run().facing(name))
 }
 
 pub(super) fn last_flags(make: &Context, single_run: &Invocation) -> Vec<String> {

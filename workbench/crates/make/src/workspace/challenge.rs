@@ -18,19 +18,24 @@ pub struct Challenge {
 impl Challenge {
     /// Its workload: the value of the last `-w` or `--workload`.
     pub fn workload(&self) -> &str {
-        let words = self.flags.split(|c: char| c.is_whitespace() || c == '=');
-        let (mut words, mut workload) = (words.filter(|word| !word.is_empty()), "");
-        while let Some(word) = words.next().filter(|word| *word != "--") {
-            workload = match word {
-                "-w" | "--workload" => words.next().unwrap_or_default(),
-                _ => word.strip_prefix("-w").unwrap_or(workload),
-            };
-        }
-        workload
+        workload_in(&self.flags)
     }
 
     /// Whether it belongs to the tutorial, rather than to a stage that the user created.
     pub fn is_listed(&self) -> bool {
         self.began_as.is_none()
     }
+}
+
+/// The value of the last `-w` or `--workload` in `flags`. It is empty if there is no such flag.
+pub(crate) fn workload_in(flags: &str) -> &str {
+    let words = flags.split(|c: char| c.is_whitespace() || c == '=');
+    let (mut words, mut workload) = (words.filter(|word| !word.is_empty()), "");
+    while let Some(word) = words.next().filter(|word| *word != "--") {
+        workload = match word {
+            "-w" | "--workload" => words.next().unwrap_or_default(),
+            _ => word.strip_prefix("-w").unwrap_or(workload),
+        };
+    }
+    workload
 }

@@ -11,6 +11,8 @@ pub(super) struct Definition {
     /// The challenges that it includes with `$(name)`. Their flags come first, so this definition can override them.
     pub references: Vec<String>,
     pub flags: Vec<String>,
+    /// The index in `flags` at which the references are expanded. It is 0, unless they all come from later `+=` lines.
+    pub references_at: usize,
     /// Whether the first line that defines it uses `+=` instead of `=`.
     pub is_addition: bool,
     /// The baseline stage for `make diff` and `make compare`.
@@ -27,6 +29,9 @@ impl Definition {
 
     /// Splits `text` into words, and adds each `$(name)` to `references` and every other word to `flags`.
     pub fn add(&mut self, text: &str) {
+        if self.references.is_empty() {
+            self.references_at = self.flags.len();
+        }
         for word in shell::words(text) {
             let between = |open, close| word.strip_prefix(open)?.strip_suffix(close);
             match between("$(", ')').or_else(|| between("${", '}')) {
@@ -43,8 +48,8 @@ impl Definition {
     }
 
     /// Whether the user wrote this definition. The tutorial's definitions are all in `challenges.mk`, and never refer
-    /// to another challenge.
+    /// to another challenge, unless the user has added the reference with `+=`.
     pub fn is_own(&self) -> bool {
-        self.line.is_none() || !self.references.is_empty()
+        self.line.is_none() || (!self.references.is_empty() && self.references_at == 0)
     }
 }

@@ -13,6 +13,7 @@ mod unused;
 use std::path::{Path, PathBuf};
 
 pub use self::challenge::Challenge;
+pub(crate) use self::challenge::workload_in;
 use self::definition::Definition;
 use self::lines::TARGETS;
 pub use self::lines::challenges_file;
@@ -181,6 +182,12 @@ impl Workspace {
     /// Fails if there is no such challenge, or if it or a challenge that it refers to is invalid.
     pub fn flags(&self, name: &str, receiver: FlagsFor) -> Result<Vec<String>, MakeError> {
         let mut flags = self.flags_within(name, receiver, 0)?;
+        // If the user wrote all the flags, `--draw` is still missing. It goes first, so that they keep their values.
+        if matches!(receiver, FlagsFor::Workbench { draws: true })
+            && !flags.iter().any(|flag| flag == "--draw")
+        {
+            flags.insert(0, "--draw".to_owned());
+        }
         // `--churn` and `--races` control how a seed randomises the challenge, so drop them if `--draw` is off.
         if matches!(receiver, FlagsFor::Workbench { draws: false }) {
             flags.retain(|flag| flag != "--churn" && !flag.starts_with("--races="));
@@ -207,21 +214,23 @@ impl Workspace {
             }
             Some(definition) => definition,
         };
-        let mut flags = vec![];
+        let (before, after) = definition.flags.split_at(definition.references_at);
+        let mut flags = before.to_vec();
         for other in &definition.references {
             if self.find(other).is_none() {
                 one_of(name, Some(other), "challenge", &self.challenge_names())?;
             }
             flags.append(&mut self.flags_within(other, receiver, depth + 1)?);
         }
-        flags.extend_from_slice(&definition.flags);
+        flags.extend_from_slice(after);
         let FlagsFor::Workbench { draws } = receiver else { return Ok(flags) };
         if let Some(targets) = self.find(&format!("{name}{TARGETS}")) {
             flags.append(&mut self.flags_within(&targets.name, FlagsFor::Maelstrom, depth + 1)?);
         }
         // `--draw` randomises only the flags before it, so put it after the tutorial's flags and before the user's.
-        if draws && definition.references.is_empty() {
-            flags.insert(if definition.is_own() { 0 } else { flags.len() }, "--draw".to_owned());
+        // A line that names no workload, such as `slow = --latency 200`, is a helper that the user wrote.
+        if draws && !definition.is_own() && !workload_in(&definition.flags.join(" ")).is_empty() {
+            flags.push("--draw".to_owned());
         }
         Ok(flags)
     }
@@ -292,8 +301,8 @@ impl Workspace {
         };
         let advice = "use FROM= to name the stage to compare it with";
         let no_baseline = |why: &str| MakeError::Asked(format!("{stage} {why}: {advice}"));
-        let named: Vec<&str> =
-            own.previous.iter().chain(&own.references).map(String::as_str).collect();
+        let references = own.references.iter().filter(|_| own.is_own());
+        let named: Vec<&str> = own.previous.iter().chain(references).map(String::as_str).collect();
         if let Some(last) = named.last() {
             let before =
                 named.iter().copied().find(|name| *name == STARTER || self.stages().contains(name));
