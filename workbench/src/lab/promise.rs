@@ -2,6 +2,7 @@
 
 use clap::ValueEnum;
 use world::checker::{Availability, Finding};
+use world::record::membership::MembershipHistory;
 use world::text::joined;
 
 use super::conflict::ConflictWords;
@@ -18,7 +19,7 @@ pub fn promise(options: &Options, run: &FinishedRun) -> String {
     if let Some(conflict) = run.history.conflict() {
         return ConflictWords::of(conflict).guarantee + ".";
     }
-    let (workload, optional) = (workload_guarantee(options), optional_guarantees(options));
+    let (workload, optional) = (workload_guarantee(options), optional_guarantees(options, run));
     let Some(FailureKind::Found(finding)) = run.results.as_ref().and_then(FailureKind::of) else {
         let optional = optional.into_iter().map(|(_, sentence)| sentence);
         let sentences = [workload].into_iter().chain(optional);
@@ -53,8 +54,11 @@ fn workload_guarantee(options: &Options) -> String {
     value.and_then(|value| value.get_help().map(ToString::to_string)).unwrap_or_default()
 }
 
-/// The extra guarantees that the flags turn on, each as `(names of its violations, description)`.
-fn optional_guarantees(options: &Options) -> Vec<(&'static [&'static str], String)> {
+/// The extra guarantees that the flags and steps turn on, each as `(names of its violations, description)`.
+fn optional_guarantees(
+    options: &Options,
+    run: &FinishedRun,
+) -> Vec<(&'static [&'static str], String)> {
     let Options { workload, workload_options: flags, .. } = options;
     let takes = |flag| workload.flags().contains(&flag);
     let mut guarantees: Vec<(&[&str], String)> = vec![];
@@ -85,7 +89,7 @@ fn optional_guarantees(options: &Options) -> Vec<(&'static [&'static str], Strin
         };
         guarantees.push((&[Finding::NO_PROGRESS.0], sentence));
     }
-    if options.added().initial_members.is_some() {
+    if MembershipHistory::of(&run.history).is_some() {
         let sentence = "After the faults, a change of the members is acknowledged";
         guarantees.push((&[Finding::STALLED_RECONFIGURATION.0], sentence.into()));
     }

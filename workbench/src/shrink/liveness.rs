@@ -108,6 +108,7 @@ impl Case {
         // The main phase gets longer. Clamp the old steps to `faults_end`, so that no delay extends into the check.
         let mut case = self.retimed(|time| time.min(faults_end)).with_steps(steps.collect());
         case.scenario.time_limit = Some(end);
+        case.scenario.final_time.take_if(|time| *time <= end);
         case.options.remove_liveness_check();
         Some(case)
     }

@@ -120,8 +120,10 @@ impl DowntimeCheck {
             let offsets = (0..).map(move |number| gap * number);
             offsets.take_while(|offset| *offset < self.period).map(move |offset| start + offset)
         };
-        let short_gap =
-            Duration::from_millis(PROBE_INTERVAL.as_millis().div_ceil(nodes.len() as u128) as u64);
+        let count = nodes.len() as u64;
+        let millis = (PROBE_INTERVAL.as_millis() as u64).div_ceil(count);
+        // Rounding up must not put one node's probes further apart than the downtime that is allowed.
+        let short_gap = Duration::from_millis(millis.min(self.max_millis / count).max(1));
         let times = spaced(failed, PROBE_INTERVAL).chain(spaced(failed + self.period, short_gap));
         let schedule = |(number, time)| {
             let (round, position) = (number / nodes.len(), number % nodes.len());

@@ -100,8 +100,9 @@ impl LivenessCheck {
         (self.majority.len() < nodes.count()).then(|| Partition::blocking(number, nodes, pairs))
     }
 
-    /// The probes of a check that starts at `start`. Each probed node gets every kind of operation in turn. Every node
-    /// of the majority is probed, so the leader gets requests even if the other nodes don't forward them.
+    /// The probes of a check that starts at `start`. The nodes of the majority are probed in turn, and each node's
+    /// probes cycle through the kinds of operation. So the leader gets every kind even if the other nodes don't forward
+    /// requests, provided that the check is long enough. One second for each node of the majority is enough.
     pub fn probes(
         &self,
         start: Time,

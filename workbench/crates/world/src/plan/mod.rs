@@ -330,7 +330,9 @@ impl Plan {
     /// When the final operations start, if the network healed at the time `healed`.
     pub fn final_time(&self, healed: Time) -> Time {
         let recovery = self.recovery_time.unwrap_or(RECOVERY);
-        self.final_time.map_or(healed + recovery, |time| time.max(healed))
+        // A liveness check isolates a minority until `healed`. If the scenario's time has passed by then, ignore it.
+        let planned = self.final_time.filter(|time| self.liveness.is_none() || *time > healed);
+        planned.map_or(healed + recovery, |time| time.max(healed))
     }
 
     /// The order in which the workers start their final operations.

@@ -156,18 +156,21 @@ pub fn outages(history: &History) -> Vec<Outage> {
         let verb = Verb::ALL.into_iter().find(|verb| verb.name() == event.f);
         let (Some(verb), Value::Json(Json::Object(hit))) = (verb, &event.value) else { continue };
         for (node, result) in hit {
-            if let Some(ended) = open.remove(node.as_str()) {
+            let disk = result[1].as_str();
+            // If a node is destroyed while it is down, it never restarts, so that outage has no end.
+            if let Some(ended) = open.remove(node.as_str())
+                && (disk != Some(DESTROYED) || outages[ended].kind == OutageKind::Paused)
+            {
                 outages[ended].until = Some(event.time);
             }
             if let Some(kind) = verb.begins() {
                 open.insert(node, outages.len());
-                let disk = result[1].as_str().map(str::to_owned);
                 outages.push(Outage {
                     node: node.clone(),
                     kind,
                     from: event.time,
                     until: None,
-                    disk,
+                    disk: disk.map(str::to_owned),
                 });
             }
         }

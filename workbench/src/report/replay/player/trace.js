@@ -254,9 +254,9 @@ class Trace {
     return blocked.flatMap((senders, to) => senders.map((from) => [this.nameOf(from), this.nameOf(to)]));
   }
 
-  /** The outage of a node at a moment. */
+  /** The outage of a node at a moment. If a node was destroyed while it was down, this is the destruction. */
   outageAt(node, time) {
-    return this.outages.find((outage) => outage.node === node && outage.from <= time && time < outage.until);
+    return this.outages.findLast((outage) => outage.node === node && outage.from <= time && time < outage.until);
   }
 
   /** `spare`, `joining`, `member` or `removed`. If the members never change, every node is a member. */

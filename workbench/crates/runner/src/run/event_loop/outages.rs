@@ -81,21 +81,25 @@ impl EventLoop<'_> {
 
     /// Kills nodes, deletes their disks, and keeps them from being restarted.
     pub(super) fn kill_for_good(&mut self, nodes: &[usize]) {
+        if nodes.is_empty() {
+            return;
+        }
         let is_running = |node: &usize| self.nodes[*node].outage != Some(OutageKind::Killed);
         let running: Vec<usize> = nodes.iter().copied().filter(is_running).collect();
         running.iter().for_each(|&node| self.forget(node));
         if !running.is_empty() {
             self.apply(Verb::Kill, &running);
-            let (names, now) = (&self.settings.nodes, self.now());
-            let hit: Vec<_> = running.iter().map(|&node| (&names[node], Some(DESTROYED))).collect();
-            let meant = Json::from(self.names(&running));
-            record(&mut self.history, now, Verb::Kill, meant, &hit);
         }
+        let (names, now) = (&self.settings.nodes, self.now());
+        let hit: Vec<_> = nodes.iter().map(|&node| (&names[node], Some(DESTROYED))).collect();
+        let meant = Json::from(self.names(nodes));
+        record(&mut self.history, now, Verb::Kill, meant, &hit);
         for &node in nodes {
             self.cluster.delete_disk(node);
             (self.nodes[node].outage, self.nodes[node].is_destroyed) =
                 (Some(OutageKind::Killed), true);
         }
+        self.show_outages();
     }
 
     fn inject(&mut self, time: Time, NodeFault { verb, nodes }: NodeFault) {
@@ -123,7 +127,12 @@ impl EventLoop<'_> {
             false => nodes.iter().map(|node| &names[*node]).collect(),
         };
         record(&mut self.history, time, verb, meant, &hit);
-        let states = names.iter().zip(&self.nodes).filter(|(_, node)| !node.is_destroyed);
+        self.show_outages();
+    }
+
+    fn show_outages(&mut self) {
+        let states =
+            self.settings.nodes.iter().zip(&self.nodes).filter(|(_, node)| !node.is_destroyed);
         let out =
             states.filter_map(|(name, node)| Some(format!("{name} {}", node.outage?.state())));
         self.status.outages = out.collect();

@@ -13,6 +13,7 @@ use super::frequencies::{MAX_OUTCOME_CHARS, failure_in_words, most_frequent};
 use crate::json::value::JsonValue;
 use crate::record::history::{History, Kind};
 use crate::record::liveness::{LivenessStart, liveness_probes};
+use crate::record::membership::MembershipHistory;
 use crate::record::partitions::PartitionRecord;
 use crate::text::{counted, listed};
 use crate::time::Time;
@@ -30,11 +31,13 @@ pub(super) struct OneNode {
     outcomes: BTreeMap<String, u64>,
     /// The peers that completed every probe.
     serving: Vec<String>,
-    /// The time from the start of the check to the node's first success, if it had one.
+    /// The time from the start of the check to the node's first success, if it had one within the limit.
     #[serde(skip)]
     pub first_success: Option<Duration>,
     #[serde(skip)]
     has_peer_succeeded: bool,
+    #[serde(skip)]
+    has_fixed_members: bool,
 }
 
 impl OneNode {
@@ -51,9 +54,10 @@ impl OneNode {
             if *name != node {
                 *is_serving.entry(name).or_insert(true) &= ok.is_some();
                 has_peer_succeeded |= ok.is_some();
-            } else if let Some(ok) = ok {
+            } else if let Some(ok) = ok.filter(|ok| ok.time.since(start.at) <= start.limit) {
                 first_success.get_or_insert(ok.time.since(start.at));
-            } else if let Some(outcome) = failure_in_words(completed) {
+            } else {
+                let outcome = failure_in_words(completed).unwrap_or("ok, but too late".into());
                 *outcomes.entry(outcome).or_default() += 1;
             }
         }
@@ -66,6 +70,7 @@ impl OneNode {
             serving: is_serving.into_keys().cloned().collect(),
             first_success,
             has_peer_succeeded,
+            has_fixed_members: MembershipHistory::of(history).is_none(),
         })
     }
 
@@ -80,7 +85,7 @@ impl OneNode {
             Some(seconds) => format!("{node} answered after {seconds:.3} s, at most {limit} s"),
             None if self.is_live() => {
                 format!(
-                    "{node} completed no request, which is allowed if only the leader accepts them"
+                    "{node} completed no request in time, which is allowed if only the leader accepts them"
                 )
             }
             None => format!("{node} completed no request within {limit} s in a healthy cluster"),
@@ -100,8 +105,9 @@ impl Reason for OneNode {
     fn in_words(&self, _partitions: &[PartitionRecord]) -> Paragraph {
         let OneNode { node, from, limit_seconds, outcomes, serving, .. } = self;
         let mut paragraph = Paragraph::new(format!("Why {node} did not answer in time"), *from);
+        let nodes = if self.has_fixed_members { "nodes" } else { "members" };
         paragraph.line(format!(
-            "from {from} on, all nodes were running and connected, and for {limit_seconds} s only {node} got requests"
+            "from {from} on, all {nodes} were running and connected, and for {limit_seconds} s only {node} got requests"
         ));
         let requests = counted(outcomes.values().sum::<u64>(), "request");
         paragraph

@@ -43,6 +43,7 @@ mod search;
 mod tests;
 pub mod transaction;
 
+use std::collections::BTreeSet;
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -54,8 +55,10 @@ use self::levels::Levels;
 use self::replication::Replication;
 use super::model::Model;
 use super::objects::Objects;
+use crate::compact::CollectCompact;
 use crate::edn::Edn;
 use crate::record::final_reader;
+use crate::record::membership::MembershipHistory;
 use crate::workload::Input;
 
 /// The maximum number of examples of each anomaly in `results.edn`.
@@ -91,7 +94,7 @@ pub fn check(objects: Objects, input: &Input, is_scenario: bool) -> TransactionR
     let max_staleness = input.options.max_staleness.map(Duration::from_millis);
     let Replication { anomalies, staleness, never_shown } =
         replication::check(input.history, &analysis.transactions, objects, max_staleness);
-    let readers = if final_reader::is_recorded(input.history) { 1 } else { input.nodes.count() };
+    let readers = if final_reader::is_recorded(input.history) { 1 } else { nodes_to_read(input) };
     let endings = final_state::check(input.history, &analysis.transactions, objects, readers);
     let final_reads = (endings.read + endings.unread > 0).then(|| endings.to_string());
     for (anomaly, evidence) in anomalies.into_iter().chain(endings.anomalies) {
@@ -134,4 +137,14 @@ pub fn check(objects: Objects, input: &Input, is_scenario: bool) -> TransactionR
         never_shown,
         entries,
     }
+}
+
+/// How many nodes should answer the final reads. Spares and destroyed nodes aren't read.
+fn nodes_to_read(Input { nodes, history, .. }: &Input) -> usize {
+    let Some(membership) = MembershipHistory::of(history) else { return nodes.count() };
+    let members = membership.last_members().iter().map(String::as_str);
+    // If the last change has stalled, joining and removed nodes may still be running, and they are read too.
+    let reads = history.pairs().filter(|(_, invoked, _)| invoked.is_final);
+    let readers = reads.map(|(read, ..)| &nodes[read.node]);
+    members.chain(readers).collect_compact::<BTreeSet<&str>>().len()
 }
