@@ -41,7 +41,7 @@ impl fmt::Display for Variants {
 
 impl std::error::Error for Variants {}
 
-/// Converts a typed request to an untyped `Request`. Omits null fields, because scenarios are TOML, which has no null.
+/// Converts a typed request to an untyped `Request`.
 pub fn encode_request<T: Serialize + DeserializeOwned>(request: &T) -> Request {
     let body = serde_json::to_value(request).expect("a workload's request must serialise to JSON");
     let f = operations_of::<T>().iter().find(|f| body["type"] == **f);
@@ -50,7 +50,7 @@ pub fn encode_request<T: Serialize + DeserializeOwned>(request: &T) -> Request {
             "a workload's request must have the same `type` when it is serialised and deserialised"
         )
     };
-    fields.retain(|name, value| name != "type" && !value.is_null());
+    fields.retain(|name, _| name != "type");
     Request { f, value: (!fields.is_empty()).then_some(Json::Object(fields)) }
 }
 

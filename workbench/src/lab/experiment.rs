@@ -219,7 +219,7 @@ impl Translator<'_> {
                 let assignment =
                     worker.map_or(Assignment::Node(self.node(node)?), Assignment::Turn);
                 let unknown = || Error::Asked(format!("{} has no operation {op}", workload.name()));
-                let f = workload.operations().iter().find(|f| *f == op).ok_or_else(unknown)?;
+                let f = workload.operation(op).ok_or_else(unknown)?;
                 Action::Operation { assignment, f, value: value.clone() }
             }
             Intervention::Cut { links } => self.cut_exactly(&self.cut | links)?,

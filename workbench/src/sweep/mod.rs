@@ -13,7 +13,7 @@ use std::sync::mpsc::{Receiver, channel};
 use std::thread;
 use std::time::Duration;
 
-use common::Mutex;
+use common::{Mutex, catch_panic};
 use runner::cluster::tasks::Program;
 use runner::system::has_node_panicked;
 use runner::virtual_time::{SimulatedRun, simulate};
@@ -289,12 +289,17 @@ impl Sweep {
                         throttle.wait(|| !seeds.lock().is_empty());
                     }
                     let Some(seed) = seeds.lock().next() else { return };
-                    let outcome = match &nodes {
+                    let judge = || match &nodes {
                         Nodes::Simulated(program) => Some(judge_seed(program, &options, seed)),
                         Nodes::Processes(pool) => {
                             judge_processes(pool, &options, seed, &first_failure)
                         }
                     };
+                    // A custom workload can panic. Without an outcome, the sweep would stop early and look successful.
+                    let outcome = catch_panic(judge).unwrap_or_else(|panic| {
+                        let error = Error::Asked(format!("the run panicked: {}", panic.message));
+                        Some(SeedOutcome::without_verdict(seed, &error))
+                    });
                     if outcome.is_none_or(|outcome| sender.send(outcome).is_err()) {
                         return;
                     }

@@ -7,6 +7,6 @@ mod remove;
 
 pub use name::crate_name;
 pub(crate) use name::is_in_lock;
-pub use new::NewStage;
+pub use new::{NewStage, workload_code};
 pub(crate) use new::{files, rename};
 pub use remove::remove;

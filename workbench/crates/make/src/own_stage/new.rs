@@ -113,7 +113,7 @@ impl NewStage<'_> {
                 true => text,
                 false => rename(&text, &crate_name(&stage.package), &crate_name(name)),
             };
-            write(&target.join(file), &renamed).map(|()| renamed)
+            write(&target.join(file), &renamed)
         };
         for folder in COPIED_FOLDERS {
             for path in files(&source.join(folder))? {
@@ -125,13 +125,12 @@ impl NewStage<'_> {
         }
         // If there is a custom workload, copy it together with `examples/simulate.rs`, which uses it.
         let stages = [workspace.stage_crate(self.challenge), original.clone()];
-        let mut workload = None;
         if let Some(stage) = stages.iter().find(|stage| stage.has_workload(root)) {
             copy(stage, Path::new("examples/simulate.rs"))?;
-            workload = workload_type(&copy(stage, Path::new(WORKLOAD_FILE))?);
+            copy(stage, Path::new(WORKLOAD_FILE))?;
         }
         write(&target.join("Cargo.toml"), &self.manifest(root, &original, solution)?)?;
-        write(&target.join("tests/challenge.rs"), &test(name, workload))
+        write(&target.join("tests/challenge.rs"), &test(name, &target))
     }
 
     fn manifest(
@@ -215,15 +214,22 @@ fn workload_type(source: &str) -> Option<String> {
     Some(source.split_once("Workload for ")?.1.split_whitespace().next()?.to_owned())
 }
 
-/// The source of a stage's test. `workload` is the type of its custom workload, if it has one.
-fn test(name: &str, workload: Option<String>) -> String {
-    let name = crate_name(name);
-    let (module, with_workload) = workload.map_or_else(Default::default, |workload| {
+/// The code that a test needs to use the custom workload of the stage in `folder`: a module declaration, and a method
+/// call on its `Stage`. Both are empty if the stage has no custom workload.
+pub fn workload_code(folder: &Path) -> (String, String) {
+    let source = fs::read_to_string(folder.join(WORKLOAD_FILE)).unwrap_or_default();
+    workload_type(&source).map_or_else(Default::default, |workload| {
         (
             format!("#[path = \"../{WORKLOAD_FILE}\"]\nmod workload;\n\n"),
             format!(".with_workload::<workload::{workload}>()"),
         )
-    });
+    })
+}
+
+/// The source of the test for the stage in `folder`.
+fn test(name: &str, folder: &Path) -> String {
+    let name = crate_name(name);
+    let (module, with_workload) = workload_code(folder);
     format!(
         "//! The stage's challenge in virtual time, with many seeds.
 

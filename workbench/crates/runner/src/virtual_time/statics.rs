@@ -54,12 +54,15 @@ pub fn hosting(program: &Program, settings: &RunSettings, plan: &Plan) -> Result
 }
 
 /// Returns why the nodes need separate processes, if they do. Some statics, such as a logger, are harmless. So a run
-/// without kills ignores statics, unless `evidence` finds that state really leaks.
+/// without kills ignores statics, unless `evidence` finds that state really leaks. `evidence` can't send a custom
+/// workload's requests, so with such a workload, every static counts as a leak.
 fn why_processes(program: &Program, settings: &RunSettings, plan: &Plan) -> Option<String> {
     match (program.server.as_ref()?.own_static(), plan.has_kills()) {
         (Some(name), true) => Some(format!("A kill has to clear the static {name}.")),
-        (Some(name), false) => evidence(program, settings)
-            .map(|_| format!("Nodes must not share a static, such as {name}.")),
+        (Some(name), false) => {
+            let may_leak = plan.custom_workload.is_some() || evidence(program, settings).is_some();
+            may_leak.then(|| format!("Nodes must not share a static, such as {name}."))
+        }
         (None, true) => evidence(program, settings)
             .map(|_| "A kill has to clear state that is not in the server's fields.".into()),
         (None, false) => None,

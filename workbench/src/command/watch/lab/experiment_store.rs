@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use workbench_make::own_stage::crate_name;
+use workbench_make::own_stage::{crate_name, workload_code};
 use workbench_make::workspace::StageCrate;
 use world::compact::SortCompact;
 use world::error::Error;
@@ -85,17 +85,19 @@ impl ExperimentStore {
 
     fn test(&self, name: &str) -> String {
         let stage = crate_name(&self.stage_crate.package);
+        let (module, with_workload) = workload_code(&self.stage_crate.folder);
         format!(
             r#"//! An experiment from the lab.
 
-use {stage}::Server;
+{module}use {stage}::Server;
 use workbench::{{Stage, Verdict}};
 
 const SCENARIO: &str = include_str!("../experiments/{name}.toml");
 
 #[test]
 fn the_run_is_valid() {{
-    let run = Stage::with_flags(env!("CARGO_PKG_NAME"), "").scenario::<Server>(SCENARIO);
+    let stage = Stage::with_flags(env!("CARGO_PKG_NAME"), ""){with_workload};
+    let run = stage.scenario::<Server>(SCENARIO);
     assert_eq!(run.results.verdict, Verdict::Valid, "{{run}}");
 }}
 "#

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
-use serde_json::Value as Json;
+use serde_json::{Number, Value as Json};
 use toml::Spanned;
-use toml::de::{DeArray, DeValue};
+use toml::de::{DeArray, DeTable, DeValue};
 
 use super::text::{Item, Mistake, kind};
 use crate::compact::CollectCompact;
@@ -136,15 +136,17 @@ pub fn json(item: &Item) -> Result<Json, Mistake> {
         DeValue::String(text) => Json::String(text.to_string()),
         DeValue::Boolean(truth) => Json::Bool(*truth),
         DeValue::Integer(number) => {
-            let number = i64::from_str_radix(number.as_str(), number.radix());
-            number.map_err(|_| unfit("a number of more than 64 bits"))?.into()
+            let number = i128::from_str_radix(number.as_str(), number.radix());
+            let number = number.ok().and_then(Number::from_i128);
+            Json::Number(number.ok_or_else(|| unfit("a number of more than 64 bits"))?)
         }
         DeValue::Float(number) => {
-            let number = number.as_str().parse().ok().and_then(serde_json::Number::from_f64);
+            let number = number.as_str().parse().ok().and_then(Number::from_f64);
             Json::Number(number.ok_or_else(|| unfit("infinite or NaN"))?)
         }
         DeValue::Datetime(_) => return Err(unfit("a date")),
         DeValue::Array(list) => list.iter().map(json).collect::<Result<_, _>>()?,
+        DeValue::Table(table) if is_null(table) => Json::Null,
         DeValue::Table(table) => {
             let entry = |(key, value): (&Spanned<_>, &Item)| {
                 json(value).map(|value| (String::from(Cow::clone(key.get_ref())), value))
@@ -152,4 +154,11 @@ pub fn json(item: &Item) -> Result<Json, Mistake> {
             Json::Object(table.iter().map(entry).collect::<Result<_, _>>()?)
         }
     })
+}
+
+/// Whether `table` is `{ null = true }`, which stands for null. If the key is quoted, it is an ordinary table.
+fn is_null(table: &DeTable) -> bool {
+    let Some((key, value)) = table.iter().next().filter(|_| table.len() == 1) else { return false };
+    let is_unquoted = key.span().len() == key.get_ref().len();
+    key.get_ref() == "null" && is_unquoted && matches!(value.get_ref(), DeValue::Boolean(true))
 }

@@ -77,8 +77,8 @@ fn action_fields(action: &Action, nodes: &NodeNames) -> String {
                 Assignment::Node(node) => format!("node = {}", quoted(&nodes[*node])),
                 Assignment::Turn(worker) => format!("worker = {worker}"),
             };
-            let value = value.as_ref().map(|value| format!(", value = {}", toml(value)));
-            format!("{who}, op = \"{f}\"{}", value.unwrap_or_default())
+            let value = value.as_ref().map(|value| format!(", value = {}", argument(value)));
+            format!("{who}, op = {}{}", quoted(f), value.unwrap_or_default())
         }
         Action::Partition(partition) => format!("partition = {}", cuts(partition, nodes)),
         Action::Heal => "heal = true".into(),
@@ -139,21 +139,26 @@ fn seconds(time: Time) -> String {
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
 }
 
-/// Converts JSON to TOML. TOML has no null, so trailing nulls in a list are omitted: `["r", 1]`.
+/// Converts an operation's argument to TOML. The reads of built-in workloads are lists that end with a null, which is
+/// omitted: `["r", 1]`. A custom workload's argument is a table, and keeps all its nulls.
+fn argument(value: &Json) -> String {
+    let Json::Array(list) = value else { return toml(value) };
+    let end = list.iter().rposition(|item| !item.is_null()).map_or(0, |last| last + 1);
+    format!("[{}]", list[..end].iter().map(argument).collect::<Vec<_>>().join(", "))
+}
+
+/// Converts JSON to TOML.
 fn toml(value: &Json) -> String {
     match value {
         Json::String(text) => quoted(text),
-        Json::Array(list) => {
-            let end = list.iter().rposition(|item| !item.is_null()).map_or(0, |last| last + 1);
-            format!("[{}]", list[..end].iter().map(toml).collect::<Vec<_>>().join(", "))
-        }
+        Json::Array(list) => format!("[{}]", list.iter().map(toml).collect::<Vec<_>>().join(", ")),
         Json::Object(fields) => {
             let field =
                 |(name, value): (&String, &Json)| format!("{} = {}", quoted(name), toml(value));
             format!("{{ {} }}", fields.iter().map(field).collect::<Vec<_>>().join(", "))
         }
-        // This case is only a fallback: in every workload's requests, nulls occur only at the end of a list.
-        Json::Null => quoted("null"),
+        // TOML has no null. A real table can't be mistaken for this one, because its keys are quoted.
+        Json::Null => "{ null = true }".into(),
         Json::Bool(_) | Json::Number(_) => value.to_string(),
     }
 }
