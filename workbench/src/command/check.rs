@@ -14,7 +14,7 @@ use world::workload::{Input, ModelName, WorkloadKind, WorkloadOptions};
 use super::exit::print;
 use super::single_run::conclude::judge_again;
 use crate::import::{self, ImportedHistory};
-use crate::store::Store;
+use crate::store::{FILES, Store};
 
 const HISTORY: &str = "For a history file";
 
@@ -57,8 +57,8 @@ impl CheckArguments {
         };
         let has_flags = self.workload.is_some() || flags != WorkloadOptions::default();
         // Given a path such as `store/latest/history.json`, judge the whole run. With flags, check only that file.
-        let is_in_run = Store::folder(self.store.parent().unwrap_or(Path::new(""))).has("run.json");
-        if !self.store.is_dir() && (has_flags || self.store.exists() && !is_in_run) {
+        let run = run_that_wrote(&self.store);
+        if !self.store.is_dir() && (has_flags || self.store.exists() && run.is_none()) {
             return check_history(import::read(&self.store, self.workload)?, &flags);
         }
         if has_flags {
@@ -68,10 +68,17 @@ impl CheckArguments {
                 history.display()
             )));
         }
-        let (results, text) = judge_again(&self.store, &Console::brief())?;
+        let (results, text) = judge_again(run.unwrap_or(&self.store), &Console::brief())?;
         print(&text)?;
         Ok(results.verdict.exit_status())
     }
+}
+
+/// The folder of a run, if `file` is one of the files that the workbench writes there.
+fn run_that_wrote(file: &Path) -> Option<&Path> {
+    let folder = file.parent().filter(|folder| *folder != Path::new("")).unwrap_or(Path::new("."));
+    let is_known = FILES.iter().any(|name| file.ends_with(name));
+    (is_known && Store::folder(folder).has("run.json")).then_some(folder)
 }
 
 fn check_history(imported: ImportedHistory, flags: &WorkloadOptions) -> Result<u8, Error> {

@@ -14,6 +14,7 @@ use world::error::Error;
 use world::numbers::whole;
 use world::text::counted;
 
+use super::arguments::scenario_flags;
 use super::exit::{exit, print, usage_error};
 use super::status_line::StatusLine;
 use super::subprocess::runtime::block_on;
@@ -48,8 +49,12 @@ impl CompareArguments {
     /// Runs both programs, and prints the comparison. After Ctrl-C, compares the seeds that both programs have
     /// finished. Nothing is stored. The exit status does not depend on the verdicts.
     pub fn run(&self) -> ExitCode {
-        Options::declare_workload(&self.flags);
-        match Options::parse(self.flags.iter().map(String::as_str)) {
+        let flags = match scenario_flags(&self.flags) {
+            Ok(of_scenario) => [of_scenario, self.flags.clone()].concat(),
+            Err(error) => return exit(Err(error)),
+        };
+        Options::declare_workload(&flags);
+        match Options::parse(flags.iter().map(String::as_str)) {
             Ok(options) => exit(
                 CtrlC::of_process()
                     .and_then(|ctrl_c| block_on(self.compare(&options, ctrl_c)))

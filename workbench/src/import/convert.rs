@@ -29,6 +29,10 @@ pub struct Survey {
     has_invocations: bool,
     /// Whether any register operation has a plain value, rather than `[key value]`.
     has_unkeyed: bool,
+    /// Whether any register operation has a value that looks like `[key value]`.
+    has_keyed: bool,
+    /// Whether a value proves that there is only one register. A nil doesn't, because it may just omit its key.
+    is_one_register: bool,
     has_untimed: bool,
     /// Whether there is a non-integer key. If so, all keys are numbered, because the checkers need integers.
     has_named_keys: bool,
@@ -53,6 +57,9 @@ impl Survey {
             if matches!(kind, Kind::Invoke | Kind::Ok) {
                 self.has_named_keys |= is_keyed && !value[0].is_i64();
                 self.has_unkeyed |= !is_keyed;
+                self.has_keyed |= is_keyed;
+                let is_cas_from_pair = *f == "cas" && is_pair(&value[0]);
+                self.is_one_register |= !is_keyed && !value.is_null() || is_cas_from_pair;
             }
         }
         self.has_invocations |= *kind == Kind::Invoke;
@@ -217,7 +224,14 @@ impl Converter {
 
     /// The value of a register operation, as `[key, argument]`.
     fn register(&mut self, ForeignEvent { f, value, .. }: &ForeignEvent) -> Result<Json, String> {
-        let (key, argument) = match self.survey.has_unkeyed {
+        let Survey { has_keyed, has_unkeyed, is_one_register, .. } = self.survey;
+        if value.is_null() && has_keyed && has_unkeyed && !is_one_register {
+            return Err(format!(
+                "this {f} has no key, but other values look like [key value]: add its key, as in [0 nil]. \
+                 If they are pairs in a single register, add a key to every operation"
+            ));
+        }
+        let (key, argument) = match has_unkeyed {
             true => (json!(0), value),
             false => (self.key(&value[0]), &value[1]),
         };

@@ -8,7 +8,7 @@ use world::error::Error;
 use super::{JUDGEMENT, MEMBERSHIP, Store};
 
 /// The names of all files that the workbench writes for a run or a sweep, or that earlier versions wrote.
-const FILES: [&str; 26] = [
+pub(crate) const FILES: [&str; 26] = [
     "conflict.json",
     "converged.svg",
     "history.json",

@@ -40,8 +40,10 @@ pub(super) fn parse_from<C: Parser>(words: Vec<OsString>) -> Result<C, ExitCode>
     check_words(command, typed.arguments).map_err(|error| usage_error(&error))?;
     redirect(&program, &typed).map_err(|error| usage_error(&error))?;
     let note = note_on_node_arguments(command, typed.arguments);
+    // `compare` adds a scenario's flags itself, because they can't come before its two programs.
+    let is_compare = command.get_name() == "compare";
     let words = challenge_flag::expand(&typed, words)
-        .and_then(|words| arguments(words.into_iter()))
+        .and_then(|words| if is_compare { Ok(words) } else { arguments(words.into_iter()) })
         .map_err(|error| exit(Err(error)))?;
     let notes = note.into_iter().chain(list_notes(&typed, &words));
     let parsed = program
@@ -75,21 +77,26 @@ fn list_notes(typed: &Typed, expanded: &[OsString]) -> Vec<String> {
 pub fn arguments(words: impl Iterator<Item = OsString>) -> Result<Vec<OsString>, Error> {
     let mut words: Vec<OsString> = words.collect();
     let text: Vec<_> = words.iter().map(|word| word.display().to_string()).collect();
-    let text: Vec<&str> = text.iter().map(String::as_str).collect();
-    if let Some(path) = values(&text, &["--scenario"]).last() {
-        let path = Path::new(path);
-        if path.is_dir() {
-            let path = path.display();
-            return Err(Error::Asked(format!(
-                "{path} is a folder: pass the scenario in it, as in {path}/scenario.toml"
-            )));
-        }
-        let mut flags = Options::flags_of_scenario(&ScenarioFile::open(path)?)?;
-        flags.extend(resolved(path).map(|path| format!("--resolved-scenario={}", path.display())));
-        let index = AFTER_COMMAND.min(words.len());
-        words.splice(index..index, flags.into_iter().map(OsString::from));
-    }
+    let index = AFTER_COMMAND.min(words.len());
+    words.splice(index..index, scenario_flags(&text)?.into_iter().map(OsString::from));
     Ok(words)
+}
+
+/// The flags in the `--scenario` file that `words` name. Empty if they name no file.
+pub(super) fn scenario_flags(words: &[String]) -> Result<Vec<String>, Error> {
+    let words: Vec<&str> = words.iter().map(String::as_str).collect();
+    let Some(path) = values(&words, &["--scenario"]).pop().map(Path::new) else {
+        return Ok(vec![]);
+    };
+    if path.is_dir() {
+        let path = path.display();
+        return Err(Error::Asked(format!(
+            "{path} is a folder: pass the scenario in it, as in {path}/scenario.toml"
+        )));
+    }
+    let mut flags = Options::flags_of_scenario(&ScenarioFile::open(path)?)?;
+    flags.extend(resolved(path).map(|path| format!("--resolved-scenario={}", path.display())));
+    Ok(flags)
 }
 
 /// Returns the real path if `path` goes through a link such as `store/latest`. The next run moves the link, so `path`

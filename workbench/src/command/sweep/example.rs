@@ -163,19 +163,21 @@ impl<'a> SweepExample<'a> {
         if self.sweep.has(EXAMPLE) {
             return;
         }
-        let stored = match (self.nodes, self.whole_run.take()) {
-            (_, Some(run)) => self.store_processes(run).map(drop),
+        let still_fails = match (self.nodes, self.whole_run.take()) {
+            (_, Some(run)) => self.store_processes(run).map(|_| true),
             (Nodes::Simulated(program), None)
                 if failure.is_measured() && !interrupt.is_requested() =>
             {
                 let (program, options) = (program.clone(), self.options.clone());
                 self.store_slowly(false, interrupt, move |store| {
-                    store_simulation(program, &options, failure.seed, store).map(drop)
+                    store_simulation(program, &options, failure.seed, store).map(|run| fails(&run))
                 })
             }
-            _ => Ok(()),
+            _ => return,
         };
-        self.discard_if_failed(stored);
+        if self.discard_if_failed(still_fails) == Some(false) {
+            self.discard();
+        }
     }
 
     /// Stores the smallest run, and returns the summary's rows that describe it.
@@ -207,7 +209,10 @@ impl<'a> SweepExample<'a> {
         let mut rows = Rows::default();
         match self.discard_if_failed(described) {
             Some(Some(smallest)) => smallest.add_to(&mut rows),
-            Some(None) => return no_smallest("the shrunk run did not fail when it ran again"),
+            Some(None) => {
+                self.discard();
+                return no_smallest("the shrunk run did not fail when it ran again");
+            }
             None => SmallestRun { size: shrunk.case.size(), why: None }.add_to(&mut rows),
         }
         let notes = repeats.iter().map(String::as_str).chain(shrunk.cut_short_note());
@@ -238,9 +243,7 @@ impl<'a> SweepExample<'a> {
         self.store_slowly(*is_quick, interrupt, move |store| {
             let small = shrunk.options(&options, seed)?;
             let run = store_simulation(program, &small, shrunk.case.seed, store)?;
-            let fails =
-                run.results.as_ref().is_none_or(|results| results.verdict != Verdict::Valid);
-            Ok(fails.then(|| shrunk.summarize(&run)))
+            Ok(fails(&run).then(|| shrunk.summarize(&run)))
         })
     }
 
@@ -278,6 +281,10 @@ impl<'a> SweepExample<'a> {
         // Ignore the error, because the folder may not exist.
         let _ = fs::remove_dir_all(self.sweep.path().join(EXAMPLE));
     }
+}
+
+fn fails(run: &FinishedRun) -> bool {
+    run.results.as_ref().is_none_or(|results| results.verdict != Verdict::Valid)
 }
 
 fn no_smallest(why: &str) -> Rows {

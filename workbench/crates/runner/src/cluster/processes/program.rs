@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use rustix::io::Errno;
 use tokio::process::{Child, Command};
 use world::error::Error;
+use world::text::quoted;
 
 /// The command that starts a node.
 #[derive(Debug, Clone)]
@@ -80,9 +81,19 @@ impl Executable<'_> {
 
     /// The file's path, followed by advice on how to fix `failure`.
     pub fn in_words(&self, failure: &io::Error) -> String {
-        let hint = self.without_arguments(failure);
+        let hint = self.without_arguments(failure).or_else(|| self.hidden_by_folder());
         let hint = hint.unwrap_or_else(|| hint_about(&self.file, failure).into());
         format!("{}{hint}", self.file.display())
+    }
+
+    /// A hint for a name such as `python`, if a folder of that name hides a program on the PATH.
+    fn hidden_by_folder(&self) -> Option<String> {
+        let name = &self.command.file;
+        let is_folder_name = name.components().count() == 1 && self.file.is_dir();
+        let program = quoted(on_the_path(name).filter(|_| is_folder_name)?.display());
+        Some(format!(
+            " (it is a folder: name the program in it, or the one on the PATH with `--bin {program}`)"
+        ))
     }
 
     /// A hint for users who passed a whole command line to `--bin`, as in `--bin "python node.py"`.

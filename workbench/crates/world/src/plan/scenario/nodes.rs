@@ -100,6 +100,16 @@ impl Reader<'_> {
         pairs: &mut Vec<(usize, usize)>,
     ) -> Result<(), Mistake> {
         const OTHERS: &str = "others";
+        let comma = || {
+            let what = format!(
+                "in a {key}, the nodes of a side are separated by spaces, not commas, as in \"n0 | n1 n2\". \
+                 Name every node, or write `others` for the rest"
+            );
+            Mistake::new(item.span(), what)
+        };
+        if text.contains(',') {
+            return Err(comma());
+        }
         let nodes = self.setting.nodes;
         let mut side_of: Vec<Option<usize>> = vec![None; nodes.count()];
         let mut others = None;
@@ -118,6 +128,10 @@ impl Reader<'_> {
         }
         for node in 0..nodes.count() {
             if side_of[node].is_none() && others.is_none() {
+                // `text` is only a part of the item if the item was split at a comma.
+                if string(key, item)? != text {
+                    return Err(comma());
+                }
                 let what = format!(
                     "{} is on no side of this {key}. Name every node, or write `others` for \
                      the rest",

@@ -84,7 +84,10 @@ impl KeyAction {
             KeyAction::Read(read) => (read.as_ref() == held).then_some(held),
             KeyAction::ReadNothing => held.is_none().then_some(None),
             KeyAction::Write(value) => Some(Some(value)),
-            KeyAction::Cas { from, to } => (Some(from) == held).then_some(Some(to)),
+            // As in Knossos, an empty key holds null. Only imported histories have a `cas` from null.
+            KeyAction::Cas { from, to } => {
+                held.map_or(from.text() == "null", |held| held == from).then_some(Some(to))
+            }
         }
     }
 
