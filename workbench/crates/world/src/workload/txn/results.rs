@@ -154,7 +154,9 @@ impl WorkloadResults for TransactionResults {
 
     fn to_edn(&self) -> Edn {
         let verdict = Edn::map([("valid?", Edn::from(self.verdict()))]);
-        if let Some(contradiction) = self.contradiction() {
+        if let Some(contradiction) = self.contradiction()
+            && self.verdict() == Verdict::Unknown
+        {
             return verdict.with([("error", Edn::from(&*contradiction))]);
         }
         if self.judgement.reported.is_empty() {
@@ -200,19 +202,26 @@ impl WorkloadResults for TransactionResults {
     }
 
     fn failure(&self) -> Option<String> {
-        if let Some(contradiction) = self.contradiction() {
+        if let Some(contradiction) = self.contradiction()
+            && self.verdict() == Verdict::Unknown
+        {
             return Some(format!("No verdict: {contradiction}"));
         }
         let [by_models, by_flags] = self.reported();
         let wrong = self.count(self.wrong_replies());
+        let models = self.models();
+        let is_inconclusive =
+            self.judgement.reported.iter().all(|found| found.is_about_the_check());
         match (by_models.is_empty(), by_flags.is_empty()) {
-            (false, _) if !wrong.is_empty() => {
-                Some(format!("{wrong}, and not {}: {by_models}", self.models()))
-            }
             (true, true) => None,
             (true, false) => Some(by_flags),
-            (false, true) => Some(format!("Not {}: {by_models}", self.models())),
-            (false, false) => Some(format!("Not {}: {by_models}, {by_flags}", self.models())),
+            (false, _) if !wrong.is_empty() => {
+                let outcome = if is_inconclusive { "could not check" } else { "not" };
+                Some(format!("{wrong}, and {outcome} {models}: {by_models}"))
+            }
+            (false, _) if is_inconclusive => Some(format!("Could not check {models}: {by_models}")),
+            (false, true) => Some(format!("Not {models}: {by_models}")),
+            (false, false) => Some(format!("Not {models}: {by_models}, {by_flags}")),
         }
     }
 

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::compact::CollectCompact;
-use crate::record::history::Kind;
+use crate::record::history::{Kind, Process};
 use crate::workload::kafka::log_history::{LogAction, LogHistory};
 use crate::workload::kafka::message::LogMessage;
 
@@ -13,20 +13,21 @@ use crate::workload::kafka::message::LogMessage;
 pub struct ShownLogs<'a> {
     /// The offsets and messages that each node returned, keyed by `(key, node)`.
     messages: BTreeMap<(usize, usize), BTreeSet<(i64, &'a LogMessage)>>,
-    /// The nodes that answered a poll in the run's final phase. Only these nodes are checked for missing messages.
+    /// The nodes that answered a poll from one of the `final_readers`. Only they are checked for missing messages.
     pub nodes: BTreeSet<usize>,
 }
 
 impl<'a> ShownLogs<'a> {
     pub fn new(history: &'a LogHistory<'a>) -> ShownLogs<'a> {
         let mut shown = ShownLogs { messages: BTreeMap::new(), nodes: BTreeSet::new() };
+        let readers = final_readers(history);
         for operation in &history.operations {
             let LogAction::Poll(polled) = &operation.action else { continue };
             for (key, entries) in polled {
                 let entries = entries.iter().map(|(offset, message)| (*offset, message));
                 shown.messages.entry((*key, operation.node)).or_default().extend(entries);
             }
-            if operation.invocation.is_final && operation.ending() == Kind::Ok {
+            if readers.contains(&operation.process) && operation.ending() == Kind::Ok {
                 shown.nodes.insert(operation.node);
             }
         }
@@ -62,4 +63,18 @@ impl<'a> ShownLogs<'a> {
         };
         self.nodes.iter().copied().filter(misses)
     }
+}
+
+/// The processes that polled every log throughout the final phase. If a poll has an unknown outcome, a new process
+/// takes over. That process has no keys assigned, so its node is never asked for the remaining messages.
+fn final_readers(history: &LogHistory) -> BTreeSet<Process> {
+    let mut readers = BTreeSet::new();
+    for operation in history.operations.iter().filter(|operation| operation.invocation.is_final) {
+        if operation.ending() == Kind::Info {
+            readers.remove(&operation.process);
+        } else if matches!(operation.action, LogAction::Assign { .. }) {
+            readers.insert(operation.process);
+        }
+    }
+    readers
 }

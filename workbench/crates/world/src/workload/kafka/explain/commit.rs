@@ -11,6 +11,9 @@ use crate::workload::kafka::check::known_log::KnownLog;
 /// The maximum number of offsets that an explanation shows.
 const OFFSETS: i64 = 8;
 
+/// From this offset on, a table with `OFFSETS` columns may be too wide for the terminal.
+const LONG_OFFSET: i64 = 100_000;
+
 /// A committed offset that a node forgot or made up.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
@@ -26,7 +29,7 @@ pub struct BrokenCommit {
     pub listed: Option<i64>,
     /// The earlier commit, if any, as `(offset, node that acknowledged it, time of the acknowledgement)`.
     pub committed: Option<(i64, String, Time)>,
-    /// The offsets to show: the listed offset and the committed offset. If they are close, also the offsets in between.
+    /// The offsets to show: the listed offset, the committed offset, and the offsets in between if they all fit.
     pub offsets: Vec<i64>,
 }
 
@@ -44,7 +47,8 @@ impl BrokenCommit {
         let ends = wrong.listed.into_iter().chain(committed.as_ref().map(|(offset, ..)| *offset));
         let (first, last) = (ends.clone().min().unwrap_or(0), ends.clone().max().unwrap_or(0));
         let known = log.offsets.iter().map(|(offset, _)| *offset);
-        let mut offsets: Vec<i64> = match last.saturating_sub(first) < OFFSETS {
+        let all_fit = last.saturating_sub(first) < OFFSETS && last < LONG_OFFSET;
+        let mut offsets: Vec<i64> = match all_fit {
             true => known.filter(|offset| (first..=last).contains(offset)).chain(ends).collect(),
             false => ends.collect(),
         };

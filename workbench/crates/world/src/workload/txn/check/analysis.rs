@@ -17,7 +17,7 @@ pub struct Analysis {
     pub transactions: Transactions,
     /// Each anomaly with its evidence.
     pub anomalies: BTreeMap<Anomaly, Vec<Evidence>>,
-    /// Set if the replies violate the checker's assumptions, which makes a verdict impossible.
+    /// Set if the replies violate the checker's assumptions, so that no consistency model can be checked.
     pub contradiction: Option<Contradiction>,
 }
 

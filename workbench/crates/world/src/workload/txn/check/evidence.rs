@@ -1,4 +1,4 @@
-//! The evidence for an anomaly, and the contradictions that prevent a verdict.
+//! The evidence for an anomaly, and the contradictions that stop the analysis.
 
 use super::anomaly::Anomaly;
 use super::graph::{Relation, Version};
@@ -65,7 +65,7 @@ pub struct Findings {
     pub versions: Vec<Version>,
 }
 
-/// A violation of the checker's assumptions, which makes a verdict impossible.
+/// A violation of the checker's assumptions, after which no consistency model can be checked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Contradiction {
     /// Two transactions claim to have written the same value, and a read returned that value.

@@ -66,11 +66,11 @@ pub fn judge(
     let (ruled_out, also_ruled_out) = out.iter().partition(|model| is_weakest(model));
     ModelJudgement {
         verdict: match reported.as_slice() {
+            _ if is_invalid => Verdict::Invalid,
             _ if analysis.contradiction.is_some() => Verdict::Unknown,
             [] => Verdict::Valid,
             // Maelstrom treats an empty graph as invalid for registers.
             [Anomaly::EmptyGraph] if objects == Objects::Registers => Verdict::Invalid,
-            _ if is_invalid => Verdict::Invalid,
             _ => Verdict::Unknown,
         },
         reported,
