@@ -161,6 +161,13 @@ impl Options {
                 self.workload.worker_group(1)
             ));
         }
+        if self.strict && self.workload.values().is_some() && workers < self.nodes.count() {
+            notes.push(
+                "--strict has no effect on the nodes without a client, which get no final read: \
+                 use --concurrency 1n"
+                    .into(),
+            );
+        }
         let own = self.workload().flags();
         let of_workloads = given(&self.workload_options).into_keys();
         let of_others = of_workloads.filter(|flag| !own.contains(&flag.as_str()));

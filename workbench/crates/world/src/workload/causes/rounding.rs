@@ -17,7 +17,8 @@ const MAX_EXACT: f64 = (1_u64 << f64::MANTISSA_DIGITS) as f64;
 /// The phrase that explanations use for numbers that look rounded.
 pub const LOOK_ROUNDED: &str = "are above 2^53 and look rounded to 64-bit floats";
 
-/// Whether `values` contain at least one number above 2^53, and every such number looks rounded.
+/// Whether `values` contain at least one number above 2^53, and every such number looks rounded. Returns false if all
+/// of these numbers could be exact timestamps.
 pub fn look_rounded<'a>(values: impl IntoIterator<Item = &'a JsonValue>) -> bool {
     let large: Vec<(&str, f64)> = values.into_iter().flat_map(large_numbers).collect();
     let is_shortest =
@@ -26,7 +27,12 @@ pub fn look_rounded<'a>(values: impl IntoIterator<Item = &'a JsonValue>) -> bool
     // An ID such as `timestamp << 22` ends in many zero bits, so it can pass `is_exact` without having been rounded.
     // To exclude such IDs, look at the float's last bit. It is 0 for them, but 1 for about half of all rounded numbers.
     let uses_last_bit = |(_, float): &(&str, f64)| float.to_bits() % 2 == 1;
-    !large.is_empty()
+    // A clock that ticks in microseconds or milliseconds gives timestamps in nanoseconds that end in 000, like some
+    // rounded numbers. Such timestamps stay below 2^62 until the year 2116.
+    let may_be_timestamp = |(text, _): &(&str, f64)| {
+        text.parse::<u64>().is_ok_and(|nanos| nanos < (1 << 62) && nanos.is_multiple_of(1000))
+    };
+    !large.iter().all(may_be_timestamp)
         && (large.iter().all(is_shortest)
             || large.iter().all(is_exact) && large.iter().any(uses_last_bit))
 }

@@ -81,6 +81,10 @@ pub fn explain(
 impl CostCounter {
     /// Counts a message. Pass messages in order of arrival, because a value is new only the first time a node gets it.
     fn count(&mut self, message: MessageRef) {
+        // Duplicates made by the network don't count, even if they arrive before the original.
+        if message.duplicate {
+            return;
+        }
         let mut carried = match message.src {
             Endpoint::Client(_) => {
                 let value = self.operation.and_then(|operation| operation.value_in(message.body));
@@ -96,8 +100,7 @@ impl CostCounter {
             }
             _ => false,
         };
-        // Duplicates made by the network don't count.
-        if !message.is_between_servers() || message.duplicate {
+        if !message.is_between_servers() {
             return;
         }
         let costs = &mut self.costs;

@@ -14,7 +14,7 @@ use crate::record::value_set::ValueSet;
 use crate::time::Time;
 use crate::workload::client::{fields, read_as, unreadable};
 use crate::workload::session::{FinalRead, without_value};
-use crate::workload::{Client, Exchange, FinalOperations, MalformedReply, Request, Session};
+use crate::workload::{Client, ClientStep, FinalOperations, MalformedReply, Request, Session};
 
 /// The operation by which clients add the values 0, 1, 2, … in order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -56,14 +56,16 @@ pub struct ValuesWorkload {
 /// Generates adds and reads, equally often. The added values are 0, 1, 2, and so on.
 pub struct ValueSession {
     pub workload: ValuesWorkload,
-    /// The next value to add, which is also the number of values so far. Shared with the clients.
-    pub next: Rc<Cell<usize>>,
+    /// How many adds have been planned.
+    pub planned: usize,
+    /// How many adds have been sent. Shared with the clients.
+    pub sent: Rc<Cell<usize>>,
 }
 
 impl ValueSession {
     fn next_add(&mut self) -> Request {
-        let value = self.next.get();
-        self.next.set(value + 1);
+        let value = self.planned;
+        self.planned += 1;
         Request { f: self.workload.values.f, value: Some(json!(value)) }
     }
 }
@@ -80,7 +82,7 @@ impl Session for ValueSession {
         if f == "read" {
             return without_value(f, value).map(|()| Request::READ);
         }
-        let next = json!(self.next.get());
+        let next = json!(self.planned);
         match value.filter(|value| **value != next) {
             None => Ok(self.next_add()),
             Some(value) => Err(format!(
@@ -91,7 +93,7 @@ impl Session for ValueSession {
     }
 
     fn client(&self) -> Box<dyn Client> {
-        Box::new(ValueClient { workload: self.workload, next: self.next.clone() })
+        Box::new(ValueClient { workload: self.workload, sent: self.sent.clone() })
     }
 
     fn final_operations(&self) -> Option<Box<dyn FinalOperations>> {
@@ -101,33 +103,41 @@ impl Session for ValueSession {
 
 struct ValueClient {
     workload: ValuesWorkload,
-    next: Rc<Cell<usize>>,
+    sent: Rc<Cell<usize>>,
 }
 
-impl Exchange for ValueClient {
-    fn body(&self, request: &Request) -> Json {
-        match &request.value {
-            Some(value) => {
-                let ValueOperation { f, field, .. } = self.workload.values;
-                json!({"type": f, (field): value})
-            }
-            None => json!({"type": "read"}),
+impl Client for ValueClient {
+    /// Numbers the adds in the order in which they are sent, because the checkers rely on that order. It differs from
+    /// the planned order if a scenario's step overtakes a step that is waiting for a free worker.
+    fn prepare(&mut self, request: &mut Request) {
+        if let Some(value) = &mut request.value {
+            *value = json!(self.sent.get());
+            self.sent.set(self.sent.get() + 1);
         }
     }
 
-    fn accept(&self, f: &str, reply: Fields) -> Result<Value, MalformedReply> {
-        if f == self.workload.values.f {
+    fn ask(&mut self, request: &Request) -> ClientStep {
+        let ValueOperation { f, field, .. } = self.workload.values;
+        ClientStep::Send(match &request.value {
+            Some(value) => json!({"type": f, (field): value}),
+            None => json!({"type": "read"}),
+        })
+    }
+
+    fn reply(&mut self, request: &Request, reply: Fields) -> Result<ClientStep, MalformedReply> {
+        if request.f == self.workload.values.f {
+            let [] = fields(reply, &[request.f, "_ok"].concat(), [])?;
             // An acknowledgement has no result. `Value::None` makes the history reuse the invocation's value.
-            return fields(reply, &[f, "_ok"].concat(), []).map(|[]| Value::None);
+            return Ok(ClientStep::Done(Value::None));
         }
         let list = self.workload.list;
         let [values] = fields(reply, "read_ok", [list])?;
-        read_list(list, values, self.next.get())
+        read_list(list, values, self.sent.get()).map(ClientStep::Done)
     }
 
     /// A read changes nothing, so a failed read is `Fail`, unless `is_always_in_doubt` is set.
-    fn after_failure(&self, f: &str, failure: &Failure) -> Kind {
-        match f {
+    fn after_failure(&mut self, request: &Request, failure: &Failure) -> Kind {
+        match request.f {
             _ if self.workload.is_always_in_doubt => Kind::Info,
             "read" => Kind::Fail,
             _ => failure.ending(),
