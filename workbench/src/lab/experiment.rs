@@ -61,6 +61,8 @@ impl Experiment {
         options.remove_cost_limits();
         // Remove the liveness check too, because it adds faults and requests that the user didn't ask for.
         options.remove_liveness_check();
+        // The user chooses every operation, so there is no fraction of reads.
+        options.added_mut().read_fraction = None;
         Experiment::of(&options, &Scenario::default())
     }
 

@@ -146,7 +146,6 @@ pub(crate) struct AddedFlags {
 
     /// In lin-kv and the txn workloads, the fraction of operations that are read-only, from 0 to 1 (not in Maelstrom)
     #[arg(long, value_name = "FRACTION", value_parser = fraction, help_heading = KEYS)]
-    #[serde(skip)]
     pub read_fraction: Option<f64>,
 
     /// The path of `--scenario` with symlinks resolved. Printed commands use this path, because a symlink such as
@@ -238,6 +237,12 @@ impl Options {
     /// Whether `--consensus` adds the rule that reads must find every written key. `--no-cas` already has this rule.
     pub(super) fn requires_keys(&self) -> bool {
         self.added().consensus && self.workload == WorkloadKind::LinKv && !self.added().no_cas
+    }
+
+    /// Whether the run may pass even if no `cas` succeeds, because `--read-fraction` may leave too few writes.
+    pub(crate) fn is_mostly_reads(&self) -> bool {
+        let has_fraction = self.added().read_fraction.is_some();
+        has_fraction && self.workload == WorkloadKind::LinKv && self.availability.is_none()
     }
 
     pub(super) fn has_one_final_reader(&self) -> bool {

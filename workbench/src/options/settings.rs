@@ -60,6 +60,8 @@ impl Options {
         // In a scenario, `--consensus` only requires reads to find every written key. Omit the flag where it has no
         // effect: if the workload isn't `lin-kv`, or if `--no-cas` already requires this.
         options.added_mut().consensus = self.requires_keys();
+        // A scenario lists its operations, so `--read-fraction` is needed only if it affects the verdict.
+        options.added_mut().read_fraction.take_if(|_| !self.is_mostly_reads());
         let mut given = given(&options);
         given.insert(workload_flag::NAME.into(), self.workload().name().into());
         let settings = keys().into_iter().filter_map(|flag| {

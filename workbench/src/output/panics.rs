@@ -70,7 +70,8 @@ impl FatalException {
         // Python prints the innermost frame last, and other languages print it first.
         let mut frames = lines().map(str::trim);
         let frame = frames.clone().rfind(|line| is_python_frame(line));
-        let frame = frame.or_else(|| frames.find(|line| is_frame(line))).map(str::to_owned);
+        let frame = frame.or_else(|| frames.find(|line| is_frame(line)));
+        let frame = frame.or_else(|| go_frame(error)).map(str::to_owned);
         Some(FatalException { message, frame })
     }
 
@@ -178,6 +179,13 @@ fn is_python_frame(text: &str) -> bool {
 fn is_frame(text: &str) -> bool {
     (text.starts_with("at ") && text.contains(['(', '/']))
         || (text.starts_with("from ") && text.contains(":in "))
+}
+
+/// The innermost frame of the last Go stack trace in `error`, such as `/src/main.go:31`. Skips Go's own runtime.
+fn go_frame(error: &str) -> Option<&str> {
+    let (_, trace) = error.rsplit_once("[running]:")?;
+    let frame = trace.lines().find(|line| line.contains(".go:") && !line.contains("runtime/"))?;
+    frame.trim().split(" +0x").next()
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use world::error::Error;
 use world::json::file::read_value;
-use world::workload::{Input, Results, WorkloadKind, check, check_scenario};
+use world::workload::{Input, Results, check, check_scenario};
 
 use super::run_info::RunInfo;
 use super::upgrade;
@@ -20,8 +20,8 @@ const MIN_OPERATIONS: usize = 20;
 pub(crate) enum PlanSource {
     Seed,
     Scenario,
-    /// The run was generated from a seed, with the `lin-kv` workload and `--read-fraction`. Such a run may have so few
-    /// writes that no `cas` can succeed.
+    /// A seed or a scenario, with the `lin-kv` workload, `--read-fraction` and no availability requirement. Such a run
+    /// may have so few writes that no `cas` can succeed.
     MostlyReads,
 }
 
@@ -36,10 +36,10 @@ pub(crate) struct RunFile<'a> {
 
 impl PlanSource {
     pub fn of(options: &Options) -> PlanSource {
-        match (&options.scenario, options.added().read_fraction, options.workload) {
-            (Some(_), ..) => PlanSource::Scenario,
-            (None, Some(_), WorkloadKind::LinKv) => PlanSource::MostlyReads,
-            _ => PlanSource::Seed,
+        match options.scenario {
+            _ if options.is_mostly_reads() => PlanSource::MostlyReads,
+            Some(_) => PlanSource::Scenario,
+            None => PlanSource::Seed,
         }
     }
 
@@ -64,11 +64,11 @@ impl PlanSource {
     /// Checks a run. A small scenario gets the lenient rules of [`check_scenario`]. A larger scenario gets the normal
     /// rules, so that saving a full-size run as a scenario doesn't change its verdict.
     ///
-    /// A `MostlyReads` run also gets the lenient rules, unless it has an availability requirement.
+    /// A `MostlyReads` run also gets the lenient rules.
     pub fn check(self, input: &Input) -> Results {
         let operations = input.history.pairs().filter(|(_, invoked, _)| !invoked.is_final);
         let is_small = self == PlanSource::Scenario && operations.count() < MIN_OPERATIONS;
-        let has_few_writes = self == PlanSource::MostlyReads && input.availability.is_none();
+        let has_few_writes = self == PlanSource::MostlyReads;
         if is_small || has_few_writes { check_scenario(input) } else { check(input) }
     }
 }

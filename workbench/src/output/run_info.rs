@@ -131,6 +131,11 @@ impl RunInfo {
         Invocation::read(&self.reproduce)?.title()
     }
 
+    /// The partitions that cut a link. In a small cluster, a random partition may put all nodes on the same side.
+    pub(crate) fn cutting_partitions(&self) -> impl Iterator<Item = &PartitionRecord> {
+        self.partitions.iter().filter(|partition| !partition.blocked.is_empty())
+    }
+
     /// The kills of a node, in order. The first kill ends the node's incarnation 0, the second ends incarnation 1, etc.
     pub(crate) fn kills(&self, node: usize) -> impl DoubleEndedIterator<Item = &Outage> {
         let kills = self.outages.iter().filter(|outage| outage.kind == OutageKind::Killed);

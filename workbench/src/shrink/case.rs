@@ -35,8 +35,11 @@ pub type Span = Vec<Step>;
 impl Case {
     /// Builds the case for `options` and `seed`. The operations and faults that the seed generates become the scenario.
     pub(super) fn of_seed(options: &Options, seed: u64) -> Result<Case, Error> {
-        let options = Options { drawing: Drawing::Off, ..options.for_seed(seed) };
-        Ok(Case { scenario: options.whole_plan(seed)?, options, seed })
+        let mut options = Options { drawing: Drawing::Off, ..options.for_seed(seed) };
+        let scenario = options.whole_plan(seed)?;
+        // Shrinking removes operations, so the fraction of reads no longer describes the run.
+        options.added_mut().read_fraction = None;
+        Ok(Case { options, seed, scenario })
     }
 
     /// The options that `--scenario` would produce if it were given this case as a file.

@@ -89,11 +89,12 @@ impl<'a> Selection<'a> {
             let next = messages[MAX_MESSAGES].message.sent;
             // Don't split a group of messages that were sent at the same instant, unless too few would remain.
             let whole = messages.partition_point(|message| message.sent < next);
-            let is_whole = whole >= MAX_MESSAGES / 2;
+            // The picture can't end at `next` if that message was already in flight when the window started.
+            let is_whole = whole >= MAX_MESSAGES / 2 && next > window.from;
             messages.truncate(if is_whole { whole } else { MAX_MESSAGES });
             let last = messages.iter().filter_map(|message| message.fate.time()).max();
             let to = if is_whole { next } else { last.map_or(next, |last| last.max(next)) };
-            window.to = window.to.min(to);
+            window.to = window.to.min(to.max(window.from));
         }
         // A message sent at the picture's right edge has no room for its arrow. Omit it unless it also ends there.
         let end = window.to;

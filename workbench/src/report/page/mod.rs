@@ -208,10 +208,10 @@ pub(super) fn player(
     label: &str,
 ) -> String {
     let mut captions = vec![];
-    for partition in &info.partitions {
+    for partition in info.cutting_partitions() {
         let text = format!("The network is partitioned: {}.", partition.sides);
         captions.push(Caption { at: partition.from, text });
-        let is_replaced = |at: &Time| info.partitions.iter().any(|next| next.from == *at);
+        let is_replaced = |at: &Time| info.cutting_partitions().any(|next| next.from == *at);
         if let Some(at) = partition.until.filter(|at| !is_replaced(at)) {
             captions.push(Caption { at, text: "The network is healed.".to_owned() });
         }

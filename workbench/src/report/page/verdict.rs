@@ -48,7 +48,9 @@ impl VerdictWords {
 fn points(results: &Results) -> Vec<String> {
     let stats = &results.stats;
     let mut points: Vec<String> = results.workload.failure().into_iter().collect();
-    let missed = results.targets.iter().filter(|target| target.verdict() != Verdict::Valid);
+    let targets =
+        |verdict: Verdict| results.targets.iter().filter(move |target| target.verdict() == verdict);
+    let (missed, unmeasured) = (targets(Verdict::Invalid), targets(Verdict::Unknown));
     points.extend(missed.map(|target| format!("A target was missed: {}", target.in_words())));
     let mut never_ok: Vec<String> =
         stats.never_ok.iter().map(|f| format!("No {f} succeeded")).collect();
@@ -62,6 +64,9 @@ fn points(results: &Results) -> Vec<String> {
     points.extend(failures(results));
     points.extend(missing);
     points.extend(never_ok);
+    points.extend(
+        unmeasured.map(|target| format!("A target was not checked: {}", target.in_words())),
+    );
     let violations = [
         (!results.exceptions.is_empty(), "Some replies did not fit the workload"),
         (!results.invalid_output.is_empty(), "Some lines on stdout were not valid messages"),

@@ -77,7 +77,8 @@ impl Across<'_> {
     /// The bands to shade, grouped by kind of fault. Kinds that didn't occur are omitted.
     fn shades(&self) -> Vec<Shade> {
         let Across::Time(info) = self else { return vec![] };
-        let partitions = info.partitions.iter().map(|partition| (partition.from, partition.until));
+        let partitions =
+            info.cutting_partitions().map(|partition| (partition.from, partition.until));
         let outages = |kind| {
             let of_kind = grouped(&info.outages)
                 .filter(|(outage, _)| outage.kind == kind && !outage.is_destruction());

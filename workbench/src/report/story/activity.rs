@@ -57,13 +57,17 @@ pub fn disk_lines(
         uses_disk(entry) && (entry.incarnation > 0 || entry.kind != ActivityKind::LoadedNothing)
     };
     let entries: Vec<(usize, &Activity)> = activity.iter().filter(is_news).enumerate().collect();
+    let is_truncated = |entry| disk_value(entry).is_some_and(|value| value.contains('…'));
+    let truncated = entries.iter().filter(|&&(_, entry)| is_write(entry) && is_truncated(entry));
+    let truncated: BTreeSet<_> = truncated.map(|&(index, entry)| (entry.node, index)).collect();
     let folded = rules.fold(entries, |&(index, entry)| {
         // Merge repeated writes into one line, unless the value is truncated. Two truncated values can look equal even
         // though the full values differ.
-        let is_foldable =
-            is_write(entry) && disk_value(entry).is_some_and(|value| !value.contains('…'));
-        let unique = (!is_foldable).then_some(index);
-        ((entry.node, entry.incarnation, unique), position(entry).0, format!("{:?}", entry.kind))
+        let unique = (!is_write(entry) || is_truncated(entry)).then_some(index);
+        // A truncated write also separates the node's earlier writes from its later writes.
+        let last_truncated = truncated.range(..(entry.node, index)).next_back().copied();
+        let stream = (entry.node, entry.incarnation, unique, last_truncated);
+        (stream, position(entry).0, format!("{:?}", entry.kind))
     });
     let incarnation = |entry: &Activity| (entry.node, entry.incarnation);
     let writes = folded.iter().filter(|((_, entry), _)| is_write(entry));

@@ -329,15 +329,13 @@ fn sides_or_links(
 
 /// The lines for partitions, outages, disk damage from kills, clock faults, held messages and membership changes.
 fn faults(
-    RunInfo { nodes, partitions, outages, .. }: &RunInfo,
+    info @ RunInfo { nodes, outages, .. }: &RunInfo,
     history: &History,
     style: Style,
 ) -> Vec<Line> {
     let mut faults = vec![];
-    // Skip partitions that cut no link. In a small cluster, a random partition may put all nodes on the same side.
-    let partitions = partitions.iter().filter(|partition| !partition.blocked.is_empty());
-    for partition @ PartitionRecord { from, until, .. } in partitions.clone() {
-        let is_replaced = |until: &Time| partitions.clone().any(|next| next.from == *until);
+    for partition @ PartitionRecord { from, until, .. } in info.cutting_partitions() {
+        let is_replaced = |until: &Time| info.cutting_partitions().any(|next| next.from == *until);
         let until = until.filter(|until| style == Style::Plain || !is_replaced(until));
         faults.push((*from, format!("a partition starts: {}", sides_or_links(partition, nodes))));
         faults.extend(until.map(|until| (until, "the network heals".to_owned())));

@@ -98,7 +98,16 @@ fn pair<'a>(messages: &[&'a Message]) -> Vec<Exchange<'a>> {
             continue;
         }
         if let (Some(id), Some(_)) = (field(message, "msg_id"), message.delivered()) {
-            unanswered.entry((message.src, message.dest, id)).or_default().push(exchanges.len());
+            let copies = unanswered.entry((message.src, message.dest, id)).or_default();
+            // A restarted node may reuse a `msg_id` for a different request. If the old request has already arrived,
+            // assume that it will never get a reply.
+            if let Some(old) = copies.last().map(|&copy| exchanges[copy].request)
+                && old.delivered() <= Some(message.sent)
+                && full_content(old) != full_content(message)
+            {
+                copies.clear();
+            }
+            copies.push(exchanges.len());
         }
         exchanges.push(Exchange { request: message, reply: None, repeats: Repeats::default() });
     }

@@ -39,6 +39,7 @@ class Strip {
     const x = (moment) => clock.shareOf(clock.within(moment)) * width;
     for (const cut of this.trace.partitions) {
       if (cut.until < from || cut.from > to) continue;
+      if (cut.blocked.every((senders) => senders.length === 0)) continue;
       const [left, right] = [x(cut.from), x(cut.until)];
       pen.globalAlpha = 0.28;
       pen.fillStyle = palette.partition;

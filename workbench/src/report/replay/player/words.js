@@ -60,6 +60,7 @@ const describePartition = (trace, cut) => {
   if (!cut) return NO_PARTITION;
   if (cut.sides.includes(" | ")) return `Partition: ${cut.sides}`;
   const links = nameLinks(trace.linksCutBy(cut));
+  if (links.length === 0) return NO_PARTITION;
   return `Cut: ${links.length > 4 ? counted(links.length, "link") : listed(links)}`;
 };
 
