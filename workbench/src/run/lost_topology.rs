@@ -19,6 +19,7 @@ pub(super) fn lost_topology(run: &FinishedRun) -> Option<String> {
     let kills: Vec<Vec<_>> =
         (0..info.nodes.count()).map(|node| info.kills(node).collect()).collect();
     if !info.workload.has_topology()
+        || info.nodes.count() == 1
         || values.incomplete.is_empty()
         || kills.iter().all(Vec::is_empty)
     {

@@ -125,9 +125,6 @@ impl Case {
     pub fn with_operations_at_nodes(&self) -> Case {
         let count = self.options.nodes.count();
         let mut case = self.clone();
-        if let Some(order) = &mut case.scenario.final_order {
-            order.retain(|&worker| worker < count);
-        }
         for step in &mut case.scenario.steps {
             if let Action::Operation { assignment, .. } = &mut step.action
                 && let Assignment::Turn(worker) = *assignment
@@ -136,7 +133,17 @@ impl Case {
             }
         }
         case.options.concurrency = Concurrency::PerNode(1);
+        case.fit_final_order();
         case
+    }
+
+    /// Makes the final order list each worker exactly once, after the number of workers has changed.
+    fn fit_final_order(&mut self) {
+        let workers = self.options.workers();
+        if let Some(order) = &mut self.scenario.final_order {
+            order.retain(|&worker| worker < workers);
+            order.extend(order.len()..workers);
+        }
     }
 
     /// Moves each operation to the time and node at which a run actually invoked it. A run deviates from the plan when
@@ -208,9 +215,10 @@ impl Case {
         }
         case.options.nodes = nodes;
         case.options.added_mut().initial_members = initial_members;
-        // `final_order` lists workers. Here, worker i belongs to node i, so workers are renumbered like nodes.
+        // `final_order` lists workers. Worker i usually belongs to node i, so workers are renumbered like nodes.
         let order = case.scenario.final_order.take();
         case.scenario.final_order = order.map(|order| order.into_iter().filter_map(kept).collect());
+        case.fit_final_order();
         let cuts = |span: &Span| match &span[0].action {
             Action::Partition(partition) => partition.pairs().next().is_some(),
             Action::Nodes(_) => true,

@@ -82,13 +82,14 @@ impl<J: Judge> Search<J> {
     /// Whether `case` can't show the original bug, and so isn't worth running. For example, a run without requests
     /// can't show a lost write.
     pub(super) fn is_pointless(&self, case: &Case) -> bool {
+        let is_idle = |case: &Case| {
+            case.operations().is_empty() && case.scenario.reconfigurations().is_empty()
+        };
         match self.failure {
             _ if self.max_outage.is_some_and(|max| case.longest_outage() > max) => true,
             _ if case.is_missing_a_minority() => true,
             failure if failure.is_after_faults() => case.is_unfair_to_liveness(&self.best),
-            FailureKind::Found(_) => {
-                case.operations().is_empty() && case.scenario.reconfigurations().is_empty()
-            }
+            FailureKind::Found(_) => is_idle(case) && !is_idle(&self.best),
             FailureKind::NodeFailed | FailureKind::Storm => false,
         }
     }

@@ -28,7 +28,7 @@ const STEPS_PER_OPERATION: usize = 10;
 
 pub struct Simulator<'a> {
     program: &'a Program,
-    /// The signature of the original run's panic, if any. A candidate with a different panic doesn't count as failing.
+    /// The signature of the original run's panic, if any. A node's failure counts only if it has the same signature.
     pub exception: Option<String>,
     /// What the runs have cost so far, in messages.
     work: u64,
@@ -71,7 +71,9 @@ impl Judge for Simulator<'_> {
     fn attempt(&mut self, case: &Case, delays: &[Delay]) -> Attempt {
         self.spend(case.operations().len());
         match attempt(self.program, case, delays, &mut self.work) {
-            Attempt::Failed(_, Some(other), _) if self.exception.as_ref() != Some(&other) => {
+            Attempt::Failed(FailureKind::NodeFailed, exception, _)
+                if exception != self.exception =>
+            {
                 Attempt::Passed(Verdict::Unknown)
             }
             attempt => attempt,

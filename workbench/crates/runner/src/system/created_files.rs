@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 struct CreatedFiles {
     paths: BTreeSet<PathBuf>,
-    /// The paths to which a node has moved a file that it didn't create. Only needed by [`take_file_changes`].
+    /// The paths to which a node has moved a file that it didn't create.
     kept: BTreeSet<PathBuf>,
     /// How many simulations are running.
     users: usize,
@@ -51,12 +51,22 @@ pub fn note_if_new(path: &Path) {
 
 /// Call this before a node renames a file. A file that existed before the run is never removed, even after a rename.
 pub fn note_rename(from: &Path, to: &Path) {
-    let is_created = CREATED.lock().paths.contains(&normalised(from));
-    if is_created {
-        note_if_new(to);
+    let mut files = CREATED.lock();
+    if files.paths.contains(&normalised(from)) {
+        let (created, kept) = (renamed(&files.paths, from, to), renamed(&files.kept, from, to));
+        kept.difference(&created).for_each(|path| files.keep(path.clone()));
+        drop(files);
+        created.iter().for_each(|path| note_if_new(path));
     } else if fs::symlink_metadata(from).is_ok() {
-        CREATED.lock().keep(normalised(to));
+        files.keep(normalised(to));
     }
+}
+
+/// The new names of the `paths` that a rename moves: `from` itself and, if it is a directory, its contents.
+fn renamed(paths: &BTreeSet<PathBuf>, from: &Path, to: &Path) -> BTreeSet<PathBuf> {
+    let from = normalised(from);
+    let moved = paths.range(from.clone()..).map_while(|path| path.strip_prefix(&from).ok());
+    moved.map(|rest| normalised(&to.join(rest))).collect()
 }
 
 fn normalised(path: &Path) -> PathBuf {

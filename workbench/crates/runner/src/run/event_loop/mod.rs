@@ -198,12 +198,13 @@ pub(crate) struct EventLoop<'a> {
 impl<'a> EventLoop<'a> {
     pub fn new(settings: &'a RunSettings, inputs: RunInputs<'a>) -> EventLoop<'a> {
         let RunInputs { seed, mut plan, cluster, journal, console, ctrl_c, watchdog } = inputs;
-        // The message limits grow with the number of operations. A scenario (a scripted run) may have very few, but its
-        // nodes still send messages while idle. So count at least as many operations as in a random run.
         let operations = settings.operations.max(plan.written_operations() as u64);
         let plan_size = Some(plan.written_operations())
             .filter(|written| *written > 0)
             .unwrap_or(operations as usize);
+        // The message limits grow with the number of operations. A run may have very few, but its nodes still send
+        // messages while idle. So count at least as many operations as in a random run, and at least one per second.
+        let operations = operations.max(plan.end().since(Time::ZERO).as_secs());
         let message_limits =
             MessageLimits::new(&settings.nodes, settings.session.workers as u64, operations);
         let mut network = Network::new(settings.conditions, plan.take_faults(), seed);

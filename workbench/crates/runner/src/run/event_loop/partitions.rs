@@ -46,7 +46,8 @@ impl EventLoop<'_> {
     }
 
     pub(super) fn plan_act(&mut self) {
-        if let Some((time, act)) = self.plan.next_action() {
+        // In a very large cluster, sampling a partition can take seconds.
+        if let Some((time, act)) = self.watchdog.without_rounds(|| self.plan.next_action()) {
             self.queue.add(self.instant(time), Scheduled::NemesisAction(time, act));
         }
     }

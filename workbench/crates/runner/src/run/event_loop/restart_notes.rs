@@ -63,11 +63,12 @@ impl EventLoop<'_> {
             .filter_map(|kill| Some((kill.until?, kill)))
             .next_back()?;
         let is_restarting = self.is_restarting(node);
+        let needs_topology = self.has_topology() && self.settings.nodes.count() > 1;
         let rule = if self.cluster.has_loaded_torn_write(node) {
             ""
         } else if self.reacts_to_early_message_since(node).is_some() {
             " It then received a message before init, as any restarted node can."
-        } else if self.has_topology() && !is_restarting && !self.nodes[node].has_contacted_peer {
+        } else if needs_topology && !is_restarting && !self.nodes[node].has_contacted_peer {
             " It has not contacted another node since. A restarted node gets no second topology."
         } else if is_restarting || self.now() < restarted + RECOVERY_GRACE {
             ""

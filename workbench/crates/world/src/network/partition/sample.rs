@@ -6,7 +6,6 @@ use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 
 use super::{Partition, PartitionShape, describe_senders, names, set};
-use crate::compact::SortCompact;
 use crate::names::NodeNames;
 
 const RANDOM_SHAPES: [PartitionShape; 4] = [
@@ -77,17 +76,19 @@ fn exact_ring(nodes: &NodeNames, ring: &[usize]) -> (Vec<FixedBitSet>, String) {
 fn linked_majorities(nodes: usize, rng: &mut StdRng) -> (Vec<FixedBitSet>, String) {
     let majority = nodes / 2 + 1;
     let mut senders: Vec<FixedBitSet> = (0..nodes).map(|node| set(nodes, &[node])).collect();
+    let mut counts = vec![1; nodes];
     loop {
-        // Shuffle before each sort, so that ties are broken at random.
+        // Shuffle before each search, so that ties are broken at random.
         let mut order: Vec<usize> = (0..nodes).collect();
         order.shuffle(rng);
-        order.sort_compact_by_key(|&node| senders[node].count_ones(..));
-        let least = order[0];
-        let needs_link = senders[least].count_ones(..) < majority;
-        let other = order.into_iter().find(|&node| !senders[least].contains(node));
-        let Some(other) = other.filter(|_| needs_link) else { break };
-        senders[least].insert(other);
-        senders[other].insert(least);
+        let least = order.iter().copied().min_by_key(|&node| counts[node]);
+        let Some(least) = least.filter(|&node| counts[node] < majority) else { break };
+        let unlinked = order.into_iter().filter(|&node| !senders[least].contains(node));
+        let Some(other) = unlinked.min_by_key(|&node| counts[node]) else { break };
+        for (receiver, sender) in [(least, other), (other, least)] {
+            senders[receiver].insert(sender);
+            counts[receiver] += 1;
+        }
     }
     let words = format!("each of {nodes} nodes hears {majority} or more");
     (senders, words)

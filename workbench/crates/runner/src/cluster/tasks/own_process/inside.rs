@@ -13,7 +13,7 @@ use common::{Host, Mutex, Output, Storage};
 use super::turns::{self, NodeAction, Startup, SystemEffects, Turn, packed, unpacked};
 use crate::cluster::tasks::incarnation::StartNode;
 use crate::cluster::tasks::node_runtime::NodeRuntime;
-use crate::system::{self, ClockState};
+use crate::system::{self, ClockState, Use, Uses};
 
 /// Runs a node until either the node or the simulation ends. Stdin is a socket to the simulation.
 pub fn live(start: &StartNode) -> io::Result<()> {
@@ -22,8 +22,6 @@ pub fn live(start: &StartNode) -> io::Result<()> {
     let mut simulation = BufReader::new(socket.try_clone()?);
     let Startup { restarts, seed, disk, clocks, is_stderr_muted, is_shown } =
         turns::read(&mut simulation)?;
-    let port =
-        Arc::new(Port { actions: Mutex::new(BufWriter::new(socket)), disk: Mutex::new(disk) });
 
     system::mute_stderr(is_stderr_muted);
     system::install(seed);
@@ -31,6 +29,9 @@ pub fn live(start: &StartNode) -> io::Result<()> {
     system::set_current_node(Some(0));
     set_clocks(clocks);
 
+    let (actions, disk) = (Mutex::new(BufWriter::new(socket)), Mutex::new(disk));
+    let uses = system::with(|system| system.uses.borrow().clone()).unwrap_or_default();
+    let port = Arc::new(Port { actions, disk, thread: thread::current().id(), uses });
     let outbox = port.clone();
     let (deliver, node) = start(Box::new(move |output| outbox.put(output)), seed);
     let (host, mut shown) = (Host::new(port.clone(), restarts), String::new());
@@ -85,6 +86,9 @@ struct Port {
     actions: Mutex<BufWriter<UnixStream>>,
     /// The most recently written bytes.
     disk: Mutex<Option<Vec<u8>>>,
+    /// The thread that runs the node's tasks.
+    thread: thread::ThreadId,
+    uses: Uses,
 }
 
 impl Port {
@@ -92,6 +96,13 @@ impl Port {
         let actions = &mut *self.actions.lock();
         system::take_stderr(|line| _ = turns::write(actions, &NodeAction::Logged(line.into())));
         turns::write(actions, action)
+    }
+
+    fn note_disk_write(&self, bytes: &[u8]) {
+        if thread::current().id() != self.thread {
+            self.uses.add(Use::DiskInThread);
+        }
+        *self.disk.lock() = Some(bytes.to_vec());
     }
 
     fn put(&self, output: Output) {
@@ -110,12 +121,12 @@ impl Storage for Port {
     }
 
     fn save(&self, bytes: Vec<u8>) -> io::Result<()> {
-        *self.disk.lock() = Some(bytes.clone());
+        self.note_disk_write(&bytes);
         self.send(&NodeAction::Saved(bytes))
     }
 
     fn write(&self, bytes: Vec<u8>) -> io::Result<()> {
-        *self.disk.lock() = Some(bytes.clone());
+        self.note_disk_write(&bytes);
         self.send(&NodeAction::Wrote(bytes))
     }
 }
