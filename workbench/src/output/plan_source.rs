@@ -68,7 +68,10 @@ impl PlanSource {
     pub fn check(self, input: &Input) -> Results {
         let operations = input.history.pairs().filter(|(_, invoked, _)| !invoked.is_final);
         let is_small = self == PlanSource::Scenario && operations.count() < MIN_OPERATIONS;
-        let has_few_writes = self == PlanSource::MostlyReads;
-        if is_small || has_few_writes { check_scenario(input) } else { check(input) }
+        if is_small || self == PlanSource::MostlyReads {
+            check_scenario(input)
+        } else {
+            check(input)
+        }
     }
 }

@@ -73,7 +73,9 @@ impl Curriculum {
         let is_same = |listed: &&Challenge| {
             listed.flags == current.flags && current.began_as.as_ref() == Some(&listed.name)
         };
-        let lasting = listed.filter(is_same).unwrap_or(current);
+        // A program is judged by the workload in the challenge's stage, so another name could select another checker.
+        let is_custom = self.stage.is_none() && stage_crate(name).has_workload(Path::new(""));
+        let lasting = listed.filter(is_same).filter(|_| !is_custom).unwrap_or(current);
         flags.extend(self.flags.iter().map(|word| self.with_challenge(word, &lasting.name)));
         let Some(listed) = listed else { return Ok(RoundSetup { flags, ..RoundSetup::default() }) };
         let more = current.flags[listed.flags.len()..].split_whitespace().chain(self.typed());

@@ -56,16 +56,21 @@ pub struct ValuesWorkload {
 /// Generates adds and reads, equally often. The added values are 0, 1, 2, and so on.
 pub struct ValueSession {
     pub workload: ValuesWorkload,
-    /// How many adds have been planned.
-    pub planned: usize,
-    /// How many adds have been sent. Shared with the clients.
-    pub sent: Rc<Cell<usize>>,
+    pub adds: Rc<AddCounts>,
+}
+
+/// The number of adds so far. The session shares it with its clients.
+#[derive(Default)]
+pub struct AddCounts {
+    planned: Cell<usize>,
+    /// `None` until a client prepares a request. Programs that drive a client themselves may never do that.
+    sent: Cell<Option<usize>>,
 }
 
 impl ValueSession {
     fn next_add(&mut self) -> Request {
-        let value = self.planned;
-        self.planned += 1;
+        let value = self.adds.planned.get();
+        self.adds.planned.set(value + 1);
         Request { f: self.workload.values.f, value: Some(json!(value)) }
     }
 }
@@ -82,7 +87,7 @@ impl Session for ValueSession {
         if f == "read" {
             return without_value(f, value).map(|()| Request::READ);
         }
-        let next = json!(self.planned);
+        let next = json!(self.adds.planned.get());
         match value.filter(|value| **value != next) {
             None => Ok(self.next_add()),
             Some(value) => Err(format!(
@@ -93,7 +98,7 @@ impl Session for ValueSession {
     }
 
     fn client(&self) -> Box<dyn Client> {
-        Box::new(ValueClient { workload: self.workload, sent: self.sent.clone() })
+        Box::new(ValueClient { workload: self.workload, adds: self.adds.clone() })
     }
 
     fn final_operations(&self) -> Option<Box<dyn FinalOperations>> {
@@ -103,17 +108,19 @@ impl Session for ValueSession {
 
 struct ValueClient {
     workload: ValuesWorkload,
-    sent: Rc<Cell<usize>>,
+    adds: Rc<AddCounts>,
 }
 
 impl Client for ValueClient {
     /// Numbers the adds in the order in which they are sent, because the checkers rely on that order. It differs from
     /// the planned order if a scenario's step overtakes a step that is waiting for a free worker.
     fn prepare(&mut self, request: &mut Request) {
+        let mut sent = self.adds.sent.get().unwrap_or(0);
         if let Some(value) = &mut request.value {
-            *value = json!(self.sent.get());
-            self.sent.set(self.sent.get() + 1);
+            *value = json!(sent);
+            sent += 1;
         }
+        self.adds.sent.set(Some(sent));
     }
 
     fn ask(&mut self, request: &Request) -> ClientStep {
@@ -132,7 +139,8 @@ impl Client for ValueClient {
         }
         let list = self.workload.list;
         let [values] = fields(reply, "read_ok", [list])?;
-        read_list(list, values, self.sent.get()).map(ClientStep::Done)
+        let issued = self.adds.sent.get().unwrap_or(self.adds.planned.get());
+        read_list(list, values, issued).map(ClientStep::Done)
     }
 
     /// A read changes nothing, so a failed read is `Fail`, unless `is_always_in_doubt` is set.

@@ -50,7 +50,7 @@ impl Workload for ValuesWorkload {
     }
 
     fn session(&self, _options: &SessionOptions) -> Box<dyn Session> {
-        Box::new(ValueSession { workload: *self, planned: 0, sent: Rc::default() })
+        Box::new(ValueSession { workload: *self, adds: Rc::default() })
     }
 
     fn check(&self, input: &Input) -> Arc<dyn WorkloadResults> {
