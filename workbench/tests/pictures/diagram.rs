@@ -181,8 +181,8 @@ fn only_the_first_of_too_many_messages_are_drawn() {
 
 #[test]
 fn a_diagram_ends_after_its_start_even_if_too_many_messages_are_already_in_flight() {
-    let run = simulate("--node-count 25 --rate 30 --latency 1000");
-    let window = Window { from: Time::from_millis(2_500), to: Time::from_millis(3_500) };
+    let run = simulate("--node-count 10 --rate 100 --latency 300");
+    let window = Window { from: Time::from_millis(2_500), to: Time::from_millis(2_900) };
     let picture = diagram(&run.window(window), &[]);
     let (_, rest) = picture.split_once("From 2.500 s to ").unwrap();
     let end: f64 = rest.split(' ').next().unwrap().parse().unwrap();
