@@ -56,6 +56,9 @@ fn send(run: &mut Run, ms: i64, message: u64, offset: i64) {
 
 fn final_poll(run: &mut Run, node: usize, messages: Json) {
     let (at, poll) = (Time::from_millis(9_000), Value::Json(json!([["poll"]])));
+    let assign =
+        run.history.invoke(at, node as u64, node, "assign", Value::Json(json!(["1"])), true);
+    run.acknowledge(9_000, assign);
     let poll = run.history.invoke(at, node as u64, node, "poll", poll, true);
     run.ok(9_000, poll, json!([["poll", {"1": messages}]]));
 }

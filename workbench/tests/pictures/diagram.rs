@@ -181,12 +181,13 @@ fn only_the_first_of_too_many_messages_are_drawn() {
 
 #[test]
 fn a_diagram_ends_after_its_start_even_if_too_many_messages_are_already_in_flight() {
-    let run = simulate("--node-count 10 --rate 100 --latency 300");
-    let window = Window { from: Time::from_millis(2_500), to: Time::from_millis(2_900) };
-    let picture = diagram(&run.window(window), &[]);
-    let (_, rest) = picture.split_once("From 2.500 s to ").unwrap();
-    let end: f64 = rest.split(' ').next().unwrap().parse().unwrap();
-    assert!(end > 2.5, "{end}");
+    let run = simulate("--node-count 10 --rate 30 --latency 300 --latency-dist uniform");
+    for from in (2_000..3_000).step_by(100).map(Time::from_millis) {
+        let picture = diagram(&run.window(Window { from, to: Time::from_millis(3_500) }), &[]);
+        let (_, rest) = picture.split_once(&format!("From {from} to ")).unwrap();
+        let end: f64 = rest.split(' ').next().unwrap().parse().unwrap();
+        assert!(end > from.seconds(), "from {from} to {end}");
+    }
 }
 
 #[test]
